@@ -17,6 +17,7 @@ Action restore_replicas();
 Action remove_peers();
 Action repair_streams();
 Action move_streams();
+Action cancel_moves();
 Action retire_server();
 Action reinstate_server();
 Action maintain_host();

@@ -25,6 +25,7 @@ using cluster::kOnlineReplicas;
 constexpr const char* kNotOnline = "not kept online";
 constexpr const char* kIncompleteCopy = "a new replica lacks messages";
 constexpr const char* kNotRestored = "replica count not restored";
+constexpr auto kCopyPatience = std::chrono::seconds(5);  // a copy that is current may still be writing
 
 // ---- restore-replicas
 
@@ -106,15 +107,12 @@ Result<Failures> record_candidates(Context& context,
 Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& streams) {
   Failures failures;
   if (streams.empty()) return failures;
-  for (const auto& [key, damage] : cluster::find_lasting_damages(context.poller)) {
-    if (streams.contains(key) && !damage.lacking.contains(context.scaled.at(key).leader))
-      failures[key] = kIncompleteCopy;
-  }
-  // If there was only one replica, any difference is the fault of the copies.
-  auto single = without_failed(context, streams, failures);
-  std::erase_if(single, [&](const auto& key) { return context.scaled.at(key).replicas > 1; });
-  const auto differing = TRY(find_damaged(context, single));
-  for (const auto& [key, reason] : differing)
+  base::report_progress("comparing the replicas");
+  const auto comparison = cluster::compare_streams(context.poller,
+                                                   {&context.plan.policy.accept, &context.before},
+                                                   kCopyPatience,
+                                                   [&](const auto& key) { return streams.contains(key); });
+  for (const auto& [key, damage] : comparison.damages)
     failures[key] = kIncompleteCopy;
   return failures;
 }

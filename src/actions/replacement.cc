@@ -5,20 +5,21 @@
 #include "actions/common/lame_duck_mode.h"
 #include "actions/common/meta_peers.h"
 #include "actions/common/reconnects.h"
+#include "actions/common/replica_readings.h"
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
 #include "base/first_few.h"
 #include "base/text.h"
-#include "cluster/damage.h"
 #include "cluster/dependence.h"
 #include "cluster/gone_peers.h"
+#include "cluster/judge.h"
 #include "platform/machine.h"
 
 #include <algorithm>
 
 #include <fmt/core.h>
 
-// move-streams, retire-server and reinstate-server: the steps of `natsctl replace`.
+// move-streams and retire-server are the steps of `natsctl replace`. cancel-moves and reinstate-server undo them.
 //
 // A peer that is removed takes its replicas with it. Streams that only it had come back empty, and /healthz
 // does not show that. So each stream is moved first: JetStream adds a replica, lets it catch up, and drops
@@ -35,12 +36,23 @@ using base::Result;
 
 // ---- move-streams
 
+Result<base::Json> request_move(const Context& context,
+                                const std::string& verb,
+                                const cluster::RaftGroupView& stream,
+                                const base::Json& payload = {}) {
+  auto* system = context.poller.system();
+  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  return system->request(
+      fmt::format("$JS.API.ACCOUNT.STREAM.{}.{}.{}", verb, stream.account_id(), stream.stream), payload);
+}
+
 class Evacuation {
  public:
   Evacuation(Context& context, std::string server)
       : context_(context), server_(std::move(server)), progress_at_(context.clock.now()) {}
 
   Result<void> run() {
+    TRY(check_sources());
     base::Wait wait{.interval = std::chrono::milliseconds(200)};
     TRY(context_.wait_until(wait, [&] { return advance(wait.progress); }));
     if (requested_.empty()) return {};
@@ -59,6 +71,17 @@ class Evacuation {
   // A request may be lost in an election.
   static constexpr auto kRepeatAfter = std::chrono::seconds(5);
 
+  // A new replica is a copy of the leader, and the old one is dropped for it.
+  Result<void> check_sources() {
+    const auto now = TRY(poll_all_streams(context_));
+    const auto groups = cluster::raft_groups(now);
+    std::map<std::string, std::string> leaders;
+    for (const auto* stream : cluster::streams_on(groups, server_)) {
+      if (stream->leader() && !is_moving(*stream)) leaders[stream->key()] = stream->leader()->node;
+    }
+    return require_success(find_differing_streams(context_, leaders, kRepeatAfter));
+  }
+
   // Requests the moves that are due. Returns whether the server holds nothing.
   Result<bool> advance(std::string& progress) {
     context_.poller.renew_jetstream();
@@ -69,7 +92,7 @@ class Evacuation {
     std::uint64_t left = 0;
     std::vector<std::string> names;
     for (const auto* stream : streams) {
-      if (names.size() < kMaxMoves) request_if_due(now, *stream);
+      if (names.size() < kMaxMoves) request_if_due(now, groups, *stream);
       names.push_back(stream->path());
       left += bytes_left(*stream);
     }
@@ -103,30 +126,17 @@ class Evacuation {
     return std::ssize(stream.replicas) > stream.expected_replicas();
   }
 
-  // In operator mode, monitoring may show the name of an account, and the API needs its key.
-  static std::string account_id(const cluster::RaftGroupView& stream) {
-    const auto& accounts = stream.replicas.front().sample->jsz.account_details;
-    const auto at = std::ranges::find(accounts, stream.account, &nats::AccountDetail::name);
-    return at == accounts.end() || at->id.empty() ? stream.account : at->id;
-  }
-
-  void request_if_due(const cluster::Snapshot& now, const cluster::RaftGroupView& stream) {
+  void request_if_due(const cluster::Snapshot& now, const cluster::RaftGroups& groups, const cluster::RaftGroupView& stream) {
     const auto time = context_.clock.now();
     const auto [last, is_first] = requested_.try_emplace(stream.key(), time - kRepeatAfter);
     if (is_moving(stream) || !stream.replica_on(server_) || time - last->second < kRepeatAfter)
       return;
-    // The new replica is a copy of the leader.
-    if (const auto damage = cluster::find_damage(now, stream); damage || !stream.leader()) {
+    if (const auto damage = cluster::judge(now, groups, stream).damage; damage || !stream.leader()) {
       refusal_ = stream.path() + (damage ? ": " + damage->describe() : " has no leader");
       return;
     }
     last->second = time;
-    auto* system = context_.poller.system();
-    const auto subject =
-        fmt::format("$JS.API.ACCOUNT.STREAM.MOVE.{}.{}", account_id(stream), stream.stream);
-    const auto moved =
-        system ? system->request(subject, base::Json::object({{"server", server_}}))
-               : Error(ErrorCode::refused, "natsctl has no access to the system account");
+    const auto moved = request_move(context_, "MOVE", stream, base::Json::object({{"server", server_}}));
     if (!moved) refusal_ = stream.path() + ": " + moved.error().what;
   }
 
@@ -163,6 +173,35 @@ class Evacuation {
 
 Result<void> move_all_streams(Context& context) {
   return Evacuation(context, playbook::replacement_of(context.step).leaving).run();
+}
+
+// ---- cancel-moves
+
+// A move whose new server has died never ends, and a stream with one replica has no leader meanwhile.
+// That server may be down, so this does not wait for the reports of all.
+Result<void> cancel_all_moves(Context& context) {
+  const auto server = playbook::replacement_of(context.step).leaving;
+  GroupKeys canceled;
+  TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
+    context.poller.renew_jetstream();
+    const auto now = context.poller.poll_now();
+    Result<void> result;
+    for (const auto& [key, stream] : cluster::raft_groups(now)) {
+      const auto* own = stream.replica_on(server);
+      if (!stream.consumer.empty() || !own) continue;
+      if (std::ssize(own->replicas()) >= stream.expected_replicas()) {
+        const auto requested = request_move(context, "CANCEL_MOVE", stream);
+        if (requested) canceled.insert(key);
+        result = requested ? Error(ErrorCode::timeout, "it is still being moved").in(stream.path())
+                           : Error(requested.error()).in("cannot cancel the move of " + stream.path());
+      } else if (canceled.contains(key) && !stream.leader()) {
+        result = Error(ErrorCode::timeout, stream.path() + " has no leader");
+      }
+    }
+    return result;
+  }));
+  if (!canceled.empty()) context.add_note(fmt::format("{} stays on {}", name_groups(canceled), server));
+  return {};
 }
 
 // ---- retire-server
@@ -264,6 +303,10 @@ Result<void> reinstate(Context& context) {
 
 Action move_streams() {
   return {.name = "move-streams", .apply = move_all_streams};
+}
+
+Action cancel_moves() {
+  return {.name = "cancel-moves", .apply = cancel_all_moves};
 }
 
 Action retire_server() {

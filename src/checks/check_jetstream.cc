@@ -95,7 +95,15 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
     const bool is_being_moved = leader && cluster::is_peer_of(group, leaving) &&
                                 std::ssize(leader->replicas()) >= group.expected_replicas();
     if (is_being_moved) continue;  // by an earlier attempt
-    if (!leader) {
+    // Source: nats-server PR 8464
+    if (group.expected_replicas() > 1 && group.storage() != cluster::Storage::replicated) {
+      if (group.consumer.empty() && is_restarted(input, group.replicas.front().node))
+        found.push_back(cluster::kStoreLost.at(
+            group.path(),
+            fmt::format("It has {} replicas on a server without a cluster, whose next start will not load it.",
+                        group.expected_replicas()),
+            "Give it one replica."));
+    } else if (!leader) {
       found.push_back(
           cluster::kStreamUnhealthy.at(group.path(),
                                        "It has no leader.",

@@ -5,7 +5,7 @@
 #include "checks/stream_plan.h"
 #include "cluster/damage.h"
 #include "cluster/gone_peers.h"
-#include "cluster/replication.h"
+#include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "playbook/repair.h"
 
@@ -49,13 +49,13 @@ const findings::Kind kNoBackup(
      .explanation = "A stream has a single replica for a moment of its repair. Servers before 2.15 "
                     "cannot take a snapshot of a stream in memory, so there is no backup either."});
 
-const findings::Kind kDropsMessages(
-    {.id = "repair-drops-messages",
+const findings::Kind kUnsafeScaling(
+    {.id = "unsafe-scaling",
      .severity = findings::Severity::risk,
-     .why = "The repair deletes them for good, and its backup lacks them, too.",
-     .explanation =
-         "The replica that --good names has fewer messages than another one. That is right "
-         "only if the other one has kept deleted or rejected messages."});
+     .why = "The repair itself could damage the stream or its consumers.",
+     .explanation = "A repair scales a stream down to its good replica, and up again. The running "
+                    "release has a known defect in that, so an upgrade would not scale this "
+                    "stream."});
 
 const findings::Kind kSourceMaySkip(
     {.id = "source-may-skip",
@@ -124,12 +124,12 @@ int count_jetstream_servers(const Input& input, const cluster::RaftGroupView& gr
 
 // Returns why the stream cannot be repaired; empty if it can.
 std::string find_obstacle(const Input& input,
+                          cluster::Placement& placement,
                           const cluster::RaftGroupView& stream,
                           const std::string& good) {
-  if (!good.empty() && !stream.replica_on(good)) return "it has no replica on " + good;
-  if (count_jetstream_servers(input, stream) < stream.expected_replicas())
-    return "there are too few servers for its replicas";
-  return cluster::scaling_obstacle(input.now);
+  if (!stream.replica_on(good)) return "it has no replica on " + good;
+  const auto obstacle = cluster::scaling_obstacle(input.now);
+  return obstacle.empty() ? placement.reserve(stream, {.count = stream.expected_replicas(), .source = good}) : obstacle;
 }
 
 // `good`: the node whose replica probably remains.
@@ -152,24 +152,14 @@ void add_risks(findings::Findings& found,
   }
 }
 
-void add_if_lacking(findings::Findings& found,
-                    const std::string& path,
-                    const cluster::Damage& damage,
-                    const std::string& named) {
-  const auto lacking = damage.lacking.find(named);
-  if (lacking == damage.lacking.end()) return;
-  found.push_back(kDropsMessages.at(path,
-                                    fmt::format("The replica on {} lacks {} that others have.",
-                                                named,
-                                                base::count_of(lacking->second, "message")),
-                                    "Name another server, unless these messages are wrong."));
-}
-
 findings::Findings check_streams_to_repair(const Input& input,
                                            const playbook::RepairOptions& options) {
   findings::Findings found;
-  const auto damages = cluster::find_lasting_damages(*input.poller);
+  const auto comparison = cluster::compare_streams(*input.poller);
+  const auto& damages = comparison.damages;
+  findings::append(found, cluster::to_findings({.unknown = comparison.unknown}));
   const auto groups = cluster::raft_groups(input.now);
+  cluster::Placement placement(input.plan, input.now);
   PlannedAccess access(input);
   for (const auto& [key, stream] : groups) {
     if (!stream.consumer.empty()) continue;
@@ -181,13 +171,13 @@ findings::Findings check_streams_to_repair(const Input& input,
     const auto damage = damages.find(key);
     if (damage == damages.end() && !options.names_stream(path)) continue;
     const auto named = options.good_server(path);
-    auto obstacle = find_obstacle(input, stream, named);
+    const auto good = named.empty() ? cluster::likely_good(stream, damage->second) : named;
+    auto obstacle = find_obstacle(input, placement, stream, good);
     if (obstacle.empty()) obstacle = access.obstacle(stream);
     if (!obstacle.empty()) {
       found.push_back(kCannotRepair.at(path, "It cannot be repaired: " + obstacle + "."));
       continue;
     }
-    const auto good = named.empty() ? cluster::likely_good(stream, damage->second) : named;
     found.push_back(kStreamCopied.at(
         path,
         fmt::format("{}{} has {}.",
@@ -195,7 +185,12 @@ findings::Findings check_streams_to_repair(const Input& input,
                     named.empty() ? "The stream" : "The good replica on " + named,
                     base::format_bytes(stream.replica_on(good)->stream->state.bytes))));
     add_risks(found, input, groups, stream, good);
-    if (damage != damages.end()) add_if_lacking(found, path, damage->second, named);
+    if (const auto defect = placement.find_defect(stream, 1); !defect.empty())
+      found.push_back(kUnsafeScaling.at(path,
+                                        "The repair scales it, and " + defect + ".",
+                                        "Upgrade first, with --accept stream-damaged."));
+    if (damage != damages.end() && damage->second.lacking.contains(named))
+      found.push_back(cluster::dropped_messages(path, named, damage->second.lacking.at(named)));
   }
   return found;
 }
@@ -209,10 +204,18 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
       return group.second.consumer.empty() && !one.good_server(group.second.path()).empty();
     });
     const auto server = entry.substr(entry.rfind('=') + 1);
+    const auto contradicts = [&](const auto& group) {
+      const auto path = group.second.path();
+      const bool is_for_all = entry.find('=') == std::string::npos;
+      return group.second.consumer.empty() && (is_for_all ? !options.names_stream(path) : one.names_stream(path)) &&
+             options.good_server(path) != server;
+    };
     if (!input.plan.is_member(server)) {
       found.push_back(kCannotRepair.at(entry, "The cluster has no server " + server + "."));
     } else if (!exists) {
       found.push_back(kCannotRepair.at(entry, "The cluster has no such stream."));
+    } else if (std::ranges::any_of(groups, contradicts)) {
+      found.push_back(kCannotRepair.at(entry, "Another --good names another server for the same stream."));
     }
   }
   return found;
@@ -221,8 +224,9 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
 }  // namespace
 
 findings::Findings check_damage(const Input& input) {
-  return cluster::to_findings(input.poller ? cluster::find_lasting_damages(*input.poller)
-                                           : cluster::find_damages(input.now));
+  const cluster::RunKnowledge run{&input.plan.policy.accept};
+  return cluster::to_findings(input.poller ? cluster::compare_streams(*input.poller, run)
+                                           : cluster::compare_streams(input.now, run));
 }
 
 findings::Findings check_repair(const Input& input) {

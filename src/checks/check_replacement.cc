@@ -11,7 +11,7 @@
 #include "cluster/damage.h"
 #include "cluster/dependence.h"
 #include "cluster/gone_peers.h"
-#include "cluster/replication.h"
+#include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "config/access.h"
 #include "net/socket.h"
@@ -230,53 +230,20 @@ class ReplacementCheck {
     return has_older && has_newer;
   }
 
-  // Returns why the server cannot take a replica of the stream; empty if it can.
-  std::string find_obstacle(const cluster::Sample& server, const cluster::RaftGroupView& stream) {
-    const auto& detail = *stream.replicas.front().stream;
-    if (!cluster::has_placement_tags(server, detail.config)) return "lacks its placement tags";
-    const auto& jsz = server.jetstream->jsz;
-    const bool in_memory = stream.is_in_memory();
-    const auto needed =
-        (in_memory ? jsz.memory : jsz.storage) + added_[{server.node, in_memory}] + size_of(stream);
-    return cluster::fits_limit(needed, in_memory ? jsz.config.max_memory : jsz.config.max_storage)
-               ? ""
-               : "has no room for it";
-  }
-
-  // A server reserves max_bytes.
-  static std::uint64_t size_of(const cluster::RaftGroupView& stream) {
-    const auto& detail = *stream.replicas.front().stream;
-    return std::max(detail.state.bytes,
-                    static_cast<std::uint64_t>(std::max<std::int64_t>(detail.config.max_bytes, 0)));
-  }
-
   void check_place(const cluster::RaftGroupView& stream) {
     // An earlier attempt has begun to move it.
     if (std::ssize(stream.replicas) > stream.expected_replicas() || !stream.replica_on(node_->name))
       return;
-    std::vector<std::string> obstacles;
-    for (const auto* node : input_.plan.nodes_of_cluster(input_.plan.cluster_of(*node_))) {
-      const auto* server = responding(node->name);
-      const bool is_meant =
-          !successor_ || server == successor_ || stream.replica_on(names_.successor);
-      if (!server || !server->jetstream || stream.replica_on(node->name) || !is_meant) continue;
-      const auto obstacle = find_obstacle(*server, stream);
-      if (obstacle.empty()) {
-        added_[{node->name, stream.is_in_memory()}] += size_of(stream);
-        return;
-      }
-      obstacles.push_back(node->name + " " + obstacle);
-    }
-    if (obstacles.empty())
-      return refuse(
-          stream.path(),
-          fmt::format("Too few servers remain for its {} replicas.", stream.expected_replicas()),
-          "Start a successor, and name it with --with.");
-    refuse(stream.path(), "It cannot move: " + base::first_few(obstacles, kMaxListedNames) + ".");
+    const auto obstacle =
+        placement_.reserve(stream, {stream.expected_replicas(), node_->name, names_.successor});
+    if (!obstacle.empty())
+      refuse(stream.path(),
+             "It cannot move: " + obstacle + ".",
+             successor_ ? "" : "Start a successor, and name it with --with.");
   }
 
   void check_moves() {
-    const auto damages = cluster::find_lasting_damages(*input_.poller);
+    const auto damages = cluster::compare_streams(*input_.poller).damages;
     for (const auto* stream : cluster::streams_on(groups_, node_->name)) {
       check_place(*stream);
       const bool is_moving = std::ssize(stream->replicas) > stream->expected_replicas();
@@ -329,7 +296,7 @@ class ReplacementCheck {
   const plan::Node* node_;            // the server that leaves; nullptr if it was not found
   const cluster::Sample* old_;        // its sample, if it responds
   const cluster::Sample* successor_;  // likewise
-  std::map<std::pair<std::string, bool>, std::uint64_t> added_;  // by server, and whether in memory
+  cluster::Placement placement_{input_.plan, input_.now};
   findings::Findings found_;
 };
 

@@ -2,6 +2,7 @@
 #include "cluster/data_loss.h"
 
 #include "base/excess.h"
+#include "cluster/judge.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
@@ -53,14 +54,11 @@ std::uint64_t count_unacknowledged_removals(const StreamBaseline& before,
                       std::min(now.messages, base::excess(before.last_seq + 1, now.first_seq)));
 }
 
-bool may_have_expired(const StreamBaseline& before, const GroupReplica& replica) {
-  constexpr auto kMargin = std::chrono::seconds(10);
-  const auto max_age = replica.stream->config.max_age;
-  if (max_age <= base::nanoseconds(0)) return false;
+bool may_have_expired_since(const StreamBaseline& before, const GroupReplica& replica) {
   const bool had_every_sequence = before.messages == before.last_seq + 1 - before.first_seq;
   const bool is_last_gone = replica.stream->state.first_seq > before.last_seq;
   const auto time = had_every_sequence && is_last_gone ? before.last_time : before.first_time;
-  return time + max_age <= replica.sample->jsz.now + kMargin;
+  return may_have_expired(replica.stream->config, time, replica.sample->jsz.now);
 }
 
 bool may_have_been_full(const StreamBaseline& before, const nats::StreamDetail& stream) {
@@ -80,7 +78,7 @@ bool may_have_been_full(const StreamBaseline& before, const nats::StreamDetail& 
 // Returns how many messages the limits of the stream, and headers of new messages, can have removed.
 std::uint64_t max_removed_by_limits(const StreamBaseline& before, const GroupReplica& replica) {
   const auto& config = replica.stream->config;
-  if (config.allow_msg_ttl || may_have_expired(before, replica) ||
+  if (config.allow_msg_ttl || may_have_expired_since(before, replica) ||
       may_have_been_full(before, *replica.stream))
     return kAnyNumber;
   const auto received = base::excess(replica.stream->state.last_seq, before.last_seq);
@@ -118,11 +116,13 @@ bool has_clients(const Snapshot& snapshot) {
 
 JetStreamBaseline make_later_baseline(const Snapshot& snapshot, const JetStreamBaseline& first) {
   auto result = make_jetstream_baseline(snapshot);
-  for (const auto& [key, group] : raft_groups(snapshot)) {
+  const auto groups = raft_groups(snapshot);
+  for (const auto& [key, group] : groups) {
     const auto before = first.streams.find(key);
     const auto now = result.streams.find(key);
-    if (before != first.streams.end() && now != result.streams.end())
-      now->second.removed = count_unexplained_removals(before->second, group);
+    if (before == first.streams.end() || now == result.streams.end()) continue;
+    now->second.removed = count_unexplained_removals(before->second, group);
+    now->second.is_in_doubt = judge(snapshot, groups, group).verdict() != Verdict::equal;
   }
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.jetstream)

@@ -79,8 +79,17 @@ std::string RaftGroupView::path() const {
   return account + "/" + stream + (consumer.empty() ? "" : "/" + consumer);
 }
 
+std::string RaftGroupView::account_id() const {
+  const auto& accounts = replicas.front().sample->jsz.account_details;
+  const auto at = std::ranges::find(accounts, account, &nats::AccountDetail::name);
+  return at == accounts.end() || at->id.empty() ? account : at->id;
+}
+
 Storage RaftGroupView::storage() const {
-  if (expected_replicas() > 1) return Storage::replicated;
+  // A server outside a cluster accepts a higher count in an update, and still has the only copy.
+  const auto& jsz = replicas.front().sample->jsz;
+  if (expected_replicas() > 1 && (replicas.size() > 1 || jsz.meta_cluster))
+    return Storage::replicated;
   return is_in_memory() ? Storage::one_memory : Storage::one_disk;
 }
 
@@ -228,6 +237,28 @@ std::uint64_t count_undelivered(const nats::StreamDetail& stream) {
   return undelivered;
 }
 
+std::uint64_t most_delivered_messages(const RaftGroupView& stream) {
+  std::uint64_t most = 0;
+  for (const auto& replica : stream.replicas) {
+    const auto messages = replica.stream->state.messages;
+    most = std::max(most, messages - std::min(messages, count_undelivered(*replica.stream)));
+  }
+  return most;
+}
+
+bool is_new_since(const Baseline& before, const std::string& key, const RaftGroupView& group) {
+  return std::ranges::any_of(before, [&](const auto& entry) {
+    const auto& baseline = entry.second.jetstream;
+    if (!baseline) return false;
+    const auto differs = [&](const auto& groups) {
+      const auto at = groups.find(key);
+      return at == groups.end() || at->second.storage != group.storage();
+    };
+    return group.created() > baseline->taken ||
+           (group.consumer.empty() ? differs(baseline->streams) : differs(baseline->consumers));
+  });
+}
+
 base::WallTime time_of_message(const std::string& text) {
   const auto time = base::parse_time(text >= "2000" ? text : "");
   return time ? *time : base::WallTime();
@@ -244,15 +275,6 @@ std::string source_name(const std::string& key, const nats::SourceInfo& source) 
 }
 
 namespace {
-
-std::uint64_t most_delivered_messages(const RaftGroupView& stream) {
-  std::uint64_t most = 0;
-  for (const auto& replica : stream.replicas) {
-    const auto messages = replica.stream->state.messages;
-    most = std::max(most, messages - std::min(messages, count_undelivered(*replica.stream)));
-  }
-  return most;
-}
 
 bool expires(const nats::ConsumerDetail& consumer) {
   return consumer.config.durable_name.empty() ||

@@ -38,6 +38,8 @@ struct RaftGroupView {
   std::string path() const;        // as the subject of a finding: "APP/ORDERS", "APP/ORDERS/DUR"
   std::string key() const;         // in RaftGroups
   std::string stream_key() const;  // key in RaftGroups of the stream, also for a consumer
+  // The account as requests name it. In operator mode, monitoring may show another name for this key.
+  std::string account_id() const;
   const GroupReplica* replica_on(const std::string& node) const;
   // Returns the replica that reports itself as leader and is reported by the most servers; nullptr
   // if there is none or a tie. A server that has just started may report itself as leader with an
@@ -102,6 +104,13 @@ bool has_reached(const GroupReplica& replica, const GroupReplica& other);
 
 // Returns the number of sequences after the last one that any consumer has received.
 std::uint64_t count_undelivered(const nats::StreamDetail& stream);
+
+// Returns the most messages that one replica keeps although a consumer has received them.
+std::uint64_t most_delivered_messages(const RaftGroupView& stream);
+
+// Returns whether an application has created the group since one of the baselines, or has changed how it
+// is stored. The operator cannot have been asked about its risks.
+bool is_new_since(const Baseline& before, const std::string& key, const RaftGroupView& group);
 
 // Parses the time of a message. Returns the epoch if there is none: a stream that has not stored a
 // message since its server's start may report the year 1.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/placement.h"
 #include "cluster/raft_groups.h"
 #include "plan/cluster_view.h"
 #include "plan/plan.h"
@@ -34,15 +35,5 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
 
 // Returns the total of the candidates without an obstacle.
 plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates);
-
-// Returns whether the tags of a responding server let it take a replica of the stream.
-bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream);
-
-// Returns why no replica count may be changed with the releases that run now; empty if it may.
-std::string scaling_obstacle(const Snapshot& now);
-
-// Returns whether that many bytes leave enough of a storage limit for the messages that arrive
-// during the run.
-bool fits_limit(std::uint64_t bytes, std::uint64_t limit);
 
 }  // namespace cluster

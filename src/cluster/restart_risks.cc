@@ -61,19 +61,23 @@ const findings::Kind kStreamLost(
 const findings::Kind kStoreLost(
     {.id = "store-lost",
      .severity = findings::Severity::risk,
-     .why = "The new container starts with an empty store, so its messages are lost.",
+     .why = "The server starts without this stream, so its messages are lost.",
      .explanation = "A container or Pod that is recreated keeps only the files on its volumes. "
                     "Streams with replicas on other servers are restored from them. This one has "
-                    "none, and would be empty or gone while all health checks succeed."});
+                    "none, and would be empty or gone while all health checks succeed.\n\n"
+                    "A server outside a cluster accepts an update to several replicas, but does "
+                    "not load such a stream at its next start."});
 
 const findings::Kind kStreamUnhealthy(
     {.id = "stream-unhealthy",
      .severity = findings::Severity::risk,
      .why = "A restart can take away the replicas that still work.",
-     .explanation = "This stream or consumer has no leader, lacks a replica, or makes /healthz of "
-                    "a server fail. That may pass within a minute, so check again first. If you "
-                    "accept it as broken, the gates no longer wait for its replicas or protect its "
-                    "quorum, and natsctl neither backs it up nor keeps it online."});
+     .explanation =
+         "This stream or consumer has no leader, lacks a replica, or makes /healthz of "
+         "a server fail. That may pass within a minute, so check again first. If you "
+         "accept it as broken, the gates no longer wait for its replicas or protect its "
+         "quorum, and natsctl neither backs it up nor keeps it online. A run still stops "
+         "if its replicas differ, or if it loses data."});
 
 const findings::Kind kDeletedMessages(
     {.id = "deleted-messages",

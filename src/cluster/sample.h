@@ -128,8 +128,9 @@ struct StreamBaseline {
   bool has_expiring_consumer = false;  // see ConsumerBaseline::expires
   bool may_have_dead_letters = false;  // see dead_letters.h
   // The messages removed since the start of the run that limits and acknowledgments do not explain.
-  // Only make_later_baseline() sets it.
+  // Only make_later_baseline() sets it, and the next.
   std::uint64_t removed = 0;
+  bool is_in_doubt = false;  // its replicas are not known to be equal
 
   bool operator==(const StreamBaseline&) const = default;
 };

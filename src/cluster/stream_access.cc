@@ -35,18 +35,15 @@ base::Result<base::Json> StreamAccess::info(const RaftGroupView& group) {
   return TRY(api(group))->request(group, "INFO");
 }
 
-base::Result<StreamAccess::Details> StreamAccess::request_details(const GroupReplica& replica,
-                                                                  const std::string& account) {
+base::Result<StreamAccess::Details> StreamAccess::request_details(const std::string& node,
+                                                                  const std::string& id) {
   constexpr auto kTimeout = std::chrono::seconds(20);  // for 100,000 consumers
-  const auto& accounts = replica.sample->jsz.account_details;
-  const auto known = std::ranges::find(accounts, account, &nats::AccountDetail::name);
-  const auto id = known == accounts.end() || known->id.empty() ? account : known->id;
   const auto options = base::Json::object({{"account", id},
                                            {"accounts", true},
                                            {"streams", true},
                                            {"consumer", true},
                                            {"config", true}});
-  const auto jsz = TRY(poller_.request(replica.node, MonitoringEndpoint::jsz, options, kTimeout));
+  const auto jsz = TRY(poller_.request(node, MonitoringEndpoint::jsz, options, kTimeout));
   Details details;
   const auto add = [&](const std::string& stream, const std::string& consumer, const auto& detail) {
     details[{stream, consumer}] =
@@ -67,7 +64,8 @@ base::Result<base::Json> StreamAccess::verified_info(const RaftGroupView& group)
   const auto& replica = group.leader() ? *group.leader() : group.replicas.front();
   const std::pair source(replica.node, group.account);
   std::unique_lock lock(mutex_);
-  if (!details_.contains(source)) details_.emplace(source, request_details(replica, group.account));
+  if (!details_.contains(source))
+    details_.emplace(source, request_details(replica.node, group.account_id()));
   const auto& details = details_.at(source);
   lock.unlock();
   if (!details) return details.error();

@@ -40,7 +40,7 @@ class StreamAccess {
   using Details =
       std::map<std::pair<std::string, std::string>, base::Json>;  // by stream and consumer
 
-  base::Result<Details> request_details(const GroupReplica& replica, const std::string& account);
+  base::Result<Details> request_details(const std::string& node, const std::string& id);
 
   const plan::Plan& plan_;
   const Poller& poller_;

@@ -159,21 +159,6 @@ bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key
          });
 }
 
-bool is_new_in_run(const GateContext& context,
-                   const std::string& key,
-                   const cluster::RaftGroupView& group) {
-  return std::ranges::any_of(context.before, [&](const auto& entry) {
-    const auto& baseline = entry.second.jetstream;
-    if (!baseline) return false;
-    const auto differs = [&](const auto& groups) {
-      const auto at = groups.find(key);
-      return at == groups.end() || at->second.storage != group.storage();
-    };
-    return group.created() > baseline->taken ||
-           (group.consumer.empty() ? differs(baseline->streams) : differs(baseline->consumers));
-  });
-}
-
 const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context) {
   const auto at = context.before.find(cluster::kWholeCluster);
   return at != context.before.end() && at->second.jetstream ? &*at->second.jetstream : nullptr;

@@ -88,12 +88,6 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
 // just created it or is deleting it, or its owner recreates it anyway.
 bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key);
 
-// Returns whether an application has created the group since the run began, or has changed how it is
-// stored. The operator cannot have been asked about its risks.
-bool is_new_in_run(const GateContext& context,
-                   const std::string& key,
-                   const cluster::RaftGroupView& group);
-
 // Returns the baseline of the start of the run; nullptr if there is none.
 const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context);
 

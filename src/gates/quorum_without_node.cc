@@ -165,7 +165,7 @@ bool needs_acceptance(const GateContext& context,
   const bool loses_messages = group.consumer.empty() &&
                               group.storage() == cluster::Storage::one_memory &&
                               group.replicas.front().stream->state.messages > 0;
-  return loses_messages || !is_new_in_run(context, key, group);
+  return loses_messages || !cluster::is_new_since(context.before, key, group);
 }
 
 // Reports the groups of the step's node that have this risk without its acceptance.

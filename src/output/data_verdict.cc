@@ -54,8 +54,11 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
     return fmt::format(": last sequence was {}, now {}", before.last_seq, now.last_seq);
   if (now.removed > 0)
     return fmt::format(": {} deleted or lost", base::count_of(now.removed, "message"));
-  return describe_acceptance(find_accepted_loss(
-      accepted, key, before.storage, before.may_have_dead_letters || now.may_have_dead_letters));
+  const auto* risk = find_accepted_loss(
+      accepted, key, before.storage, before.may_have_dead_letters || now.may_have_dead_letters);
+  return !risk && now.is_in_doubt
+             ? " shows no damage, but could not be compared while it removes messages"
+             : describe_acceptance(risk);
 }
 
 void judge_consumers(DataVerdict& verdict,
@@ -104,6 +107,14 @@ std::optional<DataVerdict> judge_data(const run::RunState& state,
     } else {
       verdict.differences.push_back(fmt::format("stream {}{}", key, difference));
     }
+  }
+  // No running server had the streams of a removed peer at the start.
+  for (const auto& [key, now] : end.streams) {
+    if (start.streams.contains(key) ||
+        !playbook::has_effect(state.steps, playbook::Effect::removes_peers))
+      continue;
+    ++verdict.streams;
+    verdict.differences.push_back(fmt::format("stream {} has come back empty, or is new", key));
   }
   judge_consumers(verdict, state.accepted, start, end);
   verdict.is_verified =

@@ -67,7 +67,11 @@ const std::vector<ActionType>& action_types() {
        .meaning = "moves the streams and consumers of the server that `natsctl replace` names to "
                   "other servers",
        .effect = moves_replicas,
-       .duration = 3s},
+       .duration = 3s,
+       .undo = "cancel-moves"},
+      {.name = "cancel-moves",
+       .meaning = "cancels the moves from that server that have not ended",
+       .effect = moves_replicas},
       {.name = "retire-server",
        .meaning =
            "moves the clients of that server, which must hold no stream, stops it, keeps its "

@@ -33,7 +33,8 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
                                      to_json(stream.first_time),
                                      stream.has_expiring_consumer,
                                      stream.may_have_dead_letters,
-                                     stream.removed});
+                                     stream.removed,
+stream.is_in_doubt});
   Json::Object consumers;
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.emplace_back(name,
@@ -80,7 +81,8 @@ cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
                                .first_time = time_from_json(item(list, 9)),
                                .has_expiring_consumer = item(list, 10).boolean(),
                                .may_have_dead_letters = item(list, 11).boolean(),
-                               .removed = item(list, 12).unsigned_integer()};
+                               .removed = item(list, 12).unsigned_integer(),
+.is_in_doubt = item(list, 13).boolean()};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
     jetstream.consumers[name] = {.ack_floor = item(list, 0).unsigned_integer(),

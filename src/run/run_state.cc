@@ -110,7 +110,9 @@ struct Transition {
     const auto* step = state.find(event.step);
     if (step == nullptr) return take_back(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
-    if (step->type().effect == playbook::Effect::retires_server)  // from now on it must not return
+    // A retired server must not return, and a move that has ended cannot be canceled.
+    if (step->type().effect == playbook::Effect::retires_server ||
+        step->type().effect == playbook::Effect::moves_replicas)
       std::erase(state.undo, step->type().undo);
     if (step->type().effect == playbook::Effect::balances_clients) state.balance = event.text;
     if (step->is_of_member()) advance(step->node);

@@ -119,7 +119,8 @@ class LiveRun {
 
 int print_status(Session& session, LiveRun& live_run) {
   const auto snapshot = with_down_members(session, session.poller->poll_now());
-  const auto damage = cluster::to_findings(cluster::find_lasting_damages(*session.poller));
+  const auto comparison = cluster::compare_streams(*session.poller);
+  const auto damage = cluster::to_findings({.damages = comparison.damages});
   const auto servers = shown_servers(session, snapshot);
   const auto drains = drains_of(session, snapshot);
   const auto wait = live_run.describe_wait();

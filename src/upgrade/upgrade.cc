@@ -7,6 +7,7 @@
 #include "checks/jetstream_checks.h"
 #include "cluster/gone_peers.h"
 #include "cluster/snapshot_summary.h"
+#include "cluster/damage.h"
 #include "output/overview.h"
 #include "plan/plan_reader.h"
 #include "plan/temp_node.h"
@@ -99,7 +100,14 @@ int report_nothing_to_repair(const Session& session, const Review& review) {
   const auto& settings = session.settings;
   if (settings.output != output::Output::text)
     return print_verdict(settings, review.findings, session.plan.policy.accept);
-  output::print_line("nothing to repair: no replica lacks messages, and no peer is gone");
+  constexpr std::size_t kMaxNames = 3;
+  std::vector<std::string> unknown;
+  for (const auto& finding : findings::with_id(review.findings, cluster::kStreamNotCompared.id))
+    unknown.push_back(finding.subject);
+  output::print_line(unknown.empty()
+                         ? "nothing to repair: no replica lacks messages, and no peer is gone"
+                         : "no damage found, but these streams could not be compared: " +
+                               base::first_few(unknown, kMaxNames));
   return run::kSuccess;
 }
 

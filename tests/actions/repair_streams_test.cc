@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/repair_streams.h"
+#include "actions/common/replica_readings.h"
 
 #include <doctest/doctest.h>
 

@@ -28,6 +28,12 @@ struct SingleReplica {
     auto now = fixture.now();
     for (const auto& [node, version] : versions)
       now.nodes.at(node).varz->version = version;
+    for (auto& [node, sample] : now.nodes) {
+      if (sample.varz && max_ha_assets > 0)
+        sample.varz->jetstream = *base::Json::parse(fmt::format(
+            R"({{"config": {{}}, "limits": {{"max_ha_assets": {}}}, "stats": {{"ha_assets": 1}}}})",
+            max_ha_assets));
+    }
     for (const auto& [node, zone] : zones)
       now.nodes.at(node).varz->tags = {zone};
     const auto candidates = cluster::replication_candidates(fixture.plan, now);
@@ -38,6 +44,7 @@ struct SingleReplica {
   JetStreamFixture fixture{
       FakeStream{.copies = {"D"}, .leader = "D", .replicas = 1, .consumers = {{}}}};
   std::uint64_t space = 1'000'000;
+  int max_ha_assets = 0;
   std::map<std::string, std::string> versions;
   std::map<std::string, std::string> zones;
 };
@@ -67,7 +74,7 @@ TEST_SUITE("streams") {
     CHECK(has(decision([](auto&, auto& stream) {
                 stream.config.placement = *base::Json::parse(R"({"tags":["ssd"]})");
               }),
-              "fewer than three"));
+              "fewer than 3"));
     space = 1000;
     CHECK(decision() == "not enough JetStream disk space on A");
   }
@@ -92,6 +99,36 @@ TEST_SUITE("streams") {
     CHECK(decision() == "kept online");
     zones["D"] = "az:1";
     CHECK(has(decision(), "unique_tag"));
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica, "a stream and its consumers must fit into max_ha_assets") {
+    max_ha_assets = 3;  // with the meta group
+    CHECK(decision() == "kept online");
+    max_ha_assets = 2;
+    CHECK(has(decision(), "max_ha_assets"));
+  }
+
+  TEST_CASE_FIXTURE(SingleReplica, "a move and a repair need the zones of unique_tag, too") {
+    fixture.stream() = {.copies = {"A", "B"}, .replicas = 2};
+    fixture.show([&](const std::string&, nats::Jsz& jsz) {
+      jsz.config.max_storage = space;
+      jsz.config.unique_tag = "az:";
+    });
+    const auto obstacle = [&](const std::string& zone_of_d,
+                              const cluster::ReplicaRequest& request) {
+      auto now = fixture.now();
+      now.nodes.at("A").varz->tags = {"az:1"};
+      now.nodes.at("B").varz->tags = {request.source.empty() ? "az:2" : "!jetstream"};
+      now.nodes.at("D").varz->tags = {zone_of_d};
+      return cluster::Placement(fixture.plan, now)
+          .reserve(cluster::raft_groups(now).begin()->second, request);
+    };
+    for (const auto& request :
+         {cluster::ReplicaRequest{.count = 2, .leaving = "B", .successor = "D"},
+          cluster::ReplicaRequest{.count = 2, .source = "A"}}) {
+      CHECK(obstacle("az:2", request) == "");
+      CHECK(has(obstacle("az:1", request), "unique_tag"));
+    }
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "no stream with consumers is scaled on 2.12.5") {
@@ -135,10 +172,7 @@ TEST_SUITE("streams") {
     fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
     CHECK(has(decision(), "acknowledged messages again"));
     versions["D"] = "2.9.16";
-    CHECK(decision([](auto&, auto& one) {
-            one.config.num_replicas = 2;
-            one.consumer_detail.front().config.num_replicas = 1;
-          }) == "kept online");
+    CHECK_FALSE(has(decision(), "acknowledged messages again"));
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "a stream is not scaled up if a crash would then damage it") {
@@ -153,7 +187,7 @@ TEST_SUITE("streams") {
       versions["D"] = release;
       CHECK(has(decision(), "a crash"));
       CHECK(decision([](auto&, auto& one) { one.config.storage = "memory"; }) == "kept online");
-      CHECK(decision([](auto&, auto& one) { one.config.num_replicas = 2; }) == "kept online");
+      CHECK(has(decision([](auto&, auto& one) { one.config.num_replicas = 2; }), "a crash"));
     }
   }
 

@@ -1,1 +1,1 @@
-tests(cluster_tests DEPENDS net cluster test_support)
+tests(cluster_tests DEPENDS net platform cluster test_support)

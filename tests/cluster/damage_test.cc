@@ -15,6 +15,7 @@ struct Replicas {
   support::FakeCluster cluster{{"A", "B", "D"}, "C"};
   support::FakeJetStream jetstream;
   support::FakeClock clock;
+  base::WallTime time_of_servers;
   std::function<void(nats::StreamDetail&)> configure = [](nats::StreamDetail&) {};
 
   // One poll, with the states of A, B and D.
@@ -22,6 +23,7 @@ struct Replicas {
     jetstream.show(cluster, [&](const std::string& node, nats::Jsz& jsz) {
       auto& stream = jsz.account_details.at(0).stream_detail.at(0);
       stream.state = states.at(std::string("ABD").find(node));
+      jsz.now = time_of_servers;
       configure(stream);
     });
   }
@@ -32,7 +34,7 @@ struct Replicas {
   }
 
   std::optional<cluster::Damage> damage() {
-    const auto all = cluster::find_damages(cluster.snapshot(clock.now()));
+    const auto all = cluster::compare_streams(cluster.snapshot(clock.now())).damages;
     return all.empty() ? std::nullopt : std::optional(all.at("APP > ORDERS"));
   }
 
@@ -92,7 +94,15 @@ TEST_SUITE("cluster: damage") {
   }
 
   TEST_CASE_FIXTURE(Replicas, "a server whose clock expires messages earlier is not damaged") {
-    configure = [](auto& stream) { stream.config.max_age = std::chrono::hours(1); };
+    configure = [](auto& stream) {
+      stream.config.max_age = std::chrono::hours(1);
+      stream.state.first_ts =
+          stream.state.first_seq == 1 ? "2026-01-01T11:00:00Z" : "2026-01-01T11:00:05Z";
+    };
+    time_of_servers = *base::parse_time("2026-01-01T11:30:00Z");
+    poll_twice({state(600, 600), state(600, 600), state(550, 600, 51)});
+    CHECK(lacking() == Lacking{{"D", 50}});
+    time_of_servers = *base::parse_time("2026-01-01T12:00:00Z");
     poll_twice({state(600, 600), state(600, 600), state(550, 600, 51)});
     CHECK_FALSE(damage());
     poll_twice({state(600, 600), state(600, 600), state(550, 600)});
@@ -105,13 +115,50 @@ TEST_SUITE("cluster: damage") {
       CAPTURE(retention);
       configure = [&](auto& stream) {
         stream.config.retention = retention;
-        stream.consumer_detail = {{.name = "DUR", .delivered = {400, 400}, .num_pending = 200}};
+        stream.consumer_detail = {
+            {.name = "DUR", .delivered = {400, 400}, .ack_floor = {400, 400}, .num_pending = 200}};
       };
       poll_twice({state(200, 600, 401), state(600, 600), state(350, 600, 251)});
       CHECK_FALSE(damage());
       poll_twice({state(70, 600, 401), state(200, 600, 401), state(200, 600, 401)});
       CHECK(lacking() == Lacking{{"A", 130}});
     }
+  }
+
+  TEST_CASE_FIXTURE(Replicas, "a replica that has stopped is damaged while its leader goes on") {
+    poll({state(240, 240), state(240, 240), state(78, 78)});
+    poll({state(250, 250), state(249, 249), state(78, 78)});
+    REQUIRE(damage());
+    CHECK(damage()->truncated == std::set<std::string>{"D"});
+  }
+
+  TEST_CASE_FIXTURE(Replicas, "counters that neither agree nor contradict are unknown") {
+    const auto unknown = [&] {
+      return cluster::compare_streams(cluster.snapshot(clock.now())).unknown;
+    };
+    poll_twice({state(600, 600), state(600, 600), state(600, 600)});
+    CHECK(unknown().empty());
+    configure = [](auto& stream) { stream.config.allow_msg_ttl = true; };
+    poll_twice({state(600, 600), state(600, 600), state(470, 600)});
+    CHECK_FALSE(damage());
+    CHECK(unknown().at("APP > ORDERS").replicas.at("D") == cluster::Verdict::unknown);
+    const auto found = cluster::to_findings({.unknown = unknown()});
+    CHECK(found.at(0).id == "stream-not-compared");
+    CHECK(findings::blocking(found, {}).empty());
+  }
+
+  TEST_CASE("a loss is accepted only with its number") {
+    const auto accepts = [](const std::string& entry) {
+      return cluster::accepts_dropping({{entry}}, "APP/ORDERS", 20);
+    };
+    CHECK(accepts(findings::entry_for(cluster::dropped_messages("APP/ORDERS", "A", 20))));
+    CHECK(accepts("repair-drops-messages:ORDERS/21"));
+    for (const auto* entry : {"repair-drops-messages",
+                              "repair-drops-messages:APP/ORDERS",
+                              "repair-drops-messages:APP/ORDERS/10",
+                              "repair-drops-messages:APP/LOGS/20",
+                              "stream-damaged:APP/ORDERS/20"})
+      CHECK_FALSE_MESSAGE(accepts(entry), entry);
   }
 
   TEST_CASE_FIXTURE(Replicas, "messages that only a minority has may be too many") {

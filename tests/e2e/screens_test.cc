@@ -82,7 +82,7 @@ TEST_SUITE("e2e: screens") {
     {
       e2e::JetStreamClient client(base::split(testbed.urls(), ','));
       client.make_stream("ORDERS", 3);
-      client.make_stream("LOGS", 2);
+      client.make_stream("LOGS", 1, R"({"storage":"memory"})");
     }
     auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
     upgrade.expect("[y/N]");

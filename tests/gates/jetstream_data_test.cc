@@ -111,7 +111,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     leader.jetstream_before = earlier_sample("A", 800, started - std::chrono::milliseconds(400));
     leader.jetstream_earlier = {earlier_sample("A", 500, started - std::chrono::seconds(3)),
                                 earlier_sample("A", 100, started - std::chrono::seconds(9))};
+    seen.nodes["B"].jetstream = earlier_sample("B", 900, started);
     const auto evaluate = [&](std::uint64_t last) {
+      seen.nodes["D"].jetstream_before =
+          earlier_sample("D", last, started - std::chrono::seconds(4));
       seen.nodes["D"].jetstream = earlier_sample("D", last, started - std::chrono::seconds(2));
       seen.nodes["D"].jetstream_interval = std::chrono::seconds(2);
       return gates::all_met(

@@ -174,11 +174,11 @@ TEST_SUITE("kubernetes: setups") {
       auto& client = *clients.emplace_back(shop.connect(auth));
       ask_jetstream(client,
                     "$JS.API.STREAM.CREATE.JOBS",
-                    R"({"name":"JOBS","subjects":["jobs"],"num_replicas":2})");
+                    R"({"name":"JOBS","subjects":["jobs"],"storage":"memory"})");
       ask_jetstream(client, "jobs", "one");
     }
 
-    // Without a login and a CA. The streams have two replicas, and the run accepts no risk for them.
+    // Without a login and a CA. The streams have one replica in memory, and the run accepts no risk for them.
     const auto done = shop.upgrade();
     INFO(done.text);
     REQUIRE(done.exit_code == 0);

@@ -23,7 +23,7 @@ namespace {
 
 constexpr const char* kAllButSsh = "23-32767";
 
-// Three hosts with JetStream and logins. Their stream has two replicas.
+// Three hosts with JetStream and logins. Their stream has one replica, in memory.
 struct FirewalledHosts {
   FirewalledHosts() {
     for (const auto& host : names) {
@@ -58,7 +58,7 @@ install -d -o nats -g nats /var/lib/nats; systemctl enable --now nats-server)",
     const auto client = net::NatsConnection::open(settings);
     if (!client) return false;
     const auto response = (*client)->request("$JS.API.STREAM.CREATE.ORDERS",
-                                             R"({"name":"ORDERS","num_replicas":2})",
+                                             R"({"name":"ORDERS","storage":"memory"})",
                                              std::chrono::seconds(2));
     return response && response->data.find("\"error\"") == std::string::npos;
   }

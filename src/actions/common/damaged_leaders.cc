@@ -39,7 +39,7 @@ std::optional<cluster::Damage> accepted_damage(const Context& context,
   const auto& stream = groups.at(group.stream_key());
   if (!context.plan.policy.accept.covers(cluster::kStreamDamaged.id, stream.path()))
     return std::nullopt;
-  return cluster::find_damage(now, stream);
+  return cluster::judge(now, groups, stream, {&context.plan.policy.accept, &context.before}).damage;
 }
 
 base::Result<void> avoid_damaged_leaders(Context& context) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
-#include "cluster/damage.h"
+#include "cluster/judge.h"
 
 #include <optional>
 

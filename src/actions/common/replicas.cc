@@ -387,7 +387,7 @@ Result<Failures> transfer_leaders(Context& context,
       return Error(ErrorCode::invalid, "the replica on " + node + " may be damaged");
     elections.observe(group);
     auto truncated =
-        cluster::find_damage(jetstream.samples, group).value_or(cluster::Damage()).truncated;
+        cluster::judge(jetstream.samples, *jetstream.groups, group).damage.value_or(cluster::Damage()).truncated;
     truncated.erase(node);
     TRY(check_replicas_current(jetstream, group.key(), truncated));
     const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/scaling.h"
 
+#include "actions/common/replica_readings.h"
 #include "actions/common/replicas.h"
 #include "cluster/replication.h"
-#include "cluster/restart_risks.h"
-#include "findings/acceptances.h"
-#include "gates/conditions.h"
+#include "gates/condition.h"
 #include "playbook/forecast.h"
 
 #include <algorithm>
@@ -126,35 +125,16 @@ Result<void> check_no_member_is_down(Context& context) {
   return {};
 }
 
-}  // namespace
-
-Result<Failures> find_damaged(Context& context, const GroupKeys& keys) {
-  if (keys.empty()) return Failures();
-  auto plan = context.plan;
-  plan.policy.accept.revoke(cluster::kStreamDamaged.id);
-  Failures failures;
-  const auto are_equal = [&]() -> Result<bool> {
-    const auto now = TRY(poll_all_streams(context));
-    std::set<std::string> risks;
-    for (const auto& result :
-         gates::evaluate({"streams-caught-up"},
-                         {plan, context.step, now, context.before, context.clock.now()})) {
-      if (result.is_lasting || result.is_damage)
-        risks.insert(result.risks.begin(), result.risks.end());
-    }
-    failures.clear();
-    for (const auto& key : keys) {
-      const auto& original = context.scaled.at(key);
-      if (original.has_grown() && risks.contains(findings::entry_for(
-                                      cluster::kStreamDamaged.at(original.group.path(), {}))))
-        failures[key] = "its replicas differ";
-    }
-    return failures.empty();
-  };
-  TRY(context.wait_until({"comparing the replicas", gates::kPatience, std::chrono::seconds(1)},
-                         are_equal));
-  return failures;
+// Scaling these down drops the replicas that the run has added.
+Result<Failures> compare_grown_streams(Context& context) {
+  std::map<std::string, std::string> survivors;
+  for (const auto& [key, original] : context.scaled) {
+    if (original.has_grown() && original.group.consumer.empty()) survivors[key] = original.leader;
+  }
+  return find_differing_streams(context, survivors, gates::kPatience);
 }
+
+}  // namespace
 
 // Scaling down drops the messages in flight, but the leader keeps counting them until it has stored
 // as many others. If it is scaled up before that, it resets its Raft state in the middle of the copy,
@@ -248,7 +228,7 @@ Result<Failures> restore_groups(Context& context) {
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty())
     return Error(ErrorCode::refused, std::move(obstacle));
   forget_changed_groups(context, now);
-  auto failures = TRY(find_damaged(context, keys_of(context.scaled)));
+  auto failures = TRY(compare_grown_streams(context));
   const auto remaining = [&] { return without_failed(context, keys_of(context.scaled), failures); };
   note_failures(
       context, "not on its previous server", TRY(return_leaders(context, remaining(), now)));

@@ -24,10 +24,6 @@ base::Result<Failures> scale_groups(Context& context,
                                     const GroupKeys& keys,
                                     base::nanoseconds timeout);
 
-// Returns those of the streams that were scaled up and whose replicas differ for gates::kPatience, also
-// if that is accepted. It does not tell which replica is good.
-base::Result<Failures> find_damaged(Context& context, const GroupKeys& keys);
-
 // Call it between scaling a stream down and up. Waits ten seconds, in which most publishers retry.
 base::Result<void> wait_for_publishers(Context& context);
 

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/placement.h"
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "rules/changes.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+// Source: nats-server server/jetstream_cluster.go, jsExcludePlacement.
+constexpr const char* kTagWithoutStreams = "!jetstream";
+
+using Releases = std::set<std::string>;
+
+bool one_has(const Releases& releases, const rules::Change& change) {
+  return std::ranges::any_of(releases, [&](const auto& one) { return change.is_in(one); });
+}
+
+bool one_lacks(const Releases& releases, const rules::Change& change) {
+  return std::ranges::any_of(releases, [&](const auto& one) { return change.is_missing_in(one); });
+}
+
+// Returns whether one release has the first change, and not yet the second.
+bool one_is_between(const Releases& releases,
+                    const rules::Change& first,
+                    const rules::Change& second) {
+  return std::ranges::any_of(
+      releases, [&](const auto& one) { return first.is_in(one) && second.is_missing_in(one); });
+}
+
+Releases running_releases(const Snapshot& now) {
+  Releases releases;
+  for (const auto& [node, sample] : now.nodes) {
+    if (has_jetstream(sample)) releases.insert(sample.varz->version);
+  }
+  return releases;
+}
+
+bool recovers_earlier_replica_count(const Releases& releases) {
+  return one_lacks(releases, rules::kSnapshotAfterUpdate) ||
+         one_is_between(
+             releases, rules::kNoSnapshotAfterUpdate211, rules::kRecoversFinalCount211) ||
+         one_is_between(releases, rules::kNoSnapshotAfterUpdate212, rules::kRecoversFinalCount212);
+}
+
+// Returns the bytes that the servers count for a replica when they place it.
+std::uint64_t reserved_by(const nats::StreamSettings& stream) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(stream.max_bytes, 0));
+}
+
+std::uint64_t reserved_on(const nats::Jsz& jsz, const std::string& storage) {
+  std::uint64_t bytes = 0;
+  for (const auto& account : jsz.account_details) {
+    for (const auto& stream : account.stream_detail)
+      bytes += stream.config.storage == storage ? reserved_by(stream.config) : 0;
+  }
+  return bytes;
+}
+
+bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream) {
+  const auto& tags = sample.varz->tags;
+  return !base::contains(tags, kTagWithoutStreams) &&
+         std::ranges::all_of(stream.placement["tags"].texts(), [&](const std::string& tag) {
+           return base::contains(tags, base::lower(tag));
+         });
+}
+
+bool remains(const std::string& holder, const ReplicaRequest& request) {
+  return holder != request.leaving && (request.source.empty() || holder == request.source);
+}
+
+const nats::StreamDetail& detail_of(const RaftGroupView& group) {
+  return *group.replicas.front().stream;
+}
+
+}  // namespace
+
+Placement::Placement(const plan::Plan& plan, const Snapshot& now, const Baseline& before)
+    : plan_(plan), now_(now), running_(running_releases(now)), during_run_(running_) {
+  during_run_.insert(plan.release.version);
+  for (const auto& [node, baseline] : before)
+    during_run_.insert(baseline.version);
+  for (const auto& [key, group] : raft_groups(now)) {
+    if (!group.consumer.empty()) continue;
+    room_for(group).reserved_by_account[group.account] +=
+        reserved_by(detail_of(group).config) *
+        static_cast<std::uint64_t>(group.expected_replicas());
+  }
+}
+
+std::string Placement::find_defect(const RaftGroupView& group, int replicas) const {
+  const auto& stream = detail_of(group);
+  const auto of_consumer = [&](const nats::ConsumerDetail& consumer) -> std::string {
+    const auto& config = consumer.config;
+    if (config.durable_name.empty()) return {};
+    if ((config.mem_storage || stream.config.storage == "memory") &&
+        one_lacks(during_run_, rules::kMemoryConsumerCatchesUp))
+      return "with 2.9, a restarted replica of a consumer in memory does not catch up";
+    if (std::min(replicas, nats::replicas_of(config, stream.config)) == 1 &&
+        one_lacks(running_, rules::kScaledConsumerReplicates))
+      return "before 2.9.16, a consumer that is scaled up delivers acknowledged messages again";
+    return {};
+  };
+  if (const auto* consumer = group.replicas.front().consumer) return of_consumer(*consumer);
+  // Seen in three rollbacks from 2.10.29 to 2.9.25, whose plan still has the release of the upgrade.
+  if (stream.config.max_msgs_per_subject > 0 && one_has(running_, rules::kBinaryStreamSnapshots) &&
+      one_lacks(during_run_, rules::kBinaryStreamSnapshots))
+    return "on 2.9, the additional replica of a bucket may never catch up with a newer leader";
+  // See the compatibility rule raft-delete-range.
+  if (!stream.config.mirror.is_null() && one_lacks(during_run_, rules::kReadsDeleteRanges) &&
+      one_has(during_run_, rules::kWritesDeleteRanges))
+    return "a mirror with a replica on 2.15 can make servers before 2.14 panic";
+  for (const auto& replica : group.replicas) {
+    for (const auto& consumer : replica.stream->consumer_detail) {
+      if (one_is_between(during_run_, rules::kAsyncMetaSnapshots, rules::kSnapshotsKeepConsumers))
+        return "2.12.5 can lose the consumers of a stream that is scaled";
+      if (auto defect = of_consumer(consumer); !defect.empty()) return defect;
+    }
+  }
+  // A single replica in memory is still scaled, since it would be lost.
+  if ((replicas == 1 && stream.config.storage == "memory") ||
+      !recovers_earlier_replica_count(running_))
+    return {};
+  // A single replica leads without an election.
+  return replicas == 1 ? "on the running release, a crash after scaling up gives it two leaders"
+                       : "on the running release, a crash after scaling up can remove a replica";
+}
+
+std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest& request) {
+  Servers holders;
+  const bool is_stream = group.consumer.empty();
+  for (const auto& replica : group.replicas) {
+    if (remains(replica.node, request)) holders.push_back(&now_.nodes.at(replica.node));
+  }
+  const auto added = request.count - group.expected_replicas() + (request.leaving.empty() ? 0 : 1);
+  const auto takers = find_takers(group, request);
+  if (is_stream &&
+      std::ssize(takers) < std::max(added, request.count - static_cast<int>(holders.size()))) {
+    return request.successor.empty() || group.replica_on(request.successor)
+               ? fmt::format("fewer than {} JetStream servers of the cluster match the placement",
+                             request.count)
+               : request.successor + " lacks its placement tags";
+  }
+  // Only a replicated group counts as a Raft group, so a single replica becomes one where it is, too.
+  auto growing = request.count > 1 && added > 0 ? takers : Servers();
+  if (request.count > 1 && group.expected_replicas() == 1)
+    growing.insert(growing.end(), holders.begin(), holders.end());
+  const auto& consumers = detail_of(group).consumer_detail;
+  const auto follows = [](const auto& consumer) { return consumer.config.num_replicas == 0; };
+  const std::int64_t groups = 1 + (is_stream ? std::ranges::count_if(consumers, follows) : 0);
+  auto obstacle = check_raft_groups(growing, groups);
+  holders.insert(holders.end(), takers.begin(), takers.end());
+  if (is_stream && obstacle.empty()) obstacle = check_zones(group, request, holders);
+  if (is_stream && added > 0) {
+    if (obstacle.empty()) obstacle = check_space(group, takers);
+    if (obstacle.empty()) obstacle = check_account(group, request, added);
+    if (obstacle.empty()) obstacle = reserve_max_bytes(group, takers, added);
+  }
+  if (!obstacle.empty()) return obstacle;
+  for (const auto* server : growing)
+    added_groups_[server->node] += groups;
+  if (!is_stream || added <= 0) return {};
+  auto& room = room_for(group);
+  const auto& detail = detail_of(group);
+  for (const auto* server : takers)
+    room.added_by_server[server->node] += detail.state.bytes;
+  if (!request.leaving.empty()) return {};  // the account gets the room back
+  room.added_by_account[group.account] += detail.state.bytes * static_cast<std::uint64_t>(added);
+  room.reserved_by_account[group.account] +=
+      reserved_by(detail.config) * static_cast<std::uint64_t>(added);
+  return {};
+}
+
+Placement::Servers Placement::find_takers(const RaftGroupView& group,
+                                          const ReplicaRequest& request) const {
+  const auto& cluster = plan_.cluster_of(group.replicas.front().node);
+  const bool is_for_successor = !request.successor.empty() && !group.replica_on(request.successor);
+  Servers takers;
+  for (const auto& [node, sample] : now_.nodes) {
+    const bool is_free =
+        !group.replica_on(node) || (node != request.leaving && !remains(node, request));
+    if (sample.jetstream && is_clustered(sample) && is_free && plan_.cluster_of(node) == cluster &&
+        (!is_for_successor || node == request.successor) &&
+        has_placement_tags(sample, detail_of(group).config))
+      takers.push_back(&sample);
+  }
+  return takers;
+}
+
+std::string Placement::check_zones(const RaftGroupView& group,
+                                   const ReplicaRequest& request,
+                                   Servers servers) const {
+  const auto prefix = base::lower(group.replicas.front().sample->jsz.config.unique_tag);
+  const auto has_prefix = [&](const std::string& tag) { return tag.starts_with(prefix); };
+  if (prefix.empty() ||
+      std::ranges::any_of(detail_of(group).config.placement["tags"].texts(), has_prefix))
+    return {};
+  std::erase_if(servers, [](const Sample* server) { return !server->varz; });
+  std::set<std::string> zones;
+  for (const auto* server : servers) {
+    const auto& tags = server->varz->tags;
+    if (const auto zone = std::ranges::find_if(tags, has_prefix); zone != tags.end())
+      zones.insert(*zone);
+  }
+  if (std::ssize(zones) >= request.count) return {};
+  return fmt::format("unique_tag needs {} servers with different tags '{}'", request.count, prefix);
+}
+
+// A server that is asked for more refuses the group, and its /healthz fails from then on.
+// Source: nats-server issue 6729.
+std::string Placement::check_raft_groups(const Servers& servers, std::int64_t added) {
+  for (const auto* server : servers) {
+    if (!server->varz) continue;
+    const auto& jetstream = server->varz->jetstream;
+    const auto limit = jetstream["limits"]["max_ha_assets"].integer();
+    const auto used = jetstream["stats"]["ha_assets"].integer() + added_groups_[server->node];
+    if (limit > 0 && used + added > limit)
+      return fmt::format("{} would exceed its max_ha_assets of {}", server->node, limit);
+  }
+  return {};
+}
+
+std::string Placement::check_space(const RaftGroupView& stream, const Servers& takers) {
+  const bool in_memory = stream.is_in_memory();
+  for (const auto* server : takers) {
+    const auto& jsz = server->jetstream->jsz;
+    const auto needed = (in_memory ? jsz.memory : jsz.storage) +
+                        room_for(stream).added_by_server[server->node] +
+                        detail_of(stream).state.bytes;
+    if (!fits_limit(needed, in_memory ? jsz.config.max_memory : jsz.config.max_storage))
+      return fmt::format(
+          "not enough JetStream {} on {}", in_memory ? "memory" : "disk space", server->node);
+  }
+  return {};
+}
+
+// The servers let a stream reserve more than its account has, and then refuse all other changes of that
+// account's streams (observed on 2.10.27).
+std::string Placement::check_account(const RaftGroupView& stream,
+                                     const ReplicaRequest& request,
+                                     int added) {
+  const bool in_memory = stream.is_in_memory();
+  const auto& detail = detail_of(stream);
+  auto& room = room_for(stream);
+  const auto count = static_cast<std::uint64_t>(added);
+  const auto bytes = room.added_by_account[stream.account] + detail.state.bytes * count;
+  // A move keeps the replica count, by which the servers calculate reservations.
+  const auto reserves =
+      reserved_by(detail.config) *
+      static_cast<std::uint64_t>(std::max(0, request.count - stream.expected_replicas()));
+  for (const auto& account : stream.replicas.front().sample->jsz.account_details) {
+    // 0: the account has tiers, whose limits only the JetStream API reports.
+    const auto limit = in_memory ? account.reserved_memory : account.reserved_storage;
+    if (account.name != stream.account || limit == 0) continue;
+    if (!fits_limit((in_memory ? account.memory : account.storage) + bytes, limit) ||
+        (reserves > 0 && room.reserved_by_account[stream.account] + reserves > limit))
+      return fmt::format("further replicas do not fit the account's limit of {}",
+                         base::format_bytes(limit));
+  }
+  return {};
+}
+
+// A server takes a stream only if its max_bytes are not reserved by others.
+std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers takers, int added) {
+  const auto& config = detail_of(stream).config;
+  const auto bytes = reserved_by(config);
+  if (bytes == 0) return {};
+  const bool in_memory = stream.is_in_memory();
+  auto& reserved = room_for(stream).reserved_by_server;
+  std::erase_if(takers, [&](const Sample* server) {
+    const auto& jsz = server->jetstream->jsz;
+    if (!reserved.contains(server->node)) reserved[server->node] = reserved_on(jsz, config.storage);
+    const auto taken = std::max(reserved[server->node], in_memory ? jsz.memory : jsz.storage);
+    return taken + bytes > (in_memory ? jsz.config.max_memory : jsz.config.max_storage);
+  });
+  if (std::ssize(takers) < added)
+    return fmt::format("too few servers can reserve its max_bytes of {}",
+                       base::format_bytes(bytes));
+  std::ranges::sort(takers, {}, [&](const Sample* server) { return reserved[server->node]; });
+  takers.resize(static_cast<std::size_t>(added));
+  for (const auto* server : takers)
+    reserved[server->node] += bytes;
+  return {};
+}
+
+// See the compatibility rule desired-state.
+std::string scaling_obstacle(const Snapshot& now) {
+  const auto running = running_releases(now);
+  if (!one_lacks(running, rules::kReadsDesiredState) ||
+      !one_has(running, rules::kScalesByDesiredState))
+    return {};
+  return fmt::format("while servers run {}, scaling can leave a stream with two leaders",
+                     base::join({running.begin(), running.end()}, " and "));
+}
+
+bool fits_limit(std::uint64_t bytes, std::uint64_t limit) {
+  return bytes < limit - limit / 10;
+}
+
+}  // namespace cluster
