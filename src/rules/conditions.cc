@@ -195,10 +195,11 @@ Matches consumers_over(const ConditionInput& input) {
 
 // ---- releases
 
-Matches index_is_newer(const ConditionInput& input) {
+Matches store_index(const ConditionInput& input) {
   const auto now = input.rules.milestone_at(input.from).index;
   const auto then = input.rules.milestone_at(input.to).index;
-  return {now > then ? Status::yes : Status::no, {}};
+  const bool matches = input.arguments.front() == "newer" ? now > then : now < then;
+  return {matches ? Status::yes : Status::no, {}};
 }
 
 Matches series(const ConditionInput& input) {
@@ -258,7 +259,9 @@ const std::vector<Condition>& conditions() {
        "some: a replicated stream is a mirror; none: there is none",
        replicated_mirror},
       {"consumers_over", "a stream has more consumers than this", consumers_over},
-      {"store_index", "newer: the store's index has a later version", index_is_newer},
+      {"store_index",
+       "newer: the store's index has a later version; older: an earlier one",
+       store_index},
       {"series",
        "skipped: another series lies between the releases; unknown: "
        "the catalog lacks that of the target",

@@ -582,6 +582,19 @@ incompatibilities:
         when: { store_index: newer, asset_uses: keys_on_disk }
         what: "{to} can revive the purged keys of {matches}."
 
+  - id: keys-after-rollback
+    severity: note
+    why: A rollback would ask you to accept the risk removed-messages.
+    remedy: Purge no keys until you are sure that you keep the new release.
+    explanation: >-
+      natsctl cannot see whether keys were purged. Buckets whose keys are only overwritten or deleted
+      are safe. See removed-messages.
+    source: as for removed-messages
+    rules:
+      - kind: upgrade
+        when: { store_index: older, asset_uses: keys_on_disk }
+        what: "In a rollback, {from} can revive the purged keys of {matches}."
+
   - id: store-index
     severity: note
     why: Its first start takes longer, because it reads all messages again.

@@ -55,6 +55,8 @@ TEST_SUITE("rules: catalog") {
     CHECK(problems(with(cluster("2.14.5", "2.12.15"), bucket)) == Ids{"removed-messages"});
     CHECK(problems(with(cluster("2.12.15", "2.14.5"), expiring)) == Ids{"no-rollback"});
     CHECK(problems(with(cluster("2.12.15", "2.14.5"), bucket)).empty());
+    CHECK(verdict(with(cluster("2.12.15", "2.14.5"), bucket), "keys-after-rollback") != "");
+    CHECK(verdict(with(cluster("2.12.15", "2.14.5"), kStream), "keys-after-rollback") == "");
     CHECK(problems(with(cluster("2.15.1", "2.14.7"), expiring)).empty());
     CHECK(problems(with(cluster("2.14.5", "2.12.15"), kStream)).empty());
   }
