@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-unit judge-samples test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -33,6 +33,18 @@ test: with-tests
 	@tests/support/get-nats-servers
 	@tests/support/get-promtool
 	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
+
+# Only the unit tests, in two minutes.
+test-unit: with-tests
+	@.ci/install-packages test
+	@tests/support/get-nats-servers
+	@tests/support/get-promtool
+	@ctest --preset release -j $$((4 * $$(nproc))) -L unit $(if $(ONLY),-R '$(ONLY)')
+
+# Damages streams on real servers, and records the samples with which the unit tests check the judge of replicas.
+judge-samples: with-tests
+	@tests/support/get-nats-servers
+	@build/tests/cluster/cluster_tests --no-skip -tc='record the samples'
 
 # `make demo` and `make test` of the last commit on a fresh Debian 12 and 13, as an ordinary user. Needs root.
 test-fresh:
@@ -160,8 +172,9 @@ sanitize:
 
 # Generates the references in docs/reference from the tables of natsctl.
 docs: build/build.ninja
-	@cmake --build --preset release --target docs_tests
+	@cmake --build --preset release --target docs_tests cluster_tests
 	@DOCS_UPDATE=1 build/tests/docs/docs_tests
+	@DOCS_UPDATE=1 build/tests/cluster/cluster_tests -tc='the manual lists*'
 
 # Checks formatting and runs static analysis; `make format` fixes the formatting.
 lint:

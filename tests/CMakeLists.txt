@@ -19,7 +19,7 @@ function(tests name)
     return()
   endif()
   # No property may be empty: CMake drops empty arguments when it generates the ctest file.
-  foreach(default IN ITEMS "LABELS=here" "RUN_SERIAL=FALSE" "TIMEOUT=120")
+  foreach(default IN ITEMS "LABELS=${DEFAULT_LABEL}" "RUN_SERIAL=FALSE" "TIMEOUT=120")
     string(REGEX MATCH "^([A-Z_]+)=(.*)$" _ ${default})
     if(NOT T_${CMAKE_MATCH_1})
       set(T_${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
@@ -53,11 +53,13 @@ add_subdirectory(support)
 add_subdirectory(fake_kubectl)
 
 # Unit tests: one directory for each of src/, and one for the broker.
+set(DEFAULT_LABEL unit)
 foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal broker)
   add_subdirectory(${directory})
 endforeach()
 
 # Tests of whole programs.
+set(DEFAULT_LABEL here)
 foreach(directory docs install fuzz protocol faults e2e bench lab containers kubernetes)
   add_subdirectory(${directory})
 endforeach()

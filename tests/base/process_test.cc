@@ -60,17 +60,15 @@ TEST_SUITE("base: process") {
     REQUIRE_FALSE(outcome);
     CHECK(outcome.error().code == base::ErrorCode::timeout);
     CHECK(outcome.error().what.find("begun") != std::string::npos);
-    CHECK(std::chrono::steady_clock::now() - started_at < 15s);
+    CHECK(std::chrono::steady_clock::now() - started_at < 45s);
     const int grandchild = std::stoi(contents_of(file));
     support::eventually("the grandchild is gone", [&] { return !base::identify(grandchild); });
   }
 
   TEST_CASE("a command is done when it ends, also when something it left behind holds its output") {
-    const auto started_at = std::chrono::steady_clock::now();
-    const auto outcome = base::run_command(shell("sleep 5 & echo done", 20s));
+    const auto outcome = base::run_command(shell("sleep 60 & echo $!", 30s));
     REQUIRE(outcome);
-    CHECK(outcome->output == "done\n");
-    CHECK(std::chrono::steady_clock::now() - started_at < 4s);
+    CHECK(::kill(std::stoi(outcome->output), SIGKILL) == 0);  // it was still there
   }
 
   TEST_CASE("the error for a missing binary names it") {

@@ -1,7 +1,6 @@
 # The timeout only ends a test that hangs. A path of several upgrades takes minutes while other tests run.
 tests(e2e_tests DEPENDS upgrade web output run actions cluster probe small_disk test_support libnats TIMEOUT 480
       NO_UNITY access_test.cc configs_test.cc deployments.cc moving_clients_test.cc procedures_test.cc silent_changes_test.cc streams_test.cc)
-set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/timed_tests.cmake)
 
 # The preloaded library that kills natsctl at a journal event.
 add_library(kill_at MODULE preload/kill_at.cc)

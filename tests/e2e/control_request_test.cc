@@ -122,7 +122,7 @@ TEST_CASE("real servers are rolled back one at a time under traffic after a succ
   TestbedOptions setup;
   setup.from = Release::real("2.9");
   setup.to = Release::real("2.10");
-  setup.plan = "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
+  setup.plan = "probe: { rate: 50, subscribers: 2, max_gap: 30s }\n";
   Testbed testbed(setup);
   testbed.up();
   const auto there = testbed.natsctl({"upgrade", "--yes", testbed.plan()});

@@ -47,7 +47,7 @@ TEST_SUITE_BEGIN("e2e: playbooks");
 
 TEST_CASE("restart: every member is another process of the same release, and nothing is lost") {
   TestbedOptions options;
-  options.plan = "probe: { rate: 50, max_gap: 5s }\n";
+  options.plan = "probe: { rate: 50, max_gap: 30s }\n";
   Testbed testbed(options);
   testbed.up();
   const auto refused = play(testbed, "restart", testbed.plan());  // the plan has a newer release

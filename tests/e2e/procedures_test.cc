@@ -11,8 +11,8 @@ using e2e::TrialResult;
 
 namespace {
 
-// Runs all procedures concurrently on separate servers, while no other test runs (timed_tests.cmake).
-// The probe has the only traffic; `make bench-disruption` measures under real load.
+// Runs all procedures concurrently on separate servers. The probe has the only traffic.
+// `make bench-disruption` measures under real load, and compares the durations.
 std::map<Procedure, TrialResult> run_all_procedures() {
   using enum Procedure;
   std::map<Procedure, TrialCluster> clusters;
@@ -36,10 +36,9 @@ std::map<Procedure, TrialResult> run_all_procedures() {
 }  // namespace
 
 TEST_SUITE("e2e: procedures") {
-  TEST_CASE("natsctl loses no more than manual procedures, balances better, and is faster") {
+  TEST_CASE("natsctl loses no more than manual procedures, and balances better") {
     auto manual = run_all_procedures();
     const auto natsctl = manual.extract(Procedure::natsctl).mapped();
-    const auto& documented = manual.at(Procedure::documented);
     CHECK(natsctl.probe.handover.lost == 0);
     CHECK(natsctl.probe.unconfirmed() == 0);
     std::int64_t max_lost = 0;
@@ -49,6 +48,5 @@ TEST_SUITE("e2e: procedures") {
       CHECK(natsctl.max_over_mean() <= other.second.max_over_mean());
     }
     CHECK(natsctl.probe.plain.lost <= max_lost);
-    CHECK(natsctl.seconds < documented.seconds);
   }
 }

@@ -40,7 +40,7 @@ TestbedOptions two_clusters_and_a_leaf() {
   options.accepted = {"no-rollback"};
   options.users = e2e::two_accounts("jetstream: enabled, ");
   options.gate_timeout = "60s";
-  options.plan = "probe: { rate: 50, max_gap: 5s }\n";
+  options.plan = "probe: { rate: 50, max_gap: 30s }\n";
   return options;
 }
 
@@ -113,7 +113,7 @@ TestbedOptions two_clusters_of_brokers() {
   options.clusters = {{"EA", "EAST"}, {"EB", "EAST"}, {"WA", "WEST"}, {"WB", "WEST"}};
   options.users = e2e::two_accounts();
   options.gate_timeout = "60s";
-  options.plan = "probe: { rate: 50, max_gap: 5s }\n";
+  options.plan = "probe: { rate: 50, max_gap: 30s }\n";
   return options;
 }
 

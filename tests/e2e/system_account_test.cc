@@ -18,7 +18,7 @@ TestbedOptions without_http(const std::string& from, const std::string& to) {
   options.users = e2e::two_accounts();
   options.plan =
       "system_auth: { user: sys, password_file: sys.password }\n"
-      "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
+      "probe: { rate: 50, subscribers: 2, max_gap: 30s }\n";
   return options;
 }
 

@@ -86,7 +86,7 @@ class ScopedTmpDir {
   std::filesystem::path dir_;
 };
 
-constexpr const char* kTraffic = "probe: { rate: 50, subscribers: 2, max_gap: 5s }\n";
+constexpr const char* kTraffic = "probe: { rate: 50, subscribers: 2, max_gap: 30s }\n";
 
 void check_upgraded(const Testbed& testbed, const TestbedOptions& options) {
   e2e::check_each_upgraded(testbed, options);

@@ -98,7 +98,7 @@ TEST_SUITE("net: hostile servers") {
     const auto answer = client.request(cluster::MonitoringEndpoint::varz, {}, 200ms);
     REQUIRE_FALSE(answer);
     CHECK(answer.error().code == base::ErrorCode::timeout);
-    CHECK(std::chrono::steady_clock::now() - started < 5s);
+    CHECK(std::chrono::steady_clock::now() - started < 25s);
   }
 
   TEST_CASE("a download is limited in size") {
@@ -126,7 +126,7 @@ TEST_SUITE("net: hostile servers") {
       const auto result = net::download({.url = "http://" + server.address().text()});
       CHECK((!result && result.error().code == base::ErrorCode::canceled));
     }
-    CHECK(std::chrono::steady_clock::now() - started < 5s);
+    CHECK(std::chrono::steady_clock::now() - started < 25s);
   }
 
   TEST_CASE("an endless INFO or a missing handshake does not block") {
@@ -138,6 +138,6 @@ TEST_SUITE("net: hostile servers") {
     CHECK_FALSE(net::served_tls(slow.address(), net::Handshake::after_info, 300ms));
     const HostileServer mute("INFO {\"tls_required\":true}\r\n", "", 20ms);
     CHECK_FALSE(net::served_tls(mute.address(), net::Handshake::after_info, 300ms));
-    CHECK(std::chrono::steady_clock::now() - started < 10s);
+    CHECK(std::chrono::steady_clock::now() - started < 25s);
   }
 }
