@@ -69,12 +69,20 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
   if (remaining.empty()) return std::nullopt;
   auto nodes = remaining;
   if (is_ordered_by(steps, "meta-leader-last")) {
-    std::stable_partition(nodes.begin(), nodes.end(), [&](const std::string& node) {
-      return !view.nodes.at(node).meta_leader;
-    });
+    const bool stays_in_cluster = is_ordered_by(steps, "cluster-by-cluster");
+    for (const auto& node : remaining) {
+      if (!view.nodes.at(node).meta_leader) continue;
+      const auto at = std::ranges::find(nodes, node);
+      const auto end = std::find_if(at, nodes.end(), [&](const std::string& later) {
+        return stays_in_cluster && view.nodes.at(later).cluster != view.nodes.at(node).cluster;
+      });
+      // Leaders of several domains would overtake each other for ever.
+      if (std::all_of(at, end, [&](const auto& one) { return view.nodes.at(one).meta_leader; }))
+        continue;
+      std::rotate(at, at + 1, end);
+      return NewOrder{nodes, node + " is now the JetStream meta leader and is upgraded last"};
+    }
   }
-  if (nodes != remaining)
-    return NewOrder{nodes, nodes.back() + " is now the JetStream meta leader and is upgraded last"};
   if (is_ordered_by(steps, "fewest-clients-first") && put_fewest_clients_first(nodes, view))
     return NewOrder{nodes, nodes.front() + " now has the fewest clients and is upgraded next"};
   return std::nullopt;

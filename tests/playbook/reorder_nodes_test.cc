@@ -54,6 +54,15 @@ TEST_SUITE("playbook: reordering nodes") {
     CHECK_FALSE(playbook::reorder_remaining(upgrade(), {}, led_by("none")));
   }
 
+  TEST_CASE("the meta leader of a hub stays before the servers of its leaf cluster") {
+    const auto steps = upgrade({"cluster-by-cluster", "meta-leader-last"});
+    auto view = led_by("A");
+    view.nodes["D"].cluster = "leaf";
+    view.nodes["D"].meta_leader = true;
+    CHECK(playbook::reorder_remaining(steps, {}, view).value().nodes == Names{"B", "A", "D"});
+    CHECK_FALSE(playbook::reorder_remaining(steps, {"B"}, view));
+  }
+
   TEST_CASE("an order without the meta leader criterion stays as compiled") {
     CHECK_FALSE(playbook::reorder_remaining(upgrade({"fewest-clients-first"}), {}, led_by("A")));
     CHECK_FALSE(
