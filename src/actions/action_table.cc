@@ -16,7 +16,7 @@ const std::vector<Action>& action_table() {
                                             remove_peers(),
                                             repair_streams(),
                                             move_streams(),
-cancel_moves(),
+                                            cancel_moves(),
                                             retire_server(),
                                             reinstate_server(),
                                             wait_for_gate(),

@@ -25,7 +25,8 @@ using cluster::kOnlineReplicas;
 constexpr const char* kNotOnline = "not kept online";
 constexpr const char* kIncompleteCopy = "a new replica lacks messages";
 constexpr const char* kNotRestored = "replica count not restored";
-constexpr auto kCopyPatience = std::chrono::seconds(5);  // a copy that is current may still be writing
+constexpr auto kCopyPatience =
+    std::chrono::seconds(5);  // a copy that is current may still be writing
 
 // ---- restore-replicas
 
@@ -108,10 +109,11 @@ Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& strea
   Failures failures;
   if (streams.empty()) return failures;
   base::report_progress("comparing the replicas");
-  const auto comparison = cluster::compare_streams(context.poller,
-                                                   {&context.plan.policy.accept, &context.before},
-                                                   kCopyPatience,
-                                                   [&](const auto& key) { return streams.contains(key); });
+  const auto comparison =
+      cluster::compare_streams(context.poller,
+                               {&context.plan.policy.accept, &context.before},
+                               kCopyPatience,
+                               [&](const auto& key) { return streams.contains(key); });
   for (const auto& [key, damage] : comparison.damages)
     failures[key] = kIncompleteCopy;
   return failures;

@@ -8,8 +8,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "gates/conditions.h"
-#include "playbook/repair.h"
-#include "playbook/replacement.h"
+#include "playbook/operation_type.h"
 
 #include <algorithm>
 
@@ -88,11 +87,13 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
                            "no-consumer-state-lost",
                            "sources-followed"},
                           context.step);
-  // A repair restarts nothing, and brings back messages that a damaged leader lacked at its start.
-  if (context.steps != nullptr && playbook::is_repair(*context.steps)) return results;
-  for (auto& result : evaluate({"no-stream-data-lost"}, context.step))
-    results.push_back(std::move(result));
-  if (playbook::replacement_of(context.step)) return results;
+  const auto& operation =
+      playbook::operation_of(context.steps ? *context.steps : playbook::Steps());
+  if (!operation.restores_messages) {
+    for (auto& result : evaluate({"no-stream-data-lost"}, context.step))
+      results.push_back(std::move(result));
+  }
+  if (!operation.takes_turns) return results;
   for (auto& result : evaluate({"on-target-version"}, context.step))
     results.push_back(std::move(result));
   for (const auto& node : context.plan.nodes) {

@@ -51,8 +51,7 @@ class StreamRebuilder {
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
     if (!groups.contains(stream_.key())) return {};
-    const auto readings =
-        TRY(read_replicas(context_, groups.at(stream_.key()), good_));
+    const auto readings = TRY(read_replicas(context_, groups.at(stream_.key()), good_));
     if (auto equal = check_equal(readings); !equal)
       return Error(ErrorCode::protocol, "its replicas still differ: " + equal.error().what);
     return require_success(ensure_flow(context_, keys));
@@ -175,11 +174,14 @@ Result<void> check_named_replica(Context& context,
                                  const cluster::Damage& damage) {
   auto dropped = find_dropped(TRY(read_replicas(context, stream, named, damage.truncated)));
   // The readings do not show what follows the end of a replica.
-  if (damage.lacking.contains(named)) dropped.count = std::max(dropped.count, damage.lacking.at(named));
+  if (damage.lacking.contains(named))
+    dropped.count = std::max(dropped.count, damage.lacking.at(named));
   const auto path = stream.path();
-  if (dropped.count == 0 || cluster::accepts_dropping(context.plan.policy.accept, path, dropped.count))
+  if (dropped.count == 0 ||
+      cluster::accepts_dropping(context.plan.policy.accept, path, dropped.count))
     return {};
-  return findings::refusal({cluster::dropped_messages(path, named, dropped.count, dropped.description)}, {});
+  return findings::refusal(
+      {cluster::dropped_messages(path, named, dropped.count, dropped.description)}, {});
 }
 
 Result<void> repair_damaged_streams(Context& context) {

@@ -43,7 +43,8 @@ Result<base::Json> request_move(const Context& context,
   auto* system = context.poller.system();
   if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
   return system->request(
-      fmt::format("$JS.API.ACCOUNT.STREAM.{}.{}.{}", verb, stream.account_id(), stream.stream), payload);
+      fmt::format("$JS.API.ACCOUNT.STREAM.{}.{}.{}", verb, stream.account_id(), stream.stream),
+      payload);
 }
 
 class Evacuation {
@@ -126,17 +127,21 @@ class Evacuation {
     return std::ssize(stream.replicas) > stream.expected_replicas();
   }
 
-  void request_if_due(const cluster::Snapshot& now, const cluster::RaftGroups& groups, const cluster::RaftGroupView& stream) {
+  void request_if_due(const cluster::Snapshot& now,
+                      const cluster::RaftGroups& groups,
+                      const cluster::RaftGroupView& stream) {
     const auto time = context_.clock.now();
     const auto [last, is_first] = requested_.try_emplace(stream.key(), time - kRepeatAfter);
     if (is_moving(stream) || !stream.replica_on(server_) || time - last->second < kRepeatAfter)
       return;
-    if (const auto damage = cluster::judge(now, groups, stream).damage; damage || !stream.leader()) {
+    if (const auto damage = cluster::judge(now, groups, stream).damage;
+        damage || !stream.leader()) {
       refusal_ = stream.path() + (damage ? ": " + damage->describe() : " has no leader");
       return;
     }
     last->second = time;
-    const auto moved = request_move(context_, "MOVE", stream, base::Json::object({{"server", server_}}));
+    const auto moved =
+        request_move(context_, "MOVE", stream, base::Json::object({{"server", server_}}));
     if (!moved) refusal_ = stream.path() + ": " + moved.error().what;
   }
 
@@ -192,15 +197,17 @@ Result<void> cancel_all_moves(Context& context) {
       if (std::ssize(own->replicas()) >= stream.expected_replicas()) {
         const auto requested = request_move(context, "CANCEL_MOVE", stream);
         if (requested) canceled.insert(key);
-        result = requested ? Error(ErrorCode::timeout, "it is still being moved").in(stream.path())
-                           : Error(requested.error()).in("cannot cancel the move of " + stream.path());
+        result = requested
+                     ? Error(ErrorCode::timeout, "it is still being moved").in(stream.path())
+                     : Error(requested.error()).in("cannot cancel the move of " + stream.path());
       } else if (canceled.contains(key) && !stream.leader()) {
         result = Error(ErrorCode::timeout, stream.path() + " has no leader");
       }
     }
     return result;
   }));
-  if (!canceled.empty()) context.add_note(fmt::format("{} stays on {}", name_groups(canceled), server));
+  if (!canceled.empty())
+    context.add_note(fmt::format("{} stays on {}", name_groups(canceled), server));
   return {};
 }
 

@@ -11,7 +11,7 @@ namespace actions {
 namespace {
 
 base::Result<void> repeat_checks(Context& context) {
-  auto plan = context.plan;
+  const auto& plan = context.plan;
   const auto found = checks::check_before_run(plan,
                                               context.steps ? *context.steps : playbook::Steps(),
                                               context.poller.poll_now(),

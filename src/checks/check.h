@@ -7,6 +7,7 @@
 #include "findings/finding.h"
 #include "plan/plan.h"
 #include "platform/executor.h"
+#include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "playbook/step.h"
 
@@ -24,15 +25,7 @@
 // reports that.
 namespace checks {
 
-// When checks run.
-enum class Occasion {
-  before_run,          // `check`, `upgrade` and `rehearse`
-  before_path,         // for each further release on the path of an upgrade
-  before_node,         // directly before a node is changed, which may be days later
-  before_rollback,     // `rollback`
-  before_repair,       // instead of before_run, if the steps are those of `repair`
-  before_replacement,  // likewise for `replace`
-};
+using playbook::Occasion;
 
 // All that a check may look at. It is collected once for all checks.
 struct Input {

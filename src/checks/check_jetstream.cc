@@ -7,6 +7,7 @@
 #include "cluster/dependence.h"
 #include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
+#include "playbook/repair.h"
 #include "playbook/replacement.h"
 
 #include <algorithm>
@@ -98,11 +99,12 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
     // Source: nats-server PR 8464
     if (group.expected_replicas() > 1 && group.storage() != cluster::Storage::replicated) {
       if (group.consumer.empty() && is_restarted(input, group.replicas.front().node))
-        found.push_back(cluster::kStoreLost.at(
-            group.path(),
-            fmt::format("It has {} replicas on a server without a cluster, whose next start will not load it.",
-                        group.expected_replicas()),
-            "Give it one replica."));
+        found.push_back(
+            cluster::kStoreLost.at(group.path(),
+                                   fmt::format("It has {} replicas on a server without a cluster, "
+                                               "whose next start will not load it.",
+                                               group.expected_replicas()),
+                                   "Give it one replica."));
     } else if (!leader) {
       found.push_back(
           cluster::kStreamUnhealthy.at(group.path(),
@@ -128,15 +130,21 @@ findings::Findings check_jetstream(const Input& input) {
           node, "The state of its JetStream is unknown: " + sample.error + ".", "Check again."));
   }
   if (!found.empty()) return found;
-  if (const auto others = not_in_plan(input.plan, input.now); !others.empty()) {
+  auto others = not_in_plan(input.plan, input.now);
+  for (const auto& peer : playbook::repair_options_of(input.steps).peers)
+    std::erase(others, peer);
+  if (!others.empty()) {
     for (const auto& server : others)
-      found.push_back(kUnlistedServers.at(
-          server, "It is in the JetStream meta group, but not in the plan.", "Add it to `nodes`."));
+      found.push_back(
+          kUnlistedServers.at(server,
+                              "It is in the JetStream meta group, but not in the plan.",
+                              "Name its host or URL, or add it to `nodes` of your plan."));
     return found;
   }
   add_unmet(found, {"jetstream-enabled", "meta-leader-agreed"}, input);
   // A repair or a replacement may be about to remove a peer.
-  if (input.occasion == Occasion::before_run) add_unmet(found, {"meta-peers-match"}, input);
+  if (playbook::operation_of(input.steps).takes_turns)
+    add_unmet(found, {"meta-peers-match"}, input);
   if (are_all_servers_seen(input)) add_unhealthy_groups(found, input);
   const bool restarts_a_node = std::ranges::any_of(
       input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });

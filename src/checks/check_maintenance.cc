@@ -75,7 +75,7 @@ findings::Findings check_maintenance(const Input& input) {
   findings::Findings found;
   std::vector<const plan::Node*> rebooted;
   for (const auto& step : input.steps.list) {
-    if (!playbook::is_maintenance(step.action) || !input.host(step.node)) continue;
+    if (!step.type().maintains_host || !input.host(step.node)) continue;
     const auto* node = input.plan.find(step.node);
     if (step.type().restarts_member()) rebooted.push_back(node);
     if (const auto why = platform::why_no_commands(*node);

@@ -102,7 +102,8 @@ findings::Findings check_members(const Input& input) {
   for (const auto& cluster : clusters)
     missing.push_back(cluster + kWholeCluster);
   const auto remedy =
-      "Add them to `nodes`, or exclude them with the line " + plan.line_excluding(missing);
+      "Name their hosts or URLs. In a plan, add them to `nodes`, or exclude them with the line " +
+      plan.line_excluding(missing);
   if (!servers.empty()) {
     found.push_back(kUnlistedServers.at(
         "", "The plan lacks these servers of the cluster: " + server_names(servers) + ".", remedy));

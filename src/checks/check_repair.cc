@@ -129,7 +129,9 @@ std::string find_obstacle(const Input& input,
                           const std::string& good) {
   if (!stream.replica_on(good)) return "it has no replica on " + good;
   const auto obstacle = cluster::scaling_obstacle(input.now);
-  return obstacle.empty() ? placement.reserve(stream, {.count = stream.expected_replicas(), .source = good}) : obstacle;
+  return obstacle.empty()
+             ? placement.reserve(stream, {.count = stream.expected_replicas(), .source = good})
+             : obstacle;
 }
 
 // `good`: the node whose replica probably remains.
@@ -207,7 +209,8 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
     const auto contradicts = [&](const auto& group) {
       const auto path = group.second.path();
       const bool is_for_all = entry.find('=') == std::string::npos;
-      return group.second.consumer.empty() && (is_for_all ? !options.names_stream(path) : one.names_stream(path)) &&
+      return group.second.consumer.empty() &&
+             (is_for_all ? !options.names_stream(path) : one.names_stream(path)) &&
              options.good_server(path) != server;
     };
     if (!input.plan.is_member(server)) {
@@ -215,7 +218,8 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
     } else if (!exists) {
       found.push_back(kCannotRepair.at(entry, "The cluster has no such stream."));
     } else if (std::ranges::any_of(groups, contradicts)) {
-      found.push_back(kCannotRepair.at(entry, "Another --good names another server for the same stream."));
+      found.push_back(
+          kCannotRepair.at(entry, "Another --good names another server for the same stream."));
     }
   }
   return found;

@@ -9,8 +9,6 @@
 #include "checks/version_checks.h"
 #include "platform/audit.h"
 #include "platform/for_each_node_parallel.h"
-#include "playbook/repair.h"
-#include "playbook/replacement.h"
 #include "release/complete_releases.h"
 
 #include <algorithm>
@@ -166,20 +164,12 @@ std::vector<const plan::Node*> all_members(const plan::Plan& plan) {
 
 }  // namespace
 
-findings::Findings check_before_run(plan::Plan& plan,
+findings::Findings check_before_run(const plan::Plan& plan,
                                     const playbook::Steps& steps,
                                     const cluster::Snapshot& now,
-                                    const LiveCluster& live,
-                                    const release::DownloadOptions& download) {
-  using release::ReleaseFor;
-  const auto who = playbook::ignores_release(steps) ? ReleaseFor::temp_node : ReleaseFor::all;
-  auto found = release::complete_releases(plan, now, live.executors, download, who);
-  const auto occasion = playbook::is_repair(steps)        ? Occasion::before_repair
-                        : playbook::replacement_of(steps) ? Occasion::before_replacement
-                                                          : Occasion::before_run;
-  findings::append(found,
-                   check_live_cluster({occasion, plan, steps, all_members(plan), now, {}}, live));
-  return found;
+                                    const LiveCluster& live) {
+  const auto occasion = playbook::operation_of(steps).checks;
+  return check_live_cluster({occasion, plan, steps, all_members(plan), now, {}}, live);
 }
 
 findings::Findings check_release_on_path(plan::Plan plan,

@@ -37,13 +37,12 @@ struct LiveCluster {
   cluster::Poller& poller;
 };
 
-// Runs the checks before a run. First completes the plan with the binary or image of each node,
-// which may need a download (release/complete_releases.h). `now` is a recent poll.
-findings::Findings check_before_run(plan::Plan& plan,
+// Runs the checks of the steps' operation. The plan has the binary or image of each node, as far as
+// release/complete_releases.h has found them. `now` is a recent poll.
+findings::Findings check_before_run(const plan::Plan& plan,
                                     const playbook::Steps& steps,
                                     const cluster::Snapshot& now,
-                                    const LiveCluster& live,
-                                    const release::DownloadOptions& download = {});
+                                    const LiveCluster& live);
 
 // Checks that the nodes could get and start the plan's release, which an upgrade reaches only after
 // another one. May download it.

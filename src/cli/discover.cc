@@ -62,7 +62,7 @@ Command discover_command() {
   return {
       "discover", "Write a plan for a running cluster", [](CLI::App& app) -> Run {
         auto source = std::make_shared<upgrade::PlanSource>();
-        source->is_draft = true;
+        source->purpose = discover::Purpose::draft;
         auto snapshot = std::make_shared<std::string>();
         add_cluster_options(app, *source);
         app.add_option("-o,--out", source->save, "Output file; default: stdout")->type_name("FILE");

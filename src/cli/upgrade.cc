@@ -5,13 +5,25 @@
 
 #include "cli/command.h"
 
+#include <algorithm>
+
 #include <CLI/CLI.hpp>
 
 namespace cli {
 
 namespace {
 
-void add_repair_options(CLI::App& app, playbook::RepairOptions& options) {
+using upgrade::UpgradeOptions;
+
+void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
+  add_plan_options(app, options.source);
+  add_maintenance_options(app, options.source);
+}
+
+void add_repair_options(CLI::App& app, UpgradeOptions& all) {
+  all.source.playbook = playbook::kRepair;
+  add_cluster_options(app, all.source);
+  auto& options = all.source.repair;
   app.add_option("--good", options.good, "The server with the good replica, if natsctl cannot tell")
       ->type_name("[STREAM=]SERVER")
       ->delimiter(',')
@@ -22,16 +34,23 @@ void add_repair_options(CLI::App& app, playbook::RepairOptions& options) {
       ->allow_extra_args(false);
 }
 
-void add_replace_options(CLI::App& app, playbook::Replacement& replacement) {
+void add_replace_options(CLI::App& app, UpgradeOptions& options) {
+  options.source.playbook = playbook::kReplace;
+  auto& replacement = options.source.replacement;
   app.add_option("SERVER", replacement.leaving, "The server that leaves")
       ->type_name("")
       ->required();
   app.add_option(
          "--with", replacement.successor, "Its running successor; default: the others take over")
       ->type_name("SERVER");
+  add_cluster_options(app, options.source);
 }
 
-void add_restart_options(CLI::App& app, upgrade::PlanSource& source) {
+void add_restart_options(CLI::App& app, UpgradeOptions& options) {
+  auto& source = options.source;
+  source.playbook = "restart";
+  options.follows_new_release = true;
+  add_cluster_options(app, source);
   app.add_option("--only", source.only, "Restart only these servers")
       ->type_name("SERVERS")
       ->delimiter(',')
@@ -39,31 +58,29 @@ void add_restart_options(CLI::App& app, upgrade::PlanSource& source) {
   add_maintenance_options(app, source);
 }
 
-// `playbook_name`: empty if the plan or --playbook chooses it.
-Run define_upgrade(CLI::App& app, const std::string& playbook_name) {
-  auto options = std::make_shared<upgrade::UpgradeOptions>();
-  options->source.playbook = playbook_name;
-  if (playbook_name == playbook::kReplace) add_replace_options(app, options->source.replacement);
-  if (playbook_name.empty()) {
-    add_plan_options(app, options->source);
-    add_maintenance_options(app, options->source);
-  } else {
-    add_cluster_options(app, options->source);
-  }
-  if (playbook_name == playbook::kRepair) add_repair_options(app, options->source.repair);
-  if (playbook_name == "restart") add_restart_options(app, options->source);
+int report_missing_release(const upgrade::PlanSource& source) {
+  const auto version = std::ranges::find_if(source.locations, [](const std::string& word) {
+    return word == "latest" || (word.starts_with("2.") && std::ranges::count(word, '.') <= 2);
+  });
+  const bool is_given = version != source.locations.end();
+  print_error((is_given ? "the release needs --to before it"
+                        : "no release given; name it with --to, or pass a plan file") +
+              (", for example:\n  natsctl upgrade --to " + (is_given ? *version : "latest")) +
+              " http://127.0.0.1:8222");
+  return run::kUsageError;
+}
+
+Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOptions&)) {
+  auto options = std::make_shared<UpgradeOptions>();
+  add_own_options(app, *options);
   app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
   auto dry_run = std::make_shared<bool>(false);
   app.add_flag("--dry-run", *dry_run, "Only show what would happen; with -v, every step");
   add_run_options(app, options->run_options);
   return [options, dry_run](const Globals& globals) {
     const auto& source = options->source;
-    if (source.playbook.empty() && !source.is_file() && !source.names_release()) {
-      print_error(
-          "no release given; name it with --to, or pass a plan file, for example:\n"
-          "  natsctl upgrade --to latest http://127.0.0.1:8222");
-      return run::kUsageError;
-    }
+    if (source.playbook.empty() && !source.is_file() && !source.names_release())
+      return report_missing_release(source);
     return *dry_run ? upgrade::show_plan(globals, source)
                     : upgrade::upgrade_cluster(globals, *options);
   };
@@ -73,25 +90,25 @@ Run define_upgrade(CLI::App& app, const std::string& playbook_name) {
 
 Command upgrade_command() {
   return {"upgrade", "Upgrade the cluster, one node at a time", [](CLI::App& app) {
-            return define_upgrade(app, "");
+            return define_upgrade(app, add_upgrade_options);
           }};
 }
 
 Command restart_command() {
   return {"restart", "Restart the servers, one at a time", [](CLI::App& app) {
-            return define_upgrade(app, "restart");
+            return define_upgrade(app, add_restart_options);
           }};
 }
 
 Command repair_command() {
   return {"repair", "Rebuild damaged replicas, or remove a peer that is gone", [](CLI::App& app) {
-            return define_upgrade(app, playbook::kRepair);
+            return define_upgrade(app, add_repair_options);
           }};
 }
 
 Command replace_command() {
   return {"replace", "Move a server's streams and clients away, and remove it", [](CLI::App& app) {
-            return define_upgrade(app, playbook::kReplace);
+            return define_upgrade(app, add_replace_options);
           }};
 }
 

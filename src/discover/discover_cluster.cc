@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "base/wait.h"
-#include "discover/server_discovery.h"
 #include "net/listeners.h"
 #include "plan/nats_context.h"
 
@@ -18,9 +17,6 @@
 namespace discover {
 
 namespace {
-
-// The time in which a container or a Pod is replaced.
-constexpr base::nanoseconds kPatience = std::chrono::seconds(15);
 
 bool is_free_port(int port) {
   const auto listeners = net::all_listeners();
@@ -81,8 +77,7 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   const auto system =
       has_two_logins ? with_tls_from(request.system_auth, request.auth) : request.auth;
   const auto urls = TRY(urls_of(request));
-  const auto found = TRY(find_running_servers(
-      urls, request.search, system, request.is_draft ? kShortPatience : kPatience));
+  const auto found = TRY(find_running_servers(urls, request.search, system, request.purpose));
   DiscoveryOptions options{.file = request.file,
                            .version = request.version,
                            .binary = request.binary,
@@ -91,7 +86,7 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
                            .leaving = request.leaving};
   TRY(choose_pending_release(options, found.servers));
   auto result = discover(found.servers, options);
-  if (!request.is_draft && !result.gaps.empty()) {
+  if (request.purpose == Purpose::change && !result.gaps.empty()) {
     auto problems = found.obstacles;
     problems.insert(problems.end(), result.gaps.begin(), result.gaps.end());
     return base::Error(base::ErrorCode::not_found, base::join(problems, "\n"));

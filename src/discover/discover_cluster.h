@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "discover/discover.h"
+#include "discover/server_discovery.h"
 #include "platform/discovery.h"
 
 #include <string>
@@ -22,8 +23,7 @@ struct Request {
   std::string version = {};  // of the target release; empty: the running release
   fs::path binary = {};
   std::string image = {};
-  // The operator gets the plan to complete it, so its gaps are notes instead of an error.
-  bool is_draft = false;
+  Purpose purpose = Purpose::change;
   std::string leaving = {};  // as in DiscoveryOptions
 };
 

@@ -45,7 +45,9 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
   std::vector<std::string> absent;
   for (const auto& server : servers) {
     // The group may then extend beyond the servers that were searched.
-    if (!server.varz.gateway.fields().empty() || !server.varz.leaf.fields().empty()) return {};
+    if (!server.varz.gateway.fields().empty() || server.varz.leafnodes.value_or(0) > 0 ||
+        server.varz.leaf.find("remotes"))
+      return {};
     const auto& meta = server.varz.jetstream["meta"];
     if (meta["leader"].text() != server.varz.server_name) continue;
     for (const auto& peer : meta["replicas"].items())

@@ -36,6 +36,10 @@ namespace {
 // A jump host drops connections if ten are logging in. Source: sshd_config(5), MaxStartups.
 constexpr std::size_t kMaxThreads = 8;
 
+// The times in which a process is restarted, and a container or a Pod is replaced.
+constexpr base::nanoseconds kShortPatience = std::chrono::seconds(3);
+constexpr base::nanoseconds kPatience = std::chrono::seconds(15);
+
 auto concurrently(const auto& items, const auto& work) {
   return base::map_concurrently(items, kMaxThreads, work);
 }
@@ -94,8 +98,8 @@ void avoid_unreachable_host_name(DiscoveredServer& server) {
 
 class ClusterSearch {
  public:
-  ClusterSearch(const platform::Search& search, const plan::Auth& system)
-      : search_(search), system_(system), ssh_names_(search) {}
+  ClusterSearch(const platform::Search& search, const plan::Auth& system, Purpose purpose)
+      : search_(search), system_(system), purpose_(purpose), ssh_names_(search) {}
 
   Result<FoundServers> find(const std::vector<std::string>& urls) {
     for (const auto& url : urls) {
@@ -270,6 +274,11 @@ class ClusterSearch {
   Result<void> add_named_servers(const std::vector<std::string>& urls) {
     Errors errors;
     if (!platform::is_empty(search_)) add_searched_servers(errors);
+    if (const auto all = errors.result();
+        !all && purpose_ == Purpose::status && !servers().empty()) {
+      found_.notes.push_back(all.error().what);
+      errors = {};
+    }
     std::vector<std::string> client_urls;
     std::vector<std::string> monitoring_urls;
     for (const auto& url : urls)
@@ -661,6 +670,7 @@ class ClusterSearch {
 
   const platform::Search& search_;
   const plan::Auth& system_;
+  const Purpose purpose_;
   const SshNames ssh_names_;
   std::set<std::string> tried_;                                 // destinations of ssh
   std::vector<plan::Address> named_;                            // in the operator's URLs
@@ -680,13 +690,14 @@ class ClusterSearch {
 Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                           const platform::Search& search,
                                           const plan::Auth& system,
-                                          base::nanoseconds patience) {
+                                          Purpose purpose) {
+  const auto patience = purpose == Purpose::change ? kPatience : kShortPatience;
   constexpr std::size_t kMaxNames = 3;
   Result<FoundServers> found = FoundServers();
   base::Wait wait{.timeout = kShortPatience, .interval = std::chrono::milliseconds(500)};
   const auto is_complete = [&] {
     const base::ProgressScope silence([](const std::string&) {});  // about each command
-    ClusterSearch attempt(search, system);
+    ClusterSearch attempt(search, system, purpose);
     found = attempt.find(urls);
     const auto& awaited = attempt.awaited();
     if (awaited.is_certain) wait.timeout = patience;

@@ -10,8 +10,11 @@
 
 namespace discover {
 
-// The time in which a process is restarted.
-inline constexpr base::nanoseconds kShortPatience = std::chrono::seconds(3);
+enum class Purpose {
+  change,  // the plan must be complete
+  draft,   // the operator will complete it, so its gaps are notes
+  status,  // likewise, and so is a host that cannot be reached
+};
 
 struct FoundServers {
   std::vector<DiscoveredServer> servers = {};
@@ -26,13 +29,13 @@ struct FoundServers {
 // Inspects the servers at the URLs, those that the search names, and the other servers that these
 // report. `system` may be a login of the system account, and verifies certificates. Read-only.
 //
-// Waits up to `patience` for members that are down, since they may be restarting.
+// Waits some seconds for members that are down, since they may be restarting.
 //
 // The error has a line for each source that failed. It has ErrorCode::invalid if there is no source,
 // or if the servers are not connected with each other.
 base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                                 const platform::Search& search,
                                                 const plan::Auth& system,
-                                                base::nanoseconds patience);
+                                                Purpose purpose);
 
 }  // namespace discover

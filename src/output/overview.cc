@@ -37,12 +37,6 @@ std::string row(std::string_view label, const std::string& text, const Terminal&
       "  " + terminal.paint(Color::dim, fmt::format("{:<9}", label)), text, terminal.width);
 }
 
-std::string name_clusters(const plan::Plan& plan) {
-  auto names = plan.clusters();
-  std::erase(names, "");
-  return base::first_few(names, kMaxListed);
-}
-
 std::string first_line(const std::string& cluster,
                        const std::string& change,
                        const Texts& facts,
@@ -173,6 +167,12 @@ bool is_downgrade(const plan::Plan& plan, const cluster::Snapshot& now) {
          });
 }
 
+std::string name_clusters(const plan::Plan& plan) {
+  auto names = plan.clusters();
+  std::erase(names, "");
+  return base::first_few(names, kMaxListed);
+}
+
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
@@ -211,13 +211,17 @@ std::string overview_of_repair(const plan::Plan& plan,
                                const RepairOutlook& outlook,
                                const Terminal& terminal) {
   const auto& earlier = outlook.predecessor;
-  auto text = first_line(name_clusters(plan),
-                         "repair",
-                         size_of_cluster(plan, cluster::observe(plan, now), now),
-                         terminal) +
-              row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
-              row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
-              row("removes", base::join(outlook.peers, ", "), terminal);
+  auto text =
+      first_line(name_clusters(plan),
+                 "repair",
+                 size_of_cluster(plan, cluster::observe(plan, now), now),
+                 terminal) +
+      row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
+      row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
+      row("beside",
+          outlook.paused_run ? describe_run(*outlook.paused_run) + ", which stays paused" : "",
+          terminal) +
+      row("removes", base::join(outlook.peers, ", "), terminal);
   const auto& streams = outlook.streams;
   if (streams.empty()) return text;
   const auto shown = terminal.verbose ? streams.size() : std::min(streams.size(), kMaxHostChanges);
@@ -269,12 +273,21 @@ std::string overview_of_rollback(const run::RunState& state,
   Texts previous;
   for (const auto& node : nodes)
     add_once(previous, state.version_before(node));
+  Texts staying;
+  for (const auto& skipped : state.steps.skipped) {
+    if (state.version_before(skipped.node) == state.release) staying.push_back(skipped.node);
+  }
   const auto to = previous.empty() ? "the previous release" : base::first_few(previous, kMaxListed);
   return first_line(state.cluster,
                     state.release + " → " + to,
                     {"rollback of " + base::count_of(nodes.size(), "server")},
                     terminal) +
          row("servers", base::first_few(nodes, kMaxOrderedNodes), terminal) +
+         row("not",
+             staying.empty() ? ""
+                             : base::first_few(staying, kMaxOrderedNodes) + ", which had " +
+                                   state.release + " before this run",
+             terminal) +
          row("run", state.run, terminal);
 }
 

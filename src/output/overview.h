@@ -39,6 +39,7 @@ struct RepairOutlook {
   std::vector<std::string> peers;  // to remove
   std::string backup;              // where their backups go
   std::optional<run::RunRecord> predecessor = {};
+  std::optional<run::RunRecord> paused_run = {};
 };
 
 std::string overview_of_repair(const plan::Plan& plan,
@@ -61,6 +62,9 @@ std::string overview_of_replacement(const plan::Plan& plan,
 std::string overview_of_rollback(const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal);
+
+// Returns "hub, leaf"; empty if the clusters have no names.
+std::string name_clusters(const plan::Plan& plan);
 
 // Returns what an unfinished run has yet to take back; empty: nothing. It names every stream.
 std::string describe_undo(const run::RunRecord& record);

@@ -2,7 +2,7 @@
 #include "output/progress_state.h"
 
 #include "base/text.h"
-#include "playbook/replacement.h"
+#include "playbook/operation_type.h"
 #include "run/control_request.h"
 #include "run/ways_out.h"
 
@@ -113,7 +113,7 @@ Notes notes_of(const ProgressState& progress) {
         });
     if (server == progress.temp_node) {
       notes[server] = "temporary";
-    } else if (playbook::ignores_release(state.steps)) {
+    } else if (!playbook::operation_of(state.steps).takes_turns) {
       notes[server] = "";
     } else if (is_returning(state.phase_of(server))) {
       notes[server] = "recovering";

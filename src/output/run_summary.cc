@@ -5,6 +5,7 @@
 #include "output/console.h"
 #include "output/data_verdict.h"
 #include "output/event_format.h"
+#include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/status.h"
 #include "run/ways_out.h"
@@ -117,7 +118,9 @@ std::string summary_text(const ProgressState& progress,
     add(state.balance);
   } else {
     text += cause_of_stop(state, ending.reason, terminal);
-    if (!playbook::members_of(state.steps).empty()) add(run::describe_servers(state));
+    if (!playbook::members_of(state.steps).empty() ||
+        playbook::operation_of(state.steps).describe_stop)
+      add(run::describe_servers(state));
   }
   for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
     // An indented line is a command. It stays whole, so that it can be copied.

@@ -125,7 +125,8 @@ const std::vector<ActionType>& action_types() {
        .effect = runs_command,
        .scope = each_node,
        .arguments = {"run", "run_local"},
-       .duration = 10s},
+       .duration = 10s,
+       .maintains_host = true},
       {.name = "reboot-host",
        .meaning =
            "like restart-node, but the host reboots after the stop; with `if: required`, only "
@@ -133,7 +134,8 @@ const std::vector<ActionType>& action_types() {
        .effect = restarts_server,
        .scope = each_node,
        .arguments = {"if"},
-       .duration = 1min},
+       .duration = 1min,
+       .maintains_host = true},
       {.name = "reload-config",
        .meaning = "reloads the configuration without a restart; `fallback: restart` if the "
                   "playbook restarts the server when a reload is not enough, `force: yes` to "

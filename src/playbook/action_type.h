@@ -53,6 +53,8 @@ struct ActionType {
   base::nanoseconds duration{};  // estimate for a local process, without waits
   // The action that takes the effect back; empty: none does. A run that ends early executes it.
   std::string undo = {};
+  // It can take the node's host down, and the temporary node with it.
+  bool maintains_host = false;
 
   // Whether the step changes a server or moves clients.
   bool needs_leases() const {

@@ -143,7 +143,7 @@ class StepListBuilder {
                               seen->second.version == plan_.release.version;
     if (step.type().effect == Effect::selects_release && runs_release && maintains(playbook_))
       return;
-    if (!is_maintenance(step.action)) return add(std::move(step));
+    if (!step.type().maintains_host) return add(std::move(step));
     const auto host = host_of(step.node);
     const bool is_last_on_host =
         std::none_of(std::next(node_order_.nodes.begin(), static_cast<std::ptrdiff_t>(turn + 1)),
@@ -221,7 +221,7 @@ class StepListBuilder {
     if (from.action == kPreflight && playbook_.release != ReleaseChange::any)
       step.args["release"] = release_change_name(playbook_.release);
     for (const auto& [name, value] : from.args)
-      step.args[name] = is_maintenance(from.action) ? value : expand_variables(value, node);
+      step.args[name] = from.type().maintains_host ? value : expand_variables(value, node);
     if (!from.gate.empty()) step.gate = gate_for(from.gate);
     return step;
   }

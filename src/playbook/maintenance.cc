@@ -36,19 +36,15 @@ bool add_maintenance(Playbook& playbook, const MaintenanceOptions& options) {
   return turn != playbook.phases.end();
 }
 
-bool is_maintenance(const std::string& action) {
-  return action == kMaintainHost || action == kRebootHost;
-}
-
 bool maintains(const Playbook& playbook) {
   return std::ranges::any_of(playbook.phases, [](const Phase& phase) {
-    return std::ranges::any_of(phase.steps, is_maintenance, &StepTemplate::action);
+    return std::ranges::any_of(phase.steps, &ActionType::maintains_host, &StepTemplate::type);
   });
 }
 
 bool maintains(const Steps& steps, const std::string& node) {
   return std::ranges::any_of(steps.list, [&](const Step& step) {
-    return step.node == node && is_maintenance(step.action);
+    return step.node == node && step.type().maintains_host;
   });
 }
 

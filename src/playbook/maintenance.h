@@ -32,10 +32,7 @@ struct MaintenanceOptions {
 // place of the restart. Returns false if the playbook restarts no server.
 bool add_maintenance(Playbook& playbook, const MaintenanceOptions& options);
 
-// Such a step can take the host down, and the temporary node with it.
-bool is_maintenance(const std::string& action);
-
-// Return whether there is such a step: at all, or for this node.
+// Return whether a step maintains a host: at all, or for this node.
 bool maintains(const Playbook& playbook);
 bool maintains(const Steps& steps, const std::string& node);
 

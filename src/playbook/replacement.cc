@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/replacement.h"
 
-#include "playbook/repair.h"
+#include "base/contains.h"
 
 namespace playbook {
 
@@ -30,8 +30,14 @@ Replacement replacement_of(const Steps& steps) {
   return steps.list.empty() ? Replacement() : replacement_of(steps.list.front());
 }
 
-bool ignores_release(const Steps& steps) {
-  return is_repair(steps) || replacement_of(steps);
+std::string describe_stopped_replacement(const Steps& steps,
+                                         const std::set<std::string>& done,
+                                         const std::vector<std::string>& undo) {
+  const auto leaving = replacement_of(steps).leaving;
+  if (done.contains(step_id({}, "retire-server"))) return leaving + " has left the cluster.";
+  return base::contains(undo, "reinstate-server")
+             ? leaving + " holds no stream, and may be stopped."
+             : "Streams and clients may have moved from " + leaving + " to other servers.";
 }
 
 }  // namespace playbook

@@ -3,7 +3,9 @@
 
 #include "playbook/playbook.h"
 
+#include <set>
 #include <string>
+#include <vector>
 
 // What the operator says to `natsctl replace`. It becomes arguments of all steps, and so is journaled.
 //
@@ -27,7 +29,9 @@ void add_arguments(Playbook& playbook, const Replacement& replacement);
 Replacement replacement_of(const Step& step);
 Replacement replacement_of(const Steps& steps);
 
-// Returns whether the members may run any releases, because this is a repair or a replacement.
-bool ignores_release(const Steps& steps);
+// See OperationType::describe_stop.
+std::string describe_stopped_replacement(const Steps& steps,
+                                         const std::set<std::string>& done,
+                                         const std::vector<std::string>& undo);
 
 }  // namespace playbook

@@ -270,10 +270,10 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
   input.path = review.path.releases;
   input.failed = output::fail_if_interrupted(settings.output);
   if (input.failed != run::kSuccess) return input;
-  input.failed = report_findings(settings, options, session.plan, review.findings);
+  input.failed = report_findings(settings, options, review.plan, review.findings);
   if (input.failed != run::kSuccess) return input;
   auto cluster =
-      read_cluster(session.plan, *session.poller, session.poller->latest(), session.executors);
+      read_cluster(review.plan, *session.poller, session.poller->latest(), session.executors);
   if (cluster)
     input.cluster = *std::move(cluster);
   else

@@ -47,6 +47,7 @@ void map_fields(RunStarted& data, auto&& field) {
   field("steps", data.steps);
   field("oversight", data.oversight);
   field("predecessor", data.predecessor);
+  field("paused_run", data.paused_run);
 }
 
 void map_fields(RecordChanged& data, auto&& field) {

@@ -62,6 +62,7 @@ struct RunStarted {
   playbook::Steps steps = {};
   Oversight oversight = {};
   std::optional<RunRecord> predecessor = {};  // the unfinished run that this one takes over
+  std::optional<RunRecord> paused_run = {};   // the one that it leaves paused
 };
 
 // The cluster has got the record of this run, or is about to lose it. In between, a missing record

@@ -9,7 +9,6 @@
 #include "gates/conditions.h"
 #include "net/dialer.h"
 #include "platform/for_each_node_parallel.h"
-#include "playbook/maintenance.h"
 
 #include <algorithm>
 #include <mutex>
@@ -87,7 +86,8 @@ Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options
 
 Result<void> Execution::hold_lease() {
   if (state().command != kUpgrade) return leases.hold({});
-  auto held = leases.hold({record_of(state()), state().is_recorded, state().predecessor});
+  const auto& found = state().predecessor ? state().predecessor : state().paused_run;
+  auto held = leases.hold({record_of(state()), state().is_recorded, found});
   if (held && !state().is_recorded && state().phase == Phase::running)
     TRY(recorder.record({.data = RecordChanged{true}}));
   if (!has_begun_change_ && leases.is_held()) {
@@ -113,7 +113,7 @@ Result<std::vector<std::string>> Execution::release_lease(bool is_over) {
     }));
     if (!record && state().is_recorded) TRY(recorder.record({.data = RecordChanged{false}}));
   }
-  return leases.release(record);
+  return leases.release(record ? record : state().paused_run);
 }
 
 // A host whose copy cannot be written, for example because its disk is full, keeps the run from
@@ -142,8 +142,8 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
   const auto add =
       std::ranges::find_if(list, [](auto& one) { return one.type().adds_temp_node(); });
   if (add == list.end() || !state().has_temp_node() || step.node == add->node ||
-      !(state().done.contains(add->id) || step.is_undo()) ||
-      playbook::is_maintenance(step.action) || state().phase_of(step.node) == NodePhase::recovering)
+      !(state().done.contains(add->id) || step.is_undo()) || step.type().maintains_host ||
+      state().phase_of(step.node) == NodePhase::recovering)
     return nullptr;
   const auto now = context.poller.latest();
   if (const auto* sample = now.find(add->node); sample != nullptr && sample->varz) return nullptr;

@@ -33,7 +33,7 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   // What natsctl cannot see is no evidence of harm (I23). The step stays incomplete, as after Ctrl-C.
   if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
       tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(state) &&
-      !playbook::is_maintenance(step.action)) {
+      !step.type().maintains_host) {
     return Outcome::paused(Reason::connection_lost,
                            fmt::format("the tunnel broke during {}: {}", step.id, tunnels.failure));
   }

@@ -126,6 +126,14 @@ std::string Leases::find_obstacle(const Copy& copy) const {
 std::optional<Conflict> Leases::find_conflict(const Status& status) const {
   const auto& found = status.record;
   const bool is_foreign = claim_.record && (!found || found->run != claim_.record->run);
+  if (is_foreign && found && found->keeps_paused(claim_.record->run)) {
+    return Conflict{
+        Reason::locked,
+        fmt::format("the {} of {} has to end first (run {}); if it has stopped, repeat its command",
+                    found->playbook,
+                    found->user,
+                    found->run)};
+  }
   if (is_foreign && claim_.is_recorded) {
     return Conflict{Reason::superseded,
                     found ? "taken over by " + describe_run(*found)

@@ -42,7 +42,7 @@ struct LeaseOptions {
 struct Claim {
   std::optional<RunRecord> record = {};  // nothing: a single step, which leaves the record alone
   bool is_recorded = false;              // the run has written its record before
-  std::optional<RunRecord> predecessor = {};  // the run that it takes over
+  std::optional<RunRecord> predecessor = {};  // the record that its review has found
 };
 
 // Why this process must not change the cluster.

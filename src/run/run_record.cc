@@ -32,7 +32,7 @@ actions::ScaledGroups groups_that_fit(const actions::ScaledGroups& all) {
 Json to_json(const RunRecord& record) {
   const auto scaled = groups_that_fit(record.scaled);
   const std::uint64_t unlisted = record.unlisted_groups + record.scaled.size() - scaled.size();
-  return Json::object(
+  auto json = Json::object(
       {{"run", record.run},
        {"user", record.user},
        {"started", base::format_time(record.started)},
@@ -44,6 +44,8 @@ Json to_json(const RunRecord& record) {
        {"undo", record.undo},
        {"scaled", actions::scaled_groups_to_json(scaled)},
        {"unlisted_groups", unlisted}});
+  if (record.paused_run) json.set("paused_run", to_json(*record.paused_run));
+  return json;
 }
 
 base::Result<RunRecord> record_from_json(const Json& json) {
@@ -63,10 +65,15 @@ base::Result<RunRecord> record_from_json(const Json& json) {
   for (const auto& [key, original] : record.scaled) {
     constexpr int kMaxReplicas = 5;
     const auto [fewer, more] = std::minmax(original.replicas, original.scaled_to);
-    const bool is_repair = original.scaled_to == 1;
-    if (fewer >= 1 && more <= kMaxReplicas && (original.has_grown() || is_repair)) continue;
+    if (fewer >= 1 && more <= kMaxReplicas && (original.has_grown() || original.scaled_to == 1))
+      continue;
     return base::Error(base::ErrorCode::invalid,
                        fmt::format("it asks for {} replicas of {}", original.replicas, key));
+  }
+  if (const auto& paused = json["paused_run"]; !paused.is_null()) {
+    if (!paused["paused_run"].is_null())
+      return base::Error(base::ErrorCode::invalid, "it has several paused runs");
+    record.paused_run = std::make_shared<const RunRecord>(TRY(record_from_json(paused)));
   }
   return record;
 }

@@ -6,6 +6,7 @@
 #include "base/units.h"
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,17 @@ struct RunRecord {
   std::vector<std::string> undo = {};  // as in RunState
   actions::ScaledGroups scaled = {};
   std::size_t unlisted_groups = 0;  // are scaled, too, but do not fit into the record
+  // The run that stays paused during this one, and whose record returns afterwards. It has none itself.
+  std::shared_ptr<const RunRecord> paused_run = {};
+
+  bool keeps_paused(const std::string& other) const {
+    return paused_run && paused_run->run == other;
+  }
+
+  // Returns whether the run has changed a member or has failed, so that only it can go on from there.
+  bool is_under_way() const {
+    return !server_ids.empty() || !node_in_progress.empty() || !failed_step.empty();
+  }
 };
 
 // The result has at most 180 kB of scaled groups, streams first.

@@ -45,6 +45,7 @@ struct Transition {
     state.steps = started.steps;
     state.started = event.time;
     state.predecessor = started.predecessor;
+    state.paused_run = started.paused_run;
     if (!state.predecessor) return;
     state.scaled = state.predecessor->scaled;
     // Only the run's own steps can undo something, whatever the record names.
@@ -345,6 +346,7 @@ RunRecord record_of(const RunState& state) {
                    .undo = state.undo,
                    .scaled = state.scaled,
                    .unlisted_groups = earlier.unlisted_groups};
+  if (state.paused_run) record.paused_run = std::make_shared<const RunRecord>(*state.paused_run);
   if (earlier.playbook == state.playbook) record.server_ids = earlier.server_ids;
   for (const auto& [node, phase] : state.nodes) {
     // A server that an unfinished command has restarted is not done.

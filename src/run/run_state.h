@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-// State of a run: a fold over its events. Resume, recovery, views and reports depend on it only; no
-// other state is stored.
+// State of a run: a fold over its events. Resume, recovery, views and reports depend on it. Only
+// bulky data, such as the expected clients, is in files next to the journal (src/README.md).
 namespace run {
 
 enum class Phase { running, paused, finished };
@@ -79,6 +79,7 @@ struct RunState {
   // The ActionType::undo of each effect on the whole cluster that may be present.
   std::vector<std::string> undo;
   std::optional<RunRecord> predecessor;    // see RunStarted
+  std::optional<RunRecord> paused_run;     // likewise
   bool is_recorded = false;                // see RecordChanged
   bool has_recovered_node = false;         // since the run was started or resumed
   std::optional<ControlRequest> request;   // pending abort or rollback

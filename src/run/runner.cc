@@ -11,16 +11,16 @@
 #include "checks/check_table.h"
 #include "checks/jetstream_checks.h"
 #include "checks/late_incompatibility.h"
+#include "cluster/damage.h"
 #include "cluster/data_loss.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
+#include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
-#include "playbook/repair.h"
-#include "playbook/replacement.h"
 #include "run/go_ahead.h"
 #include "run/recovery.h"
 #include "run/ways_out.h"
@@ -91,8 +91,9 @@ Result<Outcome> Runner::execute_steps() {
     std::vector<std::string> members;
     for (const auto& node : run_.context.plan.nodes)
       members.push_back(node.name);
-    if (const auto replacement = playbook::replacement_of(state().steps))
-      members.push_back(replacement.leaving);
+    for (const auto& node : run_.context.plan.excluded_nodes) {
+      if (run_.context.executors.contains(node.name)) members.push_back(node.name);
+    }
     TRY(run_.record_baseline(run_.context.poller.poll_now(), members));
   }
   for (;;) {
@@ -327,6 +328,11 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
     for (const auto& note : findings::with_id(state().findings, checks::kStillReferenced.id))
       left.push_back(note.what);
   }
+  if (const auto& paused = state().paused_run; paused && state().scaled.empty()) {
+    left.push_back(fmt::format("The run of {} is still paused. To continue it:\n  {}",
+                               paused->user,
+                               command_line(state().state_dir, {"resume", paused->run})));
+  }
   if (const auto removed = run_.remove_temp_node_files(); !removed)
     left.push_back(removed.error().what);
   const auto& temp = run_.context.plan.temp_node;
@@ -347,7 +353,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
 
 // The platform must start the same release again (I26).
 EarlyOutcome Runner::finish_changes() {
-  if (state().command != kUpgrade || playbook::ignores_release(state().steps)) return {};
+  if (state().command != kUpgrade || !playbook::operation_of(state().steps).takes_turns) return {};
   for (const auto& node : run_.context.plan.nodes) {
     if (!state().predecessor && !state().nodes.contains(node.name)) continue;
     const auto finished = run_.context.executors.at(node.name)->finish_change();
@@ -374,7 +380,7 @@ Result<Outcome> Runner::final_outcome() {
   }
   if (auto early = finish_changes()) return *std::move(early);
   if (options.find_outdated_servers && state().command == kUpgrade &&
-      !playbook::ignores_release(state().steps)) {
+      playbook::operation_of(state().steps).takes_turns) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome::paused(Reason::outdated_servers, std::move(servers));
     const auto notes = checks::find_late_incompatibilities(
@@ -399,8 +405,19 @@ Result<Outcome> Runner::end(Outcome outcome) {
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {
-    ending.jetstream[cluster::kWholeCluster].jetstream =
-        cluster::make_later_baseline(run_.context.poller.latest(), *before->second.jetstream);
+    auto& poller = run_.context.poller;
+    auto& last = ending.jetstream[cluster::kWholeCluster].jetstream;
+    last = cluster::make_later_baseline(poller.latest(), *before->second.jetstream);
+    const auto is_in_doubt = [&](const std::string& key) {
+      return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
+    };
+    // A message in flight must not leave a stream in doubt, so those are compared for a moment longer.
+    if (outcome.reason == Reason::succeeded) {
+      const auto again =
+          cluster::compare_streams(poller, {&state().accepted, &state().before}, {}, is_in_doubt);
+      for (auto& [key, stream] : last->streams)
+        stream.is_in_doubt = again.unknown.contains(key) || again.damages.contains(key);
+    }
   }
   // Release the leases first: after the final event no process would release them.
   const bool had_record = state().is_recorded;

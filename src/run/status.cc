@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/status.h"
 
+#include "playbook/operation_type.h"
+
 #include <array>
 
 #include <fmt/format.h>
@@ -67,8 +69,11 @@ std::string subject_of(const RunState& state) {
     case playbook::ReleaseChange::none:
       break;
   }
-  const bool is_command = state.playbook == "restart" || state.playbook == "repair";
-  return fmt::format("The {} of {}", is_command ? state.playbook : "change", state.cluster);
+  const bool only_restarts = playbook::has_effect(state.steps, playbook::Effect::restarts_server) &&
+                             !playbook::has_effect(state.steps, playbook::Effect::reloads_config);
+  return fmt::format("The {} of {}",
+                     only_restarts ? "restart" : playbook::operation_of(state.steps).noun,
+                     state.cluster);
 }
 
 std::string predicate_for(Status status) {

@@ -9,7 +9,6 @@
 #include "cluster/data_loss.h"
 #include "net/dialer.h"
 #include "platform/last_output.h"
-#include "playbook/maintenance.h"
 #include "playbook/playbook.h"
 
 #include <algorithm>
@@ -190,8 +189,8 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
       {.plan = context_.plan,
        .step = step,
        .before = state.before,
-       .temp_node_expected = state.has_temp_node() && !step.type().removes_temp_node() &&
-                             !playbook::is_maintenance(step.action),
+       .temp_node_expected =
+           state.has_temp_node() && !step.type().removes_temp_node() && !step.type().maintains_host,
        .stop = stop,
        .on_results = [&](const auto& results) { report_conditions(step, results); },
        .find_failure = find_any_failure,

@@ -5,13 +5,16 @@
 #include "base/first_few.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cluster/restart_risks.h"
 #include "findings/acceptances.h"
 #include "playbook/maintenance.h"
-#include "playbook/replacement.h"
+#include "playbook/operation_type.h"
+#include "playbook/repair.h"
 #include "run/next_steps.h"
 #include "run/status.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include <fmt/format.h>
@@ -112,6 +115,19 @@ std::string command_line(const std::string& state_dir, Arguments arguments) {
   return "natsctl " + base::shell_line(arguments);
 }
 
+Arguments arguments_of_repair(Arguments arguments) {
+  std::erase_if(arguments, [](const auto& word) {
+    return word == "--yes" || word == "-y" || word == "--dry-run";
+  });
+  if (const auto option = std::ranges::find(arguments, "--playbook"); arguments.end() - option >= 2)
+    arguments.erase(option, option + 2);
+  constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
+  const auto command = std::ranges::find_first_of(arguments, kCommands);
+  if (command == arguments.end()) return {};
+  *command = playbook::kRepair;
+  return arguments;
+}
+
 std::vector<WayOut> ways_out(const RunState& state) {
   std::vector<WayOut> ways;
   if (state.succeeded() || state.run.empty()) return ways;
@@ -124,6 +140,11 @@ std::vector<WayOut> ways_out(const RunState& state) {
   const auto go_on = is_finished ? state.arguments : Arguments{"resume", state.run};
   const Arguments roll_back = {"rollback", state.run};
   const bool can_go_on = !is_finished || is_worth_repeating(state);
+  const bool has_damage = std::ranges::any_of(state.open_risks, [](const auto& risk) {
+    return findings::id_of(risk) == cluster::kStreamDamaged.id;
+  });
+  if (const auto repair = arguments_of_repair(state.arguments); has_damage && !repair.empty())
+    add("To repair", repair);
   if (can_go_on) add(purpose_of_going_on(state), go_on);
   if (can_go_on && !state.open_risks.empty()) {
     // Only a refused rollback pauses a run for its findings.
@@ -151,14 +172,8 @@ std::string describe_wait(const RunState& state) {
 std::string describe_servers(const RunState& state) {
   if (state.reason == Reason::superseded) return "This run changes nothing any more.";
   if (state.ever_touched.empty()) return "Nothing was changed.";
-  if (const auto leaving = playbook::replacement_of(state.steps).leaving; !leaving.empty()) {
-    const auto* retire = state.find_action("retire-server");
-    if (retire != nullptr && state.done.contains(retire->id))
-      return leaving + " has left the cluster.";
-    return base::contains(state.undo, "reinstate-server")
-               ? leaving + " holds no stream, and may be stopped."
-               : "Streams and clients may have moved from " + leaving + " to other servers.";
-  }
+  if (const auto describe = playbook::operation_of(state.steps).describe_stop)
+    return describe(state.steps, state.done, state.undo);
   const auto changes_member = [](const playbook::ActionType& type) {
     return !type.concerns_temp_node() &&
            (type.stops_server() || type.effect == playbook::Effect::reloads_config);

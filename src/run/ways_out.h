@@ -31,4 +31,7 @@ std::string describe_servers(const RunState& state);
 // Empty: it does not wait for either.
 std::string describe_wait(const RunState& state);
 
+// Returns the arguments of `natsctl repair` for the cluster of another command; empty: unknown.
+std::vector<std::string> arguments_of_repair(std::vector<std::string> arguments);
+
 }  // namespace run

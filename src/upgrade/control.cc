@@ -26,6 +26,16 @@ namespace upgrade {
 
 namespace {
 
+// Without an ID, that is the newest run. If that one has ended beside a paused run, it is the latter.
+base::Result<std::string> find_run(const run::RunStore& store, const std::string& id) {
+  auto found = TRY(store.find(id));
+  const auto events =
+      id.empty() ? run::load_journal(store.journal_of(found)) : std::vector<run::Event>();
+  const auto state = events ? run::fold(*events) : run::RunState();
+  if (state.phase != run::Phase::finished || !state.paused_run) return found;
+  return store.find(state.paused_run->run);
+}
+
 // Sends a control request to the natsctl process that executes the run.
 int send_and_confirm(const run::RunStore& store,
                      const run::RunState& state,
@@ -76,7 +86,9 @@ int answer_waiting_run(const Settings& settings,
 bool is_taken_over(Session& session, const run::RunState& state) {
   const auto status =
       run::Leases(session.plan, session.executors, *session.clock, lease_options("", false)).read();
-  return state.is_recorded && status && (!status->record || status->record->run != state.run);
+  return state.is_recorded && status &&
+         (!status->record ||
+          (status->record->run != state.run && !status->record->keeps_paused(state.run)));
 }
 
 // Checks a rollback, shows it, and asks. Returns the exit code if it is not to be executed. A live
@@ -114,7 +126,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
       !duration_option("--deadline", options.run_options.deadline))
     return run::kUsageError;
   const auto store = settings.store();
-  const auto run = store.find(options.run);
+  const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
   const auto events = run::load_journal(store.journal_of(*run));
   if (!events)
@@ -158,7 +170,7 @@ int send_or_execute(const Settings& settings,
                     const ControlOptions& options,
                     run::ControlRequest request) {
   const auto store = settings.store();
-  const auto run = store.find(options.run);
+  const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
   const auto events = run::load_journal(store.journal_of(*run));
   if (!events)

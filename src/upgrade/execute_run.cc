@@ -66,7 +66,8 @@ run::RunStarted first_event(const Session& session,
                           .temp_node = plan.temp_node ? plan.temp_node->node.name : "",
                           .verified = new_run.verified,
                           .steps = new_run.steps,
-                          .predecessor = new_run.predecessor};
+                          .predecessor = new_run.predecessor,
+                          .paused_run = new_run.paused_run};
   for (const auto& node : plan.nodes)
     started.servers.push_back(node.name);
   for (const auto& row : new_run.forecast.rows)

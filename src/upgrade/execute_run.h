@@ -29,6 +29,7 @@ struct NewRun {
       {};  // of the checks before the run, for the journal and the reports
   std::optional<plan::Release> target = {};  // if this run is a hop on the path to that release
   std::optional<run::RunRecord> predecessor = {};  // the unfinished run that it takes over
+  std::optional<run::RunRecord> paused_run = {};   // the one that it leaves paused
 };
 
 // Options of commands that execute steps.

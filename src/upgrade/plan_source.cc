@@ -9,6 +9,7 @@
 #include "base/without_repeats.h"
 #include "discover/discover_cluster.h"
 #include "nats/url.h"
+#include "plan/codec.h"
 #include "plan/image_reference.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
@@ -19,7 +20,7 @@
 #include "run/journal.h"
 #include "run/ways_out.h"
 #include "upgrade/acceptance.h"
-#include "upgrade/review.h"
+#include "upgrade/operations/operation.h"
 
 #include <algorithm>
 #include <cctype>
@@ -47,7 +48,7 @@ const findings::Kind kClusterNotFound(
 const findings::Kind kMemberDown(
     {.id = "member-down",
      .severity = findings::Severity::error,
-     .why = "A plan without it would leave it on its old release.",
+     .why = "natsctl must know every member before it changes the cluster.",
      .explanation =
          "You have named this server's host or URL, or it is a JetStream peer of the other "
          "servers. It does not run, and natsctl has found no unit, container or Pod of it.\n\n"
@@ -175,6 +176,16 @@ void move_into_own_directory(plan::Plan& plan) {
 
 // Reads a discovered plan from its text, so that it passes the same validation as a file.
 LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
+  findings::Findings found;
+  for (const auto& node : discovered.nodes) {
+    if (plan::is_node_name(node.name)) continue;
+    found.push_back(kClusterNotFound.at(
+        {},
+        fmt::format("natsctl cannot use the server name {}.", base::quoted(node.name)),
+        "Give that server a server_name of letters, digits and _.:- that begins with a letter or a "
+        "digit."));
+  }
+  if (!found.empty()) return {.exit_code = print_verdict(settings, found, {})};
   base::Problems problems;
   auto plan = plan::parse_plan(discovered.file, plan::write_plan(discovered), problems);
   if (plan) {
@@ -182,45 +193,12 @@ LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
       node.line = 0;
     return {.plan = std::move(plan)};
   }
-  findings::Findings found;
   for (const auto& problem : problems) {
     found.push_back(kClusterNotFound.at({},
                                         as_sentence("The plan is incomplete: " + problem.what),
                                         "Write it with --save plan.yaml, and complete it."));
   }
   return {.exit_code = print_verdict(settings, found, {})};
-}
-
-// A repair does not expect the servers that it removes.
-int prepare_repair(plan::Plan& plan, const PlanSource& source) {
-  if (source.playbook != playbook::kRepair) return run::kSuccess;
-  std::erase_if(plan.nodes,
-                [&](const auto& node) { return base::contains(source.repair.peers, node.name); });
-  if (plan.nodes.empty())
-    return output::fail(mistake("--remove-peer: no server would remain"), run::kUsageError);
-  if (plan.temp_node && !plan.is_member(plan.temp_node->copy_from))
-    plan.temp_node->copy_from = plan.nodes.front().name;
-  return run::kSuccess;
-}
-
-// Makes the server that leaves an excluded node. If it is not found, an earlier attempt may have stopped it.
-int prepare_replacement(plan::Plan& plan, const playbook::Replacement& replacement) {
-  const auto& name = replacement.leaving;
-  if (name == replacement.successor && replacement)
-    return output::fail(mistake("--with: the successor needs a name of its own"), run::kUsageError);
-  const auto node = std::ranges::find(plan.nodes, name, &plan::Node::name);
-  if (node == plan.nodes.end()) return run::kSuccess;
-  if (plan.nodes.size() == 1)
-    return output::fail(mistake(name + " is the only server; start its successor first"),
-                        run::kUsageError);
-  plan.excluded_servers.push_back(name);
-  plan.excluded_nodes.push_back(*node);
-  plan.nodes.erase(node);
-  if (plan.temp_node && plan.temp_node->copy_from == name) {
-    plan.temp_node->copy_from = plan.nodes.front().name;
-    plan::place_temp_node(plan);
-  }
-  return run::kSuccess;
 }
 
 int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
@@ -287,7 +265,7 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
                                                 .version = release->version,
                                                 .binary = release->binary,
                                                 .image = release->image,
-                                                .is_draft = source.is_draft,
+                                                .purpose = source.purpose,
                                                 .leaving = source.replacement.leaving});
   if (!discovered) {
     auto refused = refuse(settings, kClusterNotFound, discovered.error());
@@ -298,16 +276,18 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     return {.exit_code = exit_code};
   for (const auto& note : discovered->notes)
     output::print_error(note);
+  const auto& operation = operation_for(source.playbook);
+  const auto departing =
+      operation.departing ? operation.departing(source) : std::vector<std::string>();
   findings::Findings unplanned;
   for (const auto& name : discovered->down) {
-    if (!discovered->plan.is_member(name) && !base::contains(source.repair.peers, name) &&
-        name != source.replacement.leaving)
+    if (!discovered->plan.is_member(name) && !base::contains(departing, name))
       unplanned.push_back(kMemberDown.at(
           name,
           "This member is down.",
           "Start it. If it is gone for good, use natsctl repair --remove-peer " + name + "."));
   }
-  if (!unplanned.empty() && !source.is_draft)
+  if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};
   discovered->plan.release.via = release->via;
   return {.plan = std::move(discovered->plan),
@@ -335,9 +315,10 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   auto loaded =
       is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
   if (!loaded.plan) return loaded;
-  if (const int exit_code = prepare_repair(*loaded.plan, source)) return {.exit_code = exit_code};
-  if (const int exit_code = prepare_replacement(*loaded.plan, source.replacement))
-    return {.exit_code = exit_code};
+  if (const auto prepare = operation_for(source.playbook).prepare_plan) {
+    if (const auto prepared = prepare(*loaded.plan, source); !prepared)
+      return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
+  }
   auto& playbook = loaded.plan->policy.playbook;
   if (!is_file && !source.names_release()) playbook = "restart";
   if (!source.playbook.empty())

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/problem.h"
+#include "discover/server_discovery.h"
 #include "plan/plan.h"
 #include "platform/discovery.h"
 #include "playbook/maintenance.h"
@@ -37,8 +38,7 @@ struct PlanSource {
   playbook::MaintenanceOptions maintenance = {};
   std::vector<std::string> only = {};  // see Plan::only
 
-  // Not an argument: a discovered plan may have gaps, because it will be edited or changes nothing.
-  bool is_draft = false;
+  discover::Purpose purpose = discover::Purpose::change;  // not an argument
 
   bool is_file() const;
 

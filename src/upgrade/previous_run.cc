@@ -31,7 +31,7 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store, const
     const auto events = run::load_journal(store.journal_of(*id));
     if (!events) continue;  // it cannot be resumed
     auto state = run::fold(*events);
-    if (state.command != "upgrade" || !has_taken_effect(state)) continue;
+    if (state.command != "upgrade" || state.paused_run || !has_taken_effect(state)) continue;
     const auto previous = load_plan_of_run(store, state);
     if (previous && !share_a_server(plan, *previous)) continue;
     return state;

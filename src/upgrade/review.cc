@@ -4,7 +4,6 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "checks/check_table.h"
-#include "checks/jetstream_checks.h"
 #include "checks/version_facts.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
@@ -14,7 +13,6 @@
 #include "output/findings_text.h"
 #include "output/overview.h"
 #include "plan/temp_node.h"
-#include "platform/for_each_node_parallel.h"
 #include "playbook/render.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
@@ -23,16 +21,25 @@
 #include "rules/rule_reader.h"
 #include "run/ways_out.h"
 #include "upgrade/lookout.h"
+#include "upgrade/operations/operation.h"
 #include "upgrade/release_advice.h"
 #include "upgrade/unfinished_run.h"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 
 #include <fmt/format.h>
 
 namespace upgrade {
+
+const findings::Kind kNoTempNode(
+    {.id = "no-temp-node",
+     .severity = findings::Severity::note,
+     .why = "The run goes on without it, with the risks that are shown.",
+     .explanation =
+         "The temporary node gives natsctl access to all accounts, and takes the clients "
+         "of a small cluster. If it cannot run, natsctl does without it, unless the plan "
+         "has `temp_node: { use: always }` or the servers are watched through it."});
 
 namespace {
 
@@ -43,15 +50,6 @@ using output::ids_with;
 constexpr base::nanoseconds kTimeBetweenSamples = std::chrono::milliseconds(300);
 
 constexpr std::size_t kMaxNamedSubjects = 3;
-
-const findings::Kind kNoTempNode(
-    {.id = "no-temp-node",
-     .severity = findings::Severity::note,
-     .why = "The run goes on without it, with the risks that are shown.",
-     .explanation =
-         "The temporary node gives natsctl access to all accounts, and takes the clients "
-         "of a small cluster. If it cannot run, natsctl does without it, unless the plan "
-         "has `temp_node: { use: always }` or the servers are watched through it."});
 
 const findings::Kind kNotMonitored(
     {.id = "not-monitored",
@@ -121,38 +119,7 @@ std::string verdict_on(const findings::Findings& found,
                      run::command_line(settings.state_dir_option(), arguments));
 }
 
-// Returns the distinct changes on the hosts of the nodes that get another release.
-std::vector<std::string> host_changes(const Session& session, const playbook::Steps& steps) {
-  std::vector<const plan::Node*> nodes;
-  for (const auto& step : steps.list) {
-    if (step.type().effect == playbook::Effect::selects_release)
-      nodes.push_back(session.plan.find(step.node));
-  }
-  return platform::collect_sentences(nodes, [&](const plan::Node& node) {
-    return session.executors.at(node.name)->describe_change(session.plan.release_of(node));
-  });
-}
-
-std::vector<std::string> subjects_of(const findings::Findings& found, std::string_view id) {
-  std::vector<std::string> subjects;
-  for (const auto& finding : findings::with_id(found, id))
-    subjects.push_back(finding.subject);
-  return subjects;
-}
-
-std::string repair_overview(const Session& session, const Review& review) {
-  const auto& backup = session.plan.policy.jetstream.backup;
-  const output::RepairOutlook outlook{
-      .streams = findings::with_id(review.findings, checks::kStreamCopied.id),
-      .peers = playbook::repair_options_of(review.preview.steps).peers,
-      .backup = "of the good replica, below " +
-                (backup.empty() ? session.settings.state_dir / "runs" : backup).string(),
-      .predecessor = review.predecessor};
-  return output::overview_of_repair(
-      session.plan, review.preview, review.now, outlook, session.settings.terminal());
-}
-
-ReleasePath path_of(Session& session,
+ReleasePath path_of(const Session& session,
                     const playbook::Playbook& playbook,
                     const cluster::Snapshot& now) {
   const auto& plan = session.plan;
@@ -190,46 +157,47 @@ int review_unmonitored(Session& session) {
   return print_verdict(session.settings, found, session.plan.policy.accept);
 }
 
-// Compiles the steps, and checks them.
+// Compiles the steps, gets the releases that they need, and checks both.
 void check_steps(Review& review,
-                 Session& session,
+                 const Session& session,
                  const playbook::Playbook& playbook,
                  const plan::ClusterView& view) {
-  review.preview = playbook::make_preview(session.plan, playbook, view);
-  review.findings = checks::check_before_run(session.plan,
-                                             review.preview.steps,
-                                             review.now,
-                                             {session.executors, *session.poller},
-                                             download_options());
+  using release::ReleaseFor;
+  review.preview = playbook::make_preview(review.plan, playbook, view);
+  const auto& steps = review.preview.steps;
+  const auto who =
+      playbook::operation_of(steps).takes_turns ? ReleaseFor::all : ReleaseFor::temp_node;
+  review.findings = release::complete_releases(
+      review.plan, review.now, session.executors, download_options(), who);
+  findings::append(review.findings,
+                   checks::check_before_run(
+                       review.plan, steps, review.now, {session.executors, *session.poller}));
 }
 
 // The temporary node is help (I29). An error that goes away without it is only the reason to omit it.
 void omit_temp_node_that_cannot_run(Review& review,
-                                    Session& session,
+                                    const Session& session,
                                     const playbook::Playbook& playbook,
                                     const plan::ClusterView& view) {
-  auto& temp = session.plan.temp_node;
+  const auto temp = review.plan.temp_node;
   if (!temp || temp->use != plan::TempNode::Use::automatic ||
-      playbook::runs_temp_node(session.plan, view) ||
-      plan::is_watched_through_temp_node(session.plan))
+      playbook::runs_temp_node(review.plan, view) ||
+      plan::is_watched_through_temp_node(review.plan))
     return;
   auto errors = review.findings;
   std::erase_if(errors, [&](const findings::Finding& finding) {
-    return finding.severity != findings::Severity::error || session.plan.is_member(finding.subject);
+    return finding.severity != findings::Severity::error || review.plan.is_member(finding.subject);
   });
   if (errors.empty()) return;
   auto without = review;
-  temp->use = plan::TempNode::Use::never;
+  without.plan.temp_node->use = plan::TempNode::Use::never;
   check_steps(without, session, playbook, view);
   std::erase_if(errors, [&](const auto& error) { return base::contains(without.findings, error); });
   const bool has_new_error = std::ranges::any_of(without.findings, [&](const auto& finding) {
     return finding.severity == findings::Severity::error &&
            !base::contains(review.findings, finding);
   });
-  if (errors.empty() || has_new_error) {
-    temp->use = plan::TempNode::Use::automatic;
-    return;
-  }
+  if (errors.empty() || has_new_error) return;
   session.poller->remove(temp->node.name);
   review = std::move(without);
   review.preview.steps.temp_node = temp->node.name + " is not used: it cannot run";
@@ -240,7 +208,7 @@ void omit_temp_node_that_cannot_run(Review& review,
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
 int with_review(const Settings& settings,
                 const PlanSource& source,
-                const std::function<int(const Session&, const Review&)>& finish) {
+                const std::function<int(const Review&)>& finish) {
   const auto [session, failure] = open_session(settings, source);
   if (!session) return failure;
   const auto playbook = load_playbook(*session);
@@ -248,87 +216,70 @@ int with_review(const Settings& settings,
   if (needs_lookout(*session)) return review_unmonitored(*session);
   const auto review = review_cluster(*session, *playbook, read_unfinished_run(*session));
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (const int exit_code = verify_names(*session, review)) return exit_code;
   if (settings.output == output::Output::text)
-    output::print(overview_text(*session, review) + "\n");
-  return finish(*session, review);
+    output::print(operation_for(review).screen(*session, review) + "\n");
+  return finish(review);
 }
 
 }  // namespace
 
 std::string repair_hint(const Settings& settings) {
-  auto arguments = settings.arguments;
-  std::erase_if(arguments, [](const auto& word) {
-    return word == "--yes" || word == "-y" || word == "--dry-run";
-  });
-  if (const auto option = std::ranges::find(arguments, "--playbook"); arguments.end() - option >= 2)
-    arguments.erase(option, option + 2);
-  constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
-  const auto command = std::ranges::find_first_of(arguments, kCommands);
-  if (command == arguments.end()) return {};
-  *command = playbook::kRepair;
+  const auto arguments = run::arguments_of_repair(settings.arguments);
+  if (arguments.empty()) return {};
   return "\nTo repair:\n  " + run::command_line(settings.state_dir_option(), arguments) + "\n";
 }
 
-Review review_cluster(Session& session,
+std::vector<std::string> Review::subjects_of(const findings::Kind& kind) const {
+  std::vector<std::string> subjects;
+  for (const auto& finding : findings::with_id(findings, kind.id))
+    subjects.push_back(finding.subject);
+  return subjects;
+}
+
+bool Review::has_error() const {
+  return !ids_with(findings::Severity::error, findings).empty();
+}
+
+Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished) {
   auto& poller = *session.poller;
   poller.poll_now();
   session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
-  auto path = path_of(session, playbook, poller.poll_now());
-  session.plan.release = path.releases.front();
-  // Downloads take time.
-  const auto now = path.releases.size() == 1 ? poller.latest() : poller.poll_now();
-  auto view = cluster::observe(session.plan, now);
-  if (unfinished.record) view.left_over = left_over_of(*unfinished.record, playbook, view);
+  const auto path = path_of(session, playbook, poller.poll_now());
+  const bool has_hops = path.releases.size() > 1;
+  const auto succession = succession_of(unfinished.record, playbook);
+  Review review{.plan = has_hops ? with_release(session.plan, path.releases.front()) : session.plan,
+                .playbook = playbook.name,
+                .now = has_hops ? poller.poll_now() : poller.latest(),  // downloads take time
+                .path = path,
+                .predecessor = succession.taken_over,
+                .paused_run = succession.left_paused};
+  const auto& plan = review.plan;
+  auto view = cluster::observe(plan, review.now);
+  if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
   for (auto& [name, node] : view.nodes) {
     if (!node.has_template || !playbook::maintains(playbook)) continue;
     if (const auto facts = session.executors.at(name)->facts()) node.machine = facts->machine;
   }
   // It takes a request to each host, and matters only for a node that takes clients.
-  if (session.plan.temp_node && playbook::choose_temp_node(session.plan, view).use) {
-    view.can_share_temp_node =
-        config::can_share_temp_node(session.plan, config::read_server_configs(session.plan));
-  }
-  Review review{.now = now,
-                .preview = {},
-                .path = std::move(path),
-                .findings = {},
-                .predecessor = unfinished.record};
+  if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
+    view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
   add_findings_of_path(review);
   // Other findings may be the effects of a live run, and their remedies would disturb it.
   if (!unfinished.obstacle.empty()) review.findings.clear();
-  findings::append(review.findings, check_take_over(unfinished, session.plan, playbook));
+  findings::append(review.findings, check_take_over(unfinished, plan, playbook));
   return review;
 }
 
-std::string overview_text(const Session& session, const Review& review) {
-  const auto& settings = session.settings;
-  if (playbook::is_repair(review.preview.steps)) return repair_overview(session, review);
-  if (session.replacement) {
-    return output::overview_of_replacement(
-        session.plan,
-        review.preview,
-        review.now,
-        {subjects_of(review.findings, checks::kStreamCopied.id), review.predecessor},
-        settings.terminal());
-  }
-  // Unlike the preview, the checks know to which accounts the run will have access.
-  const auto kept_online = subjects_of(review.findings, checks::kStreamCopied.id);
-  auto on_hosts = host_changes(session, review.preview.steps);
-  for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
-    on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));
-  const output::Outlook outlook{.releases = versions_of(review.path),
-                                .omitted_hops = review.path.omissions,
-                                .pauses = review.path.pauses,
-                                .kept_online = kept_online,
-                                .host_changes = on_hosts,
-                                .predecessor = review.predecessor};
-  return (settings.verbose ? playbook::to_text(session.plan, review.preview) + "\n" : "") +
-         output::overview_of_run(
-             session.plan, review.preview, review.now, outlook, settings.terminal());
+int verify_names(const Session& session, const Review& review) {
+  const auto verify = operation_for(review).verify_names;
+  const auto verified = verify ? verify(session, review) : base::Result<void>();
+  if (verified) return run::kSuccess;
+  return output::fail(session.settings.output, run::Reason::usage_error, verified.error().what);
 }
 
 int print_verdict(const Settings& settings,
@@ -376,8 +327,8 @@ int confirm(Session& session, const Confirmation& confirmation) {
 }
 
 int check_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings, source, [&](const Session& session, const Review& review) {
-    const auto& plan = session.plan;
+  return with_review(settings, source, [&](const Review& review) {
+    const auto& plan = review.plan;
     const bool has_target = source.names_release() || !source.playbook.empty() ||
                             !source.maintenance.empty() ||
                             (source.is_file() && !output::other_releases(plan, review.now).empty());
@@ -391,8 +342,8 @@ int check_plan(const Settings& settings, const PlanSource& source) {
 }
 
 int show_plan(const Settings& settings, const PlanSource& source) {
-  return with_review(settings, source, [&](const Session& session, const Review& review) {
-    const auto& plan = session.plan;
+  return with_review(settings, source, [&](const Review& review) {
+    const auto& plan = review.plan;
     if (settings.output == output::Output::text) {
       if (!settings.verbose) {
         output::print_line(fmt::format("{} (-v shows them)",
@@ -405,8 +356,7 @@ int show_plan(const Settings& settings, const PlanSource& source) {
       json.set("findings", output::findings_json(review.findings, plan.policy.accept));
       output::print_line(json.dump_pretty());
     }
-    return ids_with(findings::Severity::error, review.findings).empty() ? run::kSuccess
-                                                                        : run::kRefused;
+    return review.has_error() ? run::kRefused : run::kSuccess;
   });
 }
 

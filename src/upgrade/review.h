@@ -15,19 +15,32 @@
 // `upgrade` and `rehearse` show the same review, so they cannot disagree.
 namespace upgrade {
 
+extern const findings::Kind kNoTempNode;
+
 struct Review {
+  // The plan of the first run: with the first release of the path, with the binary or image of each node,
+  // and without a temporary node that cannot run.
+  plan::Plan plan;
+  std::string playbook;  // its name
   cluster::Snapshot now;
-  playbook::Preview preview;
-  ReleasePath path;                           // the preview is that of its first release
-  findings::Findings findings;                // of the whole path
-  std::optional<run::RunRecord> predecessor;  // the unfinished run that the steps take over
+  ReleasePath path;
+  playbook::Preview preview = {};                  // of the first run
+  findings::Findings findings = {};                // of the whole path
+  std::optional<run::RunRecord> predecessor = {};  // the unfinished run that the steps take over
+  std::optional<run::RunRecord> paused_run = {};   // the one that they leave paused
+
+  std::vector<std::string> subjects_of(const findings::Kind& kind) const;
+  bool has_error() const;
 };
 
-// Polls the cluster and runs the checks. Gives the session's plan the first release of the path,
-// with the binary or image of each node. Changes nothing but the cache of downloaded releases.
-Review review_cluster(Session& session,
+// Polls the cluster, chooses the path, gets its releases, and runs the checks. Changes nothing but the
+// cache of downloaded releases.
+Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished = {});
+
+// Prints an error and returns its exit code if the options name what the cluster lacks; otherwise 0.
+int verify_names(const Session& session, const Review& review);
 
 // Prints the findings and a verdict, as text or as JSON. Returns the exit code: success unless
 // there is an error, or a risk that is not accepted.
@@ -38,9 +51,6 @@ int print_verdict(const Settings& settings,
 
 // Returns the lines with the command `natsctl repair` for the cluster of the present command.
 std::string repair_hint(const Settings& settings);
-
-// Returns the first lines of the screen. If verbose, the steps precede them.
-std::string overview_text(const Session& session, const Review& review);
 
 // Prints `overview` and the findings, and asks the operator unless `is_confirmed`. `action` begins
 // the question: "Upgrade". A yes adds the risks that were shown to the session's plan. Returns 0 to

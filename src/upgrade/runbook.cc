@@ -143,28 +143,29 @@ base::Result<base::Json> request_about_group(Session& session, const StreamReque
 }  // namespace
 
 int show_runbook(const Settings& settings, const PlanSource& source) {
-  const auto [session, failure] = open_session(settings, source);
-  if (!session) return failure;
-  const auto playbook = load_playbook(session->plan);
+  const auto [opened, failure] = open_session(settings, source);
+  if (!opened) return failure;
+  const auto playbook = load_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
-  const auto review = review_cluster(*session, *playbook);
-  if (!session->complete_releases()) return run::kRefused;
-  auto plan = session->plan;
-  if (!session->has_plan_file) plan.file = kSavedPlan;
+  const auto review = review_cluster(*opened, *playbook);
+  auto session = opened->with(review.plan);
+  if (!session.complete_releases()) return run::kRefused;
+  auto plan = session.plan;
+  if (!session.has_plan_file) plan.file = kSavedPlan;
   const auto& steps = review.preview.steps;
   actions::Manual manual{.plan = plan,
                          .steps = steps,
                          .now = review.now,
                          .options = options_for_later_commands(settings)};
   for (auto& node : plan.nodes) {
-    platform::add_launcher(node, *session->executors.at(node.name));
+    platform::add_launcher(node, *session.executors.at(node.name));
     auto runbook = platform::make_runbook(node, plan.release_of(node));
     if (auto read = runbook->read_deployment(plan.policy.drain); !read)
       return output::fail(std::move(read).error().in(node.name), run::kRefused);
     manual.runbooks[node.name] = std::move(runbook);
   }
-  select_streams(manual, *session);
-  const bool needs_access = lacks_access(manual, *session);
+  select_streams(manual, session);
+  const bool needs_access = lacks_access(manual, session);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   const auto versions = versions_of(review.path);
   const auto functions = actions::stream_functions(manual);
@@ -178,8 +179,8 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
     const auto has_file = [](const auto& line) { return line.ends_with(kSavedPlan); };
     return !playbook::is_access_only(step) && std::ranges::any_of(commands(step), has_file);
   };
-  const bool saves_plan = !session->has_plan_file &&
-                          (!functions.empty() || std::ranges::any_of(steps.list, names_plan));
+  const bool saves_plan =
+      !session.has_plan_file && (!functions.empty() || std::ranges::any_of(steps.list, names_plan));
   output::print(
       playbook::to_runbook({.plan = plan,
                             .playbook = *playbook,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/session.h"
 
-#include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "output/console.h"
@@ -9,6 +8,7 @@
 #include "platform/required_programs.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
+#include "upgrade/operations/operation.h"
 
 #include <fmt/core.h>
 
@@ -45,24 +45,25 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
     override_auth(*plan.system_auth, settings.system);
   }
   plan.policy.accept.add_all(settings.accept.entries);
-  // A repair compares every stream, whatever was accepted for an upgrade.
-  if (plan.policy.playbook == playbook::kRepair)
-    plan.policy.accept.revoke(cluster::kStreamDamaged.id);
   const auto& tls = plan.auth.empty() && plan.system_auth ? *plan.system_auth : plan.auth;
-  poller = std::make_unique<cluster::Poller>(*clock, cluster::system_settings(plan), tls);
+  poller = std::make_shared<cluster::Poller>(*clock, cluster::system_settings(plan), tls);
   for (const auto& node : plan.nodes) {
     executors[node.name] = platform::make_executor(node);
     poller->add(node);
   }
-  for (const auto& node : plan.excluded_nodes) {
-    if (plan.policy.playbook == playbook::kReplace)
-      executors[node.name] = platform::make_executor(node);
+  for (const auto& node : plan.excluded_nodes)
     poller->add(node);
-  }
+  if (const auto prepare = operation_for(plan.policy.playbook).prepare_session) prepare(*this);
   if (!plan.temp_node) return;
   const auto& temp = plan.temp_node->node;
   executors[temp.name] = platform::make_executor(temp);
   poller->add(temp);
+}
+
+Session Session::with(plan::Plan variant) const {
+  auto other = *this;
+  other.plan = std::move(variant);
+  return other;
 }
 
 plan::ClusterView Session::view() {
@@ -91,16 +92,14 @@ std::vector<std::string> Session::servers() const {
 
 OpenedSession open_session(const Settings& settings, const PlanSource& source, Needs needs) {
   auto wanted = source;
-  wanted.is_draft = needs == Needs::monitoring;
+  if (needs == Needs::monitoring) wanted.purpose = discover::Purpose::status;
   auto loaded = load_plan(settings, wanted);
   if (!loaded.plan) return {.exit_code = loaded.exit_code};
   if (needs == Needs::executors && !has_required_programs(*loaded.plan))
     return {.exit_code = run::kUsageError};
   auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
   session->found_down = std::move(loaded.down);
-  session->repair = source.repair;
-  session->replacement = source.replacement;
-  session->maintenance = source.maintenance;
+  session->source = source;
   session->has_plan_file = source.is_file() || !source.save.empty();
   return {.session = std::move(session)};
 }
@@ -121,16 +120,10 @@ std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan) {
 std::optional<playbook::Playbook> load_playbook(const Session& session) {
   auto playbook = load_playbook(session.plan);
   if (!playbook) return playbook;
-  if (playbook->name == playbook::kReplace && !session.replacement) {
-    output::print_error("the playbook replace is that of `natsctl replace SERVER`");
-    return std::nullopt;
-  }
-  playbook::add_arguments(*playbook, session.repair);
-  playbook::add_arguments(*playbook, session.replacement);
-  if (playbook::add_maintenance(*playbook, session.maintenance)) return playbook;
-  output::print_error(fmt::format(
-      "--run, --run-local and --reboot need a playbook that restarts every server, and {} does not",
-      playbook->name));
+  const auto prepare = operation_for(playbook->name).prepare_playbook;
+  const auto prepared = prepare ? prepare(*playbook, session.source) : base::Result<void>();
+  if (prepared) return playbook;
+  output::print_error(prepared.error().what);
   return std::nullopt;
 }
 

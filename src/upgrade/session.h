@@ -23,20 +23,23 @@ namespace upgrade {
 release::DownloadOptions download_options();
 
 // A plan with executors and a monitoring poller: the context of every command for a cluster.
-struct Session {
+class Session {
+  std::shared_ptr<platform::Executors> shared_executors_ = std::make_shared<platform::Executors>();
+
+ public:
   const Settings& settings;
-  std::unique_ptr<base::Clock> clock;
+  std::shared_ptr<base::Clock> clock;
   plan::Plan plan;
-  std::map<std::string, std::unique_ptr<platform::Executor>>
-      executors;                            // members and the temporary node
-  std::unique_ptr<cluster::Poller> poller;  // polls all of them
-  bool has_plan_file = true;                // false: the plan was discovered, and is not saved
-  std::vector<std::string> found_down;      // as LoadedPlan::down
-  playbook::RepairOptions repair;           // these three as in PlanSource
-  playbook::Replacement replacement;
-  playbook::MaintenanceOptions maintenance;
+  platform::Executors& executors = *shared_executors_;  // members and the temporary node
+  std::shared_ptr<cluster::Poller> poller;              // polls all of them
+  PlanSource source;                    // the options of the command; empty for an existing run
+  bool has_plan_file = true;            // false: the plan was discovered, and is not saved
+  std::vector<std::string> found_down;  // as LoadedPlan::down
 
   Session(const Settings& options, plan::Plan initial_plan);
+
+  // Returns a session for a variant of the plan, such as that of one hop. Both use the same connections.
+  Session with(plan::Plan variant) const;
 
   // Returns the current state of the cluster.
   plan::ClusterView view();
@@ -66,7 +69,7 @@ bool has_required_programs(const plan::Plan& plan);
 
 // Loads the playbook that the plan names. Prints all errors.
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan);
-// Also adds what the options of a repair, a replacement or a maintenance ask for.
+// Also adds what the options of the command ask for.
 std::optional<playbook::Playbook> load_playbook(const Session& session);
 
 }  // namespace upgrade

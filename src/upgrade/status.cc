@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "cluster/damage.h"
+#include "cluster/gone_peers.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
 #include "output/cluster_table.h"
@@ -117,8 +118,22 @@ class LiveRun {
   run::RunState state_;
 };
 
-int print_status(Session& session, LiveRun& live_run) {
-  const auto snapshot = with_down_members(session, session.poller->poll_now());
+// Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
+void add_silent_peers(Session& session, const cluster::Snapshot& now) {
+  for (const auto& peer : cluster::peers_outside_of(now)) {
+    const auto& name = peer.label();
+    if (peer.is_silent() && peer.peer.has_name() && !session.plan.find(name) &&
+        !base::contains(session.plan.excluded_servers, name) &&
+        !base::contains(session.found_down, name))
+      session.found_down.push_back(name);
+  }
+}
+
+// Takes a copy of the session, since a peer may be back at the next call.
+int print_status(Session session, LiveRun& live_run) {
+  const auto now = session.poller->poll_now();
+  add_silent_peers(session, now);
+  const auto snapshot = with_down_members(session, now);
   const auto comparison = cluster::compare_streams(*session.poller);
   const auto damage = cluster::to_findings({.damages = comparison.damages});
   const auto servers = shown_servers(session, snapshot);

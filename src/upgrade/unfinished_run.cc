@@ -11,7 +11,7 @@
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "output/overview.h"
-#include "playbook/repair.h"
+#include "upgrade/operations/operation.h"
 
 #include <algorithm>
 #include <utility>
@@ -48,12 +48,15 @@ const findings::Kind kRunInProgress(
          "runs. The lease expires two minutes after that natsctl has died or lost its "
          "network, and the same command then finishes its run."});
 
-const findings::Kind kRepairDuringRun(
-    {.id = "repair-during-run",
+const findings::Kind kOtherRunFirst(
+    {.id = "other-run-first",
      .severity = findings::Severity::error,
-     .why = "A repair or a replacement would take that run over without finishing it.",
-     .explanation = "End the run, repair the cluster, and then repeat the command of the run. The "
-                    "servers that already have the new release keep it."});
+     .why = "This command would take that run over without finishing it.",
+     .explanation =
+         "A replacement cannot begin while an upgrade or a restart is half done. Finish "
+         "that run, or end it. The servers that already have the new release keep it.\n\n"
+         "A repair can run while another run is paused. If the repair stops halfway, "
+         "repeat it before anything else."});
 
 // PIDs are reused, so the start time is part of it: "4711.123456".
 std::string name_of_process(std::int64_t pid) {
@@ -83,24 +86,7 @@ bool has_rejoined(Session& session, const std::string& node) {
                                         {session.plan, step, now, {}, session.clock->now()}));
 }
 
-}  // namespace
-
-run::LeaseOptions lease_options(const std::string& run, bool take_over) {
-  return {.self = {.run = run,
-                   .user = base::user_at_host(),
-                   .host = base::host_name(),
-                   .process = name_of_process(::getpid())},
-          .is_alive = is_alive,
-          .take_over = take_over};
-}
-
-run::Leases::Status read_unfinished_run(Session& session, bool take_over) {
-  auto status =
-      run::Leases(session.plan, session.executors, *session.clock, lease_options("", take_over))
-          .read();
-  return status ? *std::move(status) : run::Leases::Status();
-}
-
+// Returns false if the server is down and nothing starts it.
 bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   const auto& node = record.node_in_progress;
   if (!session.plan.is_member(node)) return true;
@@ -120,18 +106,54 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   return true;
 }
 
-void wait_for_last_moves(Session& session) {
-  playbook::Step step;
-  step.args[playbook::kLeaving] = session.replacement.leaving;
-  const auto is_settled = [&] {
-    const auto now = session.poller->poll_now();
-    return gates::all_met(
-        gates::evaluate({"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"},
-                        {session.plan, step, now, {}, session.clock->now()}));
-  };
-  if (is_settled()) return;
-  output::print_error("waiting until the streams that are being moved have leaders");
-  static_cast<void>(base::wait_until({.timeout = kTimeToBecomeHealthy}, is_settled));
+}  // namespace
+
+run::LeaseOptions lease_options(const std::string& run, bool take_over) {
+  return {.self = {.run = run,
+                   .user = base::user_at_host(),
+                   .host = base::host_name(),
+                   .process = name_of_process(::getpid())},
+          .is_alive = is_alive,
+          .take_over = take_over};
+}
+
+run::Leases::Status read_unfinished_run(Session& session, bool take_over) {
+  auto status =
+      run::Leases(session.plan, session.executors, *session.clock, lease_options("", take_over))
+          .read();
+  return status ? *std::move(status) : run::Leases::Status();
+}
+
+int complete_last_restart(Session& session,
+                          const run::RunRecord& record,
+                          bool yes,
+                          const RunOptions& options) {
+  if (wait_for_last_restart(session, record)) return run::kSuccess;
+  const auto& node = record.node_in_progress;
+  output::print_error(fmt::format("{} is down after {}", node, describe_run(record)));
+  if (const int exit_code = yes ? run::kSuccess : output::ask_to_confirm("Start " + node + "?"))
+    return exit_code;
+  NewRun start;
+  start.playbook = start.command = "restart-node";
+  start.verified = node + " runs again";
+  start.steps.list = {
+      {.id = playbook::step_id(node, start.command), .action = start.command, .node = node}};
+  auto without_probe = options;
+  without_probe.traffic = RunOptions::Traffic::optional;
+  if (const int exit_code = execute_run(session, start, without_probe).exit_code())
+    return exit_code;
+  wait_for_last_restart(session, record);
+  return run::kSuccess;
+}
+
+Succession succession_of(const std::optional<run::RunRecord>& record,
+                         const playbook::Playbook& playbook) {
+  if (!record) return {};
+  if (record->paused_run) return {.taken_over = record, .left_paused = *record->paused_run};
+  const bool stays_paused =
+      record->playbook != playbook.name && record->is_under_way() &&
+      operation_for(playbook.name).other_run == Operation::OtherRun::leaves_paused;
+  return stays_paused ? Succession{.left_paused = record} : Succession{.taken_over = record};
 }
 
 plan::LeftOver left_over_of(const run::RunRecord& record,
@@ -152,15 +174,19 @@ findings::Findings check_take_over(const run::Leases::Status& status,
                                    const plan::Plan& plan,
                                    const playbook::Playbook& playbook) {
   if (!status.obstacle.empty()) return {kRunInProgress.at("", as_sentence(status.obstacle))};
-  const auto& record = status.record;
-  const bool has_changed_members = record && !record->server_ids.empty();
-  if (has_changed_members &&
-      (playbook.name == playbook::kRepair || playbook.name == playbook::kReplace)) {
-    return {kRepairDuringRun.at(
+  const auto record = succession_of(status.record, playbook).taken_over;
+  const bool is_other = record && record->playbook != playbook.name;
+  if (is_other && record->paused_run) {
+    return {kOtherRunFirst.at(record->run,
+                              fmt::format("That {} is not finished.", record->playbook),
+                              "Repeat its command.")};
+  }
+  if (is_other && !record->server_ids.empty() &&
+      operation_for(playbook.name).other_run == Operation::OtherRun::refuses) {
+    return {kOtherRunFirst.at(
         record->run,
         "That run has changed servers, and is not finished.",
-        fmt::format("{} can end it with natsctl abort. Or finish it with --accept stream-damaged.",
-                    record->user))};
+        fmt::format("Repeat its command. Or {} can end it with natsctl abort.", record->user))};
   }
   if (record && !record->failed_step.empty()) {
     return {kUnfinishedRun.at(

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "run/leases.h"
-#include "upgrade/session.h"
+#include "upgrade/execute_run.h"
 
 #include <string>
 
@@ -16,12 +16,21 @@ run::LeaseOptions lease_options(const std::string& run, bool take_over);
 // Read-only. Hosts that cannot be reached are left to the checks.
 run::Leases::Status read_unfinished_run(Session& session, bool take_over = false);
 
-// Waits for a limited time until the platform has completed the run's last restart, and the server is
-// healthy. Returns false if the server is down and nothing starts it. Read-only.
-bool wait_for_last_restart(Session& session, const run::RunRecord& record);
+// Brings back the server that the run was restarting, since the checks need all members. It first waits
+// for the platform, which usually completes that restart. Returns 0 to go on, otherwise the exit code.
+int complete_last_restart(Session& session,
+                          const run::RunRecord& record,
+                          bool yes,
+                          const RunOptions& options);
 
-// Waits up to a minute for the elections that follow the requests of an unfinished replacement.
-void wait_for_last_moves(Session& session);
+struct Succession {
+  std::optional<run::RunRecord> taken_over = {};
+  std::optional<run::RunRecord> left_paused = {};
+};
+
+// Returns what a run of the playbook does with the run that the cluster knows about. Pure.
+Succession succession_of(const std::optional<run::RunRecord>& record,
+                         const playbook::Playbook& playbook);
 
 // Pure.
 plan::LeftOver left_over_of(const run::RunRecord& record,

@@ -2,21 +2,15 @@
 #include "upgrade/upgrade.h"
 
 #include "actions/maintenance.h"
-#include "base/first_few.h"
-#include "base/text.h"
-#include "checks/jetstream_checks.h"
-#include "cluster/gone_peers.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/damage.h"
-#include "output/overview.h"
 #include "plan/plan_reader.h"
 #include "plan/temp_node.h"
-#include "playbook/repair.h"
 #include "playbook/table.h"
 #include "release/complete_releases.h"
 #include "rules/release_path.h"
 #include "run/ways_out.h"
 #include "upgrade/lookout.h"
+#include "upgrade/operations/operation.h"
 #include "upgrade/oversight.h"
 #include "upgrade/previous_run.h"
 #include "upgrade/unfinished_run.h"
@@ -58,78 +52,11 @@ bool changes_anything(const playbook::Steps& steps) {
   return std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); });
 }
 
-// Returns the beginning of the question. It names the cluster and the release, since many findings
-// push the overview off the screen.
-std::string action_of(const playbook::Playbook& playbook,
-                      const plan::Plan& plan,
-                      const Review& review) {
-  const auto cluster = plan.cluster.empty() ? "the cluster" : plan.cluster;
-  const auto change = playbook::release_change_of(review.preview.steps);
-  if (playbook::is_repair(review.preview.steps)) return "Repair " + cluster;
-  if (const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
-      !leaving.empty())
-    return successor.empty() ? "Remove " + leaving + " from " + cluster
-                             : "Replace " + leaving + " with " + successor;
-  if (change == playbook::ReleaseChange::none) {
-    return playbook.name == "restart"
-               ? "Restart " + (plan.only.empty() ? cluster : base::join(plan.only, ", "))
-               : fmt::format("Run the playbook {} on {}", playbook.name, cluster);
-  }
-  return fmt::format("{} {} to {}",
-                     output::is_downgrade(plan, review.now) ? "Downgrade" : "Upgrade",
-                     cluster,
-                     review.path.releases.back().version);
-}
-
-// Returns what a repair will have done; empty if there is nothing to repair.
-std::string result_of_repair(const Review& review) {
-  constexpr std::size_t kMaxNames = 3;
-  std::vector<std::string> parts;
-  for (const auto& [kind, done] : {std::pair(&checks::kStreamCopied, "repaired "),
-                                   std::pair(&checks::kPeerDataLost, "removed ")}) {
-    std::vector<std::string> names;
-    for (const auto& finding : findings::with_id(review.findings, kind->id))
-      names.push_back(finding.subject);
-    if (!names.empty()) parts.push_back(done + base::first_few(names, kMaxNames));
-  }
-  if (parts.empty() && review.predecessor) return "finished run " + review.predecessor->run;
-  return base::join(parts, "; ");
-}
-
-int report_nothing_to_repair(const Session& session, const Review& review) {
-  const auto& settings = session.settings;
-  if (settings.output != output::Output::text)
-    return print_verdict(settings, review.findings, session.plan.policy.accept);
-  constexpr std::size_t kMaxNames = 3;
-  std::vector<std::string> unknown;
-  for (const auto& finding : findings::with_id(review.findings, cluster::kStreamNotCompared.id))
-    unknown.push_back(finding.subject);
-  output::print_line(unknown.empty()
-                         ? "nothing to repair: no replica lacks messages, and no peer is gone"
-                         : "no damage found, but these streams could not be compared: " +
-                               base::first_few(unknown, kMaxNames));
-  return run::kSuccess;
-}
-
-std::string success_message(const plan::Plan& plan, const Review& review) {
-  if (playbook::is_repair(review.preview.steps)) return result_of_repair(review);
-  if (const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
-      !leaving.empty())
-    return leaving + (successor.empty() ? " has left the cluster" : " is replaced by " + successor);
-  auto text = fmt::format(
-      "{} runs {}", plan.cluster.empty() ? "the cluster" : plan.cluster, plan.release.version);
-  if (const auto other = output::other_releases(plan, review.now); !other.empty())
-    text += " (was " + other + ")";
-  if (const auto& path = review.path.releases; path.size() > 1)
-    text += " on its way to " + path.back().version;
-  if (plan.excluded_servers.empty()) return text;
-  return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
-}
-
 // Executes the new run, which may repeat or take over a run of this state directory.
 RunSummary execute_after_previous(Session& session, NewRun new_run, const RunOptions& options) {
   const auto previous = find_previous_run(session.settings.store(), session.plan);
-  if (previous && !previous->succeeded() && previous->release == session.plan.release.version)
+  if (previous && !new_run.paused_run && !previous->succeeded() &&
+      previous->release == session.plan.release.version)
     new_run.repeats = previous->run;
   auto summary = execute_run(session, new_run, options);
   const bool has_taken_over =
@@ -141,43 +68,6 @@ RunSummary execute_after_previous(Session& session, NewRun new_run, const RunOpt
       output::print_error(done.error().what);
   }
   return summary;
-}
-
-// Brings back the server that an unfinished run was restarting, since the checks need all members.
-// Returns 0 to go on, otherwise the exit code.
-int complete_last_restart(Session& session,
-                          const run::RunRecord& record,
-                          bool yes,
-                          RunOptions options) {
-  if (wait_for_last_restart(session, record)) return run::kSuccess;
-  const auto& node = record.node_in_progress;
-  output::print_error(fmt::format("{} is down after {}", node, describe_run(record)));
-  if (const int exit_code = yes ? run::kSuccess : output::ask_to_confirm("Start " + node + "?"))
-    return exit_code;
-  NewRun start;
-  start.playbook = start.command = "restart-node";
-  start.verified = node + " runs again";
-  start.steps.list = {
-      {.id = playbook::step_id(node, start.command), .action = start.command, .node = node}};
-  options.traffic = RunOptions::Traffic::optional;
-  if (const int exit_code = execute_run(session, start, options).exit_code()) return exit_code;
-  wait_for_last_restart(session, record);
-  return run::kSuccess;
-}
-
-std::vector<std::string> members_of(const plan::Plan& plan) {
-  std::vector<std::string> names;
-  for (const auto& node : plan.nodes)
-    names.push_back(node.name);
-  return names;
-}
-
-// Returns whether the server that is to leave still belongs to the cluster.
-bool is_in_cluster(const Session& session, const Review& review) {
-  const auto& name = session.replacement.leaving;
-  return session.plan.find(name) != nullptr ||
-         std::ranges::any_of(cluster::peers_outside_of(review.now),
-                             [&](const auto& peer) { return peer.is_named(name); });
 }
 
 // Returns the release that the runs after this one lead to, with their path.
@@ -202,74 +92,94 @@ bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary)
 // A run, or the exit code if it was not started.
 using Hop = std::variant<RunSummary, int>;
 
-// Checks the cluster, asks the operator, and runs the first release of the path.
-Hop run_next_hop(Session& session, bool yes, RunOptions options) {
+// Returns the exit code if this process cannot start a run; otherwise 0.
+int verify_start(const Session& session, const RunOptions& options) {
   const auto& settings = session.settings;
-  const auto playbook = load_playbook(session);
-  if (!playbook) return run::kUsageError;
   if (const auto url = webhook_url(oversight_of(options, options.inherited), session.plan); !url)
     return output::fail(settings.output, run::Reason::usage_error, url.error().what);
   // The checks would only report the effects of the other run.
-  if (const auto holder = settings.store().holder()) {
-    return output::fail(
-        settings.output,
-        run::Reason::locked,
-        fmt::format("{}: held by {}; watch it with: {}",
-                    (settings.state_dir / "lock").string(),
-                    holder->description,
-                    run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
-  }
+  const auto holder = settings.store().holder();
+  if (!holder) return run::kSuccess;
+  return output::fail(
+      settings.output,
+      run::Reason::locked,
+      fmt::format("{}: held by {}; watch it with: {}",
+                  (settings.state_dir / "lock").string(),
+                  holder->description,
+                  run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
+}
+
+// Returns the exit code if the review leaves nothing to ask.
+std::optional<int> end_without_question(const Session& session, const Review& review) {
+  const auto& settings = session.settings;
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (const int exit_code = verify_names(session, review)) return exit_code;
+  const auto& accepted = review.plan.policy.accept;
+  const auto describe_idle = operation_for(review).describe_idle;
+  const auto idle = describe_idle ? describe_idle(review) : std::nullopt;
+  if (!idle || !findings::blocking(review.findings, accepted).empty()) return std::nullopt;
+  if (settings.output != output::Output::text)
+    return print_verdict(settings, review.findings, accepted);
+  output::print_line(*idle);
+  return run::kSuccess;
+}
+
+// Adds the risks that the operator accepts to the session's plan. Returns 0 to go on.
+int ask(Session& session, const Review& review, bool yes) {
+  const auto& operation = operation_for(review);
+  const bool needs_answer = changes_anything(review.preview.steps) || review.predecessor ||
+                            !findings::blocking(review.findings, review.plan.policy.accept).empty();
+  return confirm(session,
+                 {.overview = operation.screen(session, review),
+                  .findings = review.findings,
+                  .action = operation.question(review),
+                  .is_confirmed = yes || !needs_answer});
+}
+
+NewRun run_of(const Review& review) {
+  return {.steps = review.preview.steps,
+          .forecast = review.preview.chosen,
+          .playbook = review.playbook,
+          .command = "upgrade",
+          .verified = operation_for(review).result(review),
+          .findings = review.findings,
+          .target = target_of(review.path),
+          .predecessor = review.predecessor,
+          .paused_run = review.paused_run};
+}
+
+// Checks the cluster, asks the operator, and runs the first release of the path.
+Hop run_next_hop(Session& session, bool yes, RunOptions options) {
+  const auto playbook = load_playbook(session);
+  if (!playbook) return run::kUsageError;
+  if (const int exit_code = verify_start(session, options)) return exit_code;
   const auto unfinished = read_unfinished_run(session, options.take_over);
   if (!unfinished.obstacle.empty())
-    return output::fail(settings.output, run::Reason::locked, unfinished.obstacle);
+    return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
   Lookout lookout(session);
   if (const int exit_code = lookout.open(yes)) return exit_code;
-  if (unfinished.record && playbook->name != playbook::kRepair) {
-    if (const int exit_code = complete_last_restart(session, *unfinished.record, yes, options))
-      return exit_code;
+  if (const auto settle = operation_for(playbook->name).settle; settle && unfinished.record) {
+    if (const int exit_code = settle(session, *unfinished.record, yes, options)) return exit_code;
   }
-  if (unfinished.record && session.replacement) wait_for_last_moves(session);
   auto review = review_cluster(session, *playbook, unfinished);
   findings::append(review.findings, check_deadline(review, options));
-  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
-  const bool is_blocked = !findings::blocking(review.findings, session.plan.policy.accept).empty();
-  if (playbook::is_repair(review.preview.steps) && !is_blocked && result_of_repair(review).empty())
-    return report_nothing_to_repair(session, review);
-  if (session.replacement && !review.predecessor && !is_in_cluster(session, review))
-    return output::fail(settings.output,
-                        run::Reason::usage_error,
-                        fmt::format("the cluster has no server {}; it has {}",
-                                    session.replacement.leaving,
-                                    base::join(members_of(session.plan), ", ")));
+  if (const auto exit_code = end_without_question(session, review)) return *exit_code;
   const auto reviewed_at = session.clock->now();
-  const bool needs_answer =
-      changes_anything(review.preview.steps) || is_blocked || review.predecessor;
-  if (const int exit_code = confirm(session,
-                                    {.overview = overview_text(session, review),
-                                     .findings = review.findings,
-                                     .action = action_of(*playbook, session.plan, review),
-                                     .is_confirmed = yes || !needs_answer}))
-    return exit_code;
+  auto hop = session.with(review.plan);
+  if (const int exit_code = ask(hop, review, yes)) return exit_code;
+  auto again = session.with(session.plan);
+  again.plan.policy.accept = hop.plan.policy.accept;
+  if (again.plan.temp_node) again.plan.temp_node->use = hop.plan.temp_node->use;
   // The binary may be downloaded only now, so the checks have not seen it yet.
-  if (!findings::with_id(review.findings, release::kMirrorUnencrypted.id).empty()) {
-    session.plan = with_release(session.plan, review.path.releases.back());
-    return run_next_hop(session, yes, std::move(options));
-  }
+  if (!review.subjects_of(release::kMirrorUnencrypted).empty())
+    return run_next_hop(again, yes, std::move(options));
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
-  const NewRun new_run{.steps = review.preview.steps,
-                       .forecast = review.preview.chosen,
-                       .playbook = playbook->name,
-                       .command = "upgrade",
-                       .verified = success_message(session.plan, review),
-                       .findings = review.findings,
-                       .target = target_of(review.path),
-                       .predecessor = review.predecessor};
-  auto summary = lookout.after(execute_after_previous(session, new_run, options));
-  if (!has_failed_for_temp_node(session.plan, summary)) return summary;
+  auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
+  if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
   output::print_error("going on without the temporary node");
-  session.plan.temp_node->use = plan::TempNode::Use::never;
-  session.poller->remove(session.plan.temp_node->node.name);
-  return run_next_hop(session, yes, std::move(options));
+  again.plan.temp_node->use = plan::TempNode::Use::never;
+  session.poller->remove(again.plan.temp_node->node.name);
+  return run_next_hop(again, yes, std::move(options));
 }
 
 std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {
@@ -344,7 +254,7 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
   const auto changed = findings::with_id(run::fold(std::get<RunSummary>(hop).events).findings,
                                          actions::kReleaseChanged.id);
-  if (changed.empty() || options.source.playbook != "restart" || !options.source.only.empty())
+  if (changed.empty() || !options.follows_new_release || !options.source.only.empty())
     return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
   // The other hosts will get that release, too. The upgrade takes the paused run over.
   auto upgrade = options;

@@ -9,6 +9,8 @@ namespace upgrade {
 struct UpgradeOptions {
   PlanSource source;
   bool yes = false;  // skips the confirmation, and so accepts no risk
+  // If the maintenance of a host installs another release, the run goes on as an upgrade to it.
+  bool follows_new_release = false;
   RunOptions run_options;
 };
 

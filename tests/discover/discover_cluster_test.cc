@@ -105,12 +105,12 @@ TEST_SUITE("discover: running servers") {
     const support::ServerProcess b(
         {.name = "B", .clustered = true, .cluster_name = "shop", .routes = {a.cluster_port()}});
     discover::Request request{.urls = {fmt::format("127.0.0.1:{}", a.monitor_port())},
-                              .is_draft = true};
+                              .purpose = discover::Purpose::draft};
     support::eventually("the draft has both", [&] {
       const auto draft = discover::discover_cluster(request);
       return draft && draft->plan.nodes.size() == 2;
     });
-    request.is_draft = false;
+    request.purpose = discover::Purpose::change;
     const auto found = discover::discover_cluster(request);
     REQUIRE(found);
     CHECK(plan::is_watched_through_temp_node(found->plan));
@@ -140,7 +140,7 @@ TEST_SUITE("discover: running servers") {
     const int port = support::free_port();
     discover::Request request{
         .urls = {fmt::format("127.0.0.1:{}", a.monitor_port()), fmt::format("127.0.0.1:{}", port)},
-        .is_draft = true};
+        .purpose = discover::Purpose::draft};
     const auto without = discover::discover_cluster(request);
     REQUIRE(without);
     CHECK(without->down == std::vector{request.urls[1]});
@@ -154,7 +154,7 @@ TEST_SUITE("discover: running servers") {
                                         .monitored = true,
                                         .monitor_port = port});
     });
-    request.is_draft = false;
+    request.purpose = discover::Purpose::change;
     const auto with = discover::discover_cluster(request);
     REQUIRE(with);
     CHECK(with->plan.nodes.size() == 2);

@@ -8,7 +8,11 @@
 #include "tests/e2e/stream_workload.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"
+#include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/ports.h"
+
+#include <csignal>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -124,6 +128,39 @@ TEST_SUITE("e2e: machines") {
     }
   }
 
+  TEST_CASE("an abort cancels the move to a successor that has died") {
+    FourServers site("newest");
+    site.add_to_config("A", "server_tags: [disk, old]");
+    site.add_to_config("E", "server_tags: [disk]");
+    site.testbed.up();
+    e2e::JetStreamClient client({site.urls()[1]});
+    client.make_stream("LOGS", 1, R"({"placement":{"tags":["disk", "old"]}})");
+    auto config = client.api("STREAM.INFO.LOGS")["config"];
+    config.set("placement", *base::Json::parse(R"({"tags":["disk"]})"));
+    REQUIRE(client.api("STREAM.UPDATE.LOGS", config)["config"].is_object());
+    e2e::run_until(site.testbed, site.replace_a(), "after step_started cluster/move-streams");
+
+    // The request of that step, at a moment at which E still counts as alive.
+    ::kill(site.testbed.pid_of("E"), SIGSTOP);
+    e2e::JetStreamClient system(
+        {fmt::format("nats://sys:sesame@127.0.0.1:{}", site.testbed.client_port("B"))});
+    support::eventually(
+        "the move has begun",
+        [&] {
+          return system
+              .api("ACCOUNT.STREAM.MOVE.APP.LOGS", base::Json::object({{"server", "A"}}))["config"]
+              .is_object();
+        },
+        std::chrono::minutes(1));
+    e2e::kill_server(site.testbed, "E");
+    support::eventually("LOGS has no leader", [&] { return client.leader("LOGS").empty(); });
+
+    const auto aborted = site.testbed.natsctl({"abort"});
+    CHECK_MESSAGE(support::ended_with(aborted, run::Reason::aborted), aborted.text);
+    CHECK_MESSAGE(aborted.has("may have moved from A"), aborted.text);
+    support::eventually("LOGS accepts messages", [&] { return client.publish("LOGS.new"); });
+  }
+
   TEST_CASE("a successor needs the tags, the room and the accounts") {
     FourServers site("2.10");
     site.add_to_config("A", "server_tags: [ssd]");
@@ -142,19 +179,21 @@ TEST_SUITE("e2e: machines") {
     CHECK(refused.exit_code == run::kRefused);
     CHECK(support::finds(refused.text, "cannot-replace"));
     CHECK(refused.has("E lacks its placement tags"));
-    CHECK(refused.has("E has no room for it"));
+    CHECK(refused.has("can reserve its max_bytes"));
 
     client.make_stream("EVERYWHERE", 4);
     const auto too_few = check();
-    CHECK_MESSAGE((too_few.has("Too few servers remain") && !too_few.has("Pass a login")),
+    CHECK_MESSAGE((too_few.has("fewer than 4 JetStream servers") && !too_few.has("Pass a login")),
                   too_few.text);
 
     auto other = site.testbed.config_of("E");
     site.testbed.file("E.conf", other.replace(other.find("password: app"), 13, "password: new"));
     CHECK(check().has("Compared with A"));
-    const auto unknown = site.testbed.natsctl({"replace", "X", "--yes", site.testbed.before()});
-    CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("no server X")),
-                  unknown.text);
+    for (const auto* option : {"--yes", "--dry-run"}) {
+      const auto unknown = site.testbed.natsctl({"replace", "X", option, site.testbed.before()});
+      CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("no server X")),
+                    unknown.text);
+    }
   }
 
   TEST_CASE("the repair of a stream in memory or with sources is a risk, and of others none") {
@@ -173,6 +212,39 @@ TEST_SUITE("e2e: machines") {
     CHECK(problems_of("ORDERS").empty());
     CHECK(problems_of("CACHE") == support::Ids{"repair-without-backup"});
     CHECK(problems_of("COPY") == support::Ids{"source-may-skip"});
+  }
+
+  TEST_CASE("a repair on a release that scales unsafely is a risk") {
+    FourServers site("2.9");
+    site.testbed.up();
+    e2e::JetStreamClient(site.urls()).make_stream("ORDERS", 4);
+    const auto repair = [&](const std::string& good) {
+      return site.testbed.natsctl({"repair", "--dry-run", "--good", good, site.testbed.before()})
+          .text;
+    };
+    CHECK(support::problem_ids(repair("ORDERS=A")) == support::Ids{"unsafe-scaling"});
+    CHECK(support::finds(repair("ORDERS=A,ORDERS=B"), "cannot-repair", "ORDERS=B"));
+  }
+
+  TEST_CASE("status shows a JetStream peer that is down, also with a port for leaf nodes") {
+    FourServers site("2.10");
+    for (const auto* node : {"A", "B", "D", "E"})
+      site.add_to_config(node,
+                         fmt::format("leafnodes {{ listen: 127.0.0.1:{} }}", support::free_port()));
+    site.testbed.up();
+    const auto status = [&] {
+      return site.testbed.natsctl(
+          {"status", fmt::format("http://127.0.0.1:{}", site.testbed.monitor_port("A"))});
+    };
+    CHECK(status().exit_code == 0);
+    e2e::kill_server(site.testbed, "E");
+    support::eventually(
+        "E is shown as down",
+        [&] {
+          const auto shown = status();
+          return shown.exit_code == run::kRefused && shown.text.find("\nE ") != std::string::npos;
+        },
+        std::chrono::minutes(1));
   }
 
   TEST_CASE("no stream is moved from 2.9 to 2.10") {

@@ -321,7 +321,7 @@ TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mo
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
-  CHECK(upgraded.has("remaining clients are disconnected by lame duck mode: its release cannot"));
+  CHECK(upgraded.has("remaining clients are disconnected by lame duck mode: it does not answer"));
   cluster.settle();
 }
 

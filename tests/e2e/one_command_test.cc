@@ -174,6 +174,7 @@ TEST_CASE_FIXTURE(MirroredCluster, "an unknown release or cluster is one finding
                          "release-unavailable"));
   run(with_url({"upgrade", "--to", "newest"}), 2);
   CHECK(run(with_url({"upgrade"}), 2).has("--to"));
+  CHECK(run({"upgrade", "2.14.5"}, 2).has("--to 2.14.5"));
   CHECK(run({"upgrade", "--to", "2.11.17"}, 2).has("--ssh"));
   const auto nowhere = "http://127.0.0.1:" + std::to_string(testbed.monitor_port("C"));
   CHECK(support::finds(run({"upgrade", "--to", "2.11.17", nowhere}, 3).text, "cluster-not-found"));

@@ -130,7 +130,8 @@ struct Shop {
       auto& publisher = publishers.at(stream);
       const int confirmed = publisher.finish();
       MESSAGE("longest gap: ", base::format_duration(publisher.longest_gap()));
-      CHECK(publisher.longest_gap() < std::chrono::seconds(3));
+      // This only tells a pause from an outage. `make bench-disruption` measures the pauses.
+      CHECK(publisher.longest_gap() < std::chrono::seconds(15));
       const auto after = info(stream);
       const auto last = after["state"]["last_seq"].integer();
       CHECK(last >= before[stream]["state"]["last_seq"].integer() + confirmed);
@@ -447,6 +448,54 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.info("LOGS")["state"]["messages"].integer() == kFirstMessages);
     CHECK_FALSE(shop.expect(0, {"status", shop.testbed.plan()}).has("unfinished"));
   }
+
+  TEST_CASE("a new replica that lacks messages is built again before the first restart") {
+    int block = 0;
+    SUBCASE("the oldest ones, which cannot have expired yet") {
+      block = 1;
+    }
+    SUBCASE("some in the middle") {
+      block = 2;
+    }
+    Shop shop("2.10", "2.10");
+    shop.add_stream("ORDERS", 1, R"({"max_age":3600000000000})");
+    REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
+    const auto original = shop.client->leader("ORDERS");
+    shop.kill("before step_finished cluster/add-replicas", shop.restart());
+    shop.lose_block("ORDERS", original == "D" ? "B" : "D", block);
+    REQUIRE(shop.lacking() != "0 0 0");
+    shop.kill("after step_finished cluster/add-replicas", {"resume"});
+    CHECK(shop.lacking() == "0 0 0");
+    shop.expect(0, {"resume"});
+    CHECK(shop.replicas("ORDERS") == 1);
+    CHECK(shop.info("ORDERS")["state"]["messages"].integer() == kFirstMessages + 600);
+  }
+
+  TEST_CASE("a repair mends a damaged leader") {
+    check_repair("newest", "D", "");
+  }
+
+  TEST_CASE("a repair runs while a restart is paused for the damage, which goes on afterwards") {
+    Shop shop("2.10", "2.10");
+    shop.add_stream("ORDERS", 3);
+    REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
+    shop.testbed.change_plan("timeout: 60s", "timeout: 30s");
+    shop.kill("after step_finished A/restart-node", shop.restart());
+    const auto run = shop.testbed.newest_run().filename().string();
+    shop.lose_block("ORDERS", "D");
+    const auto paused = shop.expect(run::Reason::step_failed, {"resume"});
+    CHECK_MESSAGE(paused.has("natsctl repair"), paused.text);
+
+    const std::vector<std::string> repair = {"repair", "--yes", shop.testbed.plan()};
+    shop.kill("after replicas_recorded", repair);
+    shop.expect(run::Reason::locked, {"resume", run});
+    CHECK(support::finds(shop.expect(run::kRefused, shop.restart()).text, "other-run-first"));
+    const auto repaired = shop.expect(0, repair);
+    CHECK_MESSAGE(repaired.has("resume " + run), repaired.text);
+    CHECK(shop.lacking() == "0 0 0");
+    const auto resumed = shop.expect(0, {"resume"});
+    CHECK_MESSAGE((resumed.has(run) && resumed.has("1 of 1 stream is complete")), resumed.text);
+  }
 }
 
 // Run by `make test-streams`.
@@ -467,14 +516,15 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
       const auto release = Release::real(line);
       return fmt::format("version: {}, binary: {}", release.version, release.binary.string());
     };
-    // 2.9.10 cannot safely scale up a single replica on disk.
+    // 2.9.10 cannot safely scale up a stream on disk.
     const auto checked = shop.expect(run::kRefused, {"check", shop.testbed.plan()});
     CHECK_MESSAGE(support::finds(checked.text, "stream-offline", "SHOP/FILE1"), checked.text);
     auto with_risk = shop.upgrade();
     with_risk.insert(with_risk.end(), {"--accept", "stream-offline"});
-    shop.check_online({"FILE2", "FILE3", "MEMORY1", "MEMORY3"}, [&] {
+    shop.check_online({"FILE3", "MEMORY1", "MEMORY3"}, [&] {
       shop.kill("before step_finished cluster/add-replicas", with_risk);
       CHECK(shop.replicas("FILE1") == 1);
+      CHECK(shop.replicas("FILE2") == 2);
       shop.kill("after step_waiting B/restart-node", {"resume"});
       shop.expect(0, {"resume"});
     });
@@ -576,28 +626,6 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
   }
 
-  TEST_CASE("a new replica that lacks messages is built again before the first restart") {
-    int block = 0;
-    SUBCASE("the oldest ones, which cannot have expired yet") {
-      block = 1;
-    }
-    SUBCASE("some in the middle") {
-      block = 2;
-    }
-    Shop shop("2.10", "2.10");
-    shop.add_stream("ORDERS", 1, R"({"max_age":3600000000000})");
-    REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
-    const auto original = shop.client->leader("ORDERS");
-    shop.kill("before step_finished cluster/add-replicas", shop.restart());
-    shop.lose_block("ORDERS", original == "D" ? "B" : "D", block);
-    REQUIRE(shop.lacking() != "0 0 0");
-    shop.kill("after step_finished cluster/add-replicas", {"resume"});
-    CHECK(shop.lacking() == "0 0 0");
-    shop.expect(0, {"resume"});
-    CHECK(shop.replicas("ORDERS") == 1);
-    CHECK(shop.info("ORDERS")["state"]["messages"].integer() == kFirstMessages + 600);
-  }
-
   TEST_CASE("the new replicas of busy consumers have every acknowledgment") {
     constexpr int kConsumers = 8;
     Shop shop("2.10", "2.10");
@@ -639,10 +667,9 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     });
   }
 
-  TEST_CASE("a repair mends a damaged follower and a damaged leader") {
+  TEST_CASE("a repair mends a damaged follower, also after kill -9") {
     check_repair("2.10", "A", "");
     check_repair("newest", "A", "after replicas_recorded");
-    check_repair("newest", "D", "");
   }
 
   TEST_CASE(
@@ -691,7 +718,8 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     repair.insert(repair.end(), {"--accept", "peer-data-lost"});
     const auto removed = shop.expect(0, repair);
     CHECK_MESSAGE(removed.has("lost with it: SHOP/FILE"), removed.text);
-    CHECK(shop.expect(0, repair).has("nothing to repair"));
+    CHECK_MESSAGE(removed.has("has come back empty"), removed.text);
+    CHECK(shop.expect(run::kUsageError, repair).has("has no peer " + gone));
   }
 
   TEST_CASE("an abort between 2.10 and 2.15 scales nothing and names what remains") {

@@ -133,8 +133,8 @@ TEST_CASE("a repeated command does not turn a failed check into a success") {
   const auto run = site.testbed.newest_run().filename().string();
   CHECK(support::finds(
       site.colleague(Reason::findings, site.upgrade({"--take-over"})).text, "unfinished-run", run));
-  const TwoOperators::Words repair = {"repair", "--yes", "--take-over", site.testbed.plan()};
-  CHECK(support::finds(site.colleague(Reason::findings, repair).text, "repair-during-run", run));
+  const TwoOperators::Words replace = {"replace", "B", "--yes", "--take-over", site.testbed.plan()};
+  CHECK(support::finds(site.colleague(Reason::findings, replace).text, "other-run-first", run));
   site.testbed.file("passed", "");
   CHECK(
       site.first(Reason::succeeded, site.upgrade({"--accept", "unfinished-run"})).has("A/after-1"));

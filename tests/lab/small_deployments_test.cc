@@ -224,7 +224,7 @@ nodes:
   TEST_CASE("a stopped unit is shown as down, also if only another host is named") {
     const SmallHosts cluster;
     cluster.hosts.on("h3", "systemctl stop nats-server");
-    for (const auto* hosts : {"h1,h2,h3", "h1"}) {
+    const auto status_of = [&](const std::string& hosts) {
       const auto status = cluster.natsctl({"status",
                                            "--ssh",
                                            hosts,
@@ -233,9 +233,16 @@ nodes:
                                            "--sudo",
                                            "--system-user",
                                            "sys"});
-      INFO(status.output);
       CHECK_FALSE(status.ok());
-      CHECK(std::regex_search(status.output, std::regex("\nc +- +down")));
+      return status.output;
+    };
+    for (const auto* hosts : {"h1,h2,h3", "h1"}) {
+      const auto status = status_of(hosts);
+      CHECK_MESSAGE(std::regex_search(status, std::regex("\nc +- +down")), status);
     }
+    cluster.hosts.cut_power("h3");
+    const auto status = status_of("h1,h2,h3");
+    CHECK_MESSAGE(std::regex_search(status, std::regex("\na +2\\.[^\n]*healthy[^]*\nh3 +- +down")),
+                  status);
   }
 }

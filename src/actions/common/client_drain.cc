@@ -68,7 +68,8 @@ Result<void> request_for_client(cluster::SystemAccount& system,
   if (response || response.error().code == ErrorCode::protocol) return {};
   if (response.error().code != ErrorCode::not_found) return std::move(response).error();
   return Error(ErrorCode::not_found,
-               "its release cannot notify or disconnect single clients; requires 2.10 or later");
+               "it does not answer requests about single clients; that requires 2.10 or later, "
+               "and a system account that it shares with the server of natsctl's connection");
 }
 
 Result<std::string> id_of(const cluster::Snapshot& snapshot, const std::string& node) {

@@ -62,7 +62,8 @@ bool is_missing(const StreamReadings& readings,
                 std::uint64_t sequence) {
   if (sequence > earlier.last) return false;
   if (sequence >= earlier.first) return std::ranges::binary_search(earlier.deleted, sequence);
-  return !cluster::may_have_expired_all(readings.config, later.first_time, earlier.first_time, earlier.clock);
+  return !cluster::may_have_expired_all(
+      readings.config, later.first_time, earlier.first_time, earlier.clock);
 }
 
 bool has_sequence(const ReplicaReading& replica, std::uint64_t sequence) {
@@ -243,9 +244,11 @@ DroppedMessages find_dropped(const StreamReadings& readings) {
       return sequence > readings.acknowledged && is_missing(readings, candidate, *other, sequence);
     };
     const auto is_new = [&](std::uint64_t sequence) {
-      return is_dropped(sequence) && std::none_of(readings.others.begin(), other, [&](const auto& earlier) {
-        return has_sequence(earlier, sequence) && is_missing(readings, candidate, earlier, sequence);
-      });
+      return is_dropped(sequence) &&
+             std::none_of(readings.others.begin(), other, [&](const auto& earlier) {
+               return has_sequence(earlier, sequence) &&
+                      is_missing(readings, candidate, earlier, sequence);
+             });
     };
     dropped.count += select_sequences(*other, is_new).size();
     if (is_ahead(*other, candidate)) {
@@ -254,7 +257,8 @@ DroppedMessages find_dropped(const StreamReadings& readings) {
                                   other->node,
                                   candidate.node));
     } else if (const auto more = select_sequences(*other, is_dropped); !more.empty()) {
-      parts.push_back(fmt::format("{} has {} that {} lacks", other->node, more.describe(), candidate.node));
+      parts.push_back(
+          fmt::format("{} has {} that {} lacks", other->node, more.describe(), candidate.node));
     }
   }
   dropped.description = base::join(parts, ", and ");

@@ -386,8 +386,9 @@ Result<Failures> transfer_leaders(Context& context,
     if (accepted && (accepted->lacking.contains(node) || !accepted->is_majority_full()))
       return Error(ErrorCode::invalid, "the replica on " + node + " may be damaged");
     elections.observe(group);
-    auto truncated =
-        cluster::judge(jetstream.samples, *jetstream.groups, group).damage.value_or(cluster::Damage()).truncated;
+    auto truncated = cluster::judge(jetstream.samples, *jetstream.groups, group)
+                         .damage.value_or(cluster::Damage())
+                         .truncated;
     truncated.erase(node);
     TRY(check_replicas_current(jetstream, group.key(), truncated));
     const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);

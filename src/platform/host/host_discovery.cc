@@ -134,6 +134,8 @@ Result<std::string> ssh_address(const plan::ExecutorSpec& spec) {
   }
   command.argv.insert(command.argv.end(), {"--", spec.host});
   const auto result = TRY(base::run_command(command));
+  if (!result.ok())
+    return Error(ErrorCode::invalid, "ssh: " + std::string(base::trim(result.output)));
   for (const auto& line : base::split(result.output, '\n')) {
     if (line.starts_with("hostname ")) return line.substr(9);
   }

@@ -137,8 +137,9 @@ findings::Finding directory_inaccessible(const plan::Node& node,
       fmt::format("The server runs as user {}, which has no access to {}.",
                   running.attribute("user"),
                   directory),
-      fmt::format("Set executor.dir to /var/lib/natsctl/{{node}}, or run `chmod o+x {}`.",
-                  base::shell_word(directory)));
+      fmt::format(
+          "Use a --state-dir or an executor.dir below /var/lib/natsctl, or run `chmod o+x {}`.",
+          base::shell_word(directory)));
 }
 
 findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node) {

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "playbook/operation_type.h"
+
+#include "playbook/repair.h"
+#include "playbook/replacement.h"
+
+#include <algorithm>
+
+namespace playbook {
+
+const OperationType& operation_of(const Steps& steps) {
+  static const std::vector<OperationType> table = {
+      {.playbook = kRepair,
+       .noun = "repair",
+       .has_steps = is_repair,
+       .checks = Occasion::before_repair,
+       .restores_messages = true},
+      {.playbook = kReplace,
+       .noun = "replacement",
+       .has_steps = [](const Steps& some) { return static_cast<bool>(replacement_of(some)); },
+       .checks = Occasion::before_replacement,
+       .describe_stop = describe_stopped_replacement},
+      {.playbook = {},
+       .noun = "change",
+       .has_steps = [](const Steps&) { return true; },
+       .takes_turns = true},
+  };
+  return *std::ranges::find_if(table, [&](const auto& row) { return row.has_steps(steps); });
+}
+
+}  // namespace playbook

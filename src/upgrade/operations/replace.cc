@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// `natsctl replace`: moves the streams and clients of a server away, and removes it.
+#include "base/text.h"
+#include "base/wait.h"
+#include "checks/jetstream_checks.h"
+#include "cluster/gone_peers.h"
+#include "gates/conditions.h"
+#include "output/console.h"
+#include "output/overview.h"
+#include "plan/temp_node.h"
+#include "platform/platform.h"
+#include "playbook/replacement.h"
+#include "upgrade/operations/operation.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+base::Error misuse(std::string what) {
+  return {base::ErrorCode::invalid, std::move(what)};
+}
+
+// If the server is not found, an earlier attempt may have stopped it.
+base::Result<void> exclude_leaving_server(plan::Plan& plan, const PlanSource& source) {
+  const auto& [name, successor] = source.replacement;
+  if (name == successor && !name.empty())
+    return misuse("--with: the successor needs a name of its own");
+  const auto node = std::ranges::find(plan.nodes, name, &plan::Node::name);
+  if (node == plan.nodes.end()) return {};
+  if (plan.nodes.size() == 1)
+    return misuse(name + " is the only server; start its successor first");
+  plan.excluded_servers.push_back(name);
+  plan.excluded_nodes.push_back(*node);
+  plan.nodes.erase(node);
+  if (plan.temp_node && plan.temp_node->copy_from == name) {
+    plan.temp_node->copy_from = plan.nodes.front().name;
+    plan::place_temp_node(plan);
+  }
+  return {};
+}
+
+void control_excluded_nodes(Session& session) {
+  for (const auto& node : session.plan.excluded_nodes)
+    session.executors[node.name] = platform::make_executor(node);
+}
+
+base::Result<void> name_servers(playbook::Playbook& playbook, const PlanSource& source) {
+  if (!source.replacement)
+    return misuse("the playbook replace is that of `natsctl replace SERVER`");
+  playbook::add_arguments(playbook, source.replacement);
+  return {};
+}
+
+// Elections follow the requests of an unfinished replacement. Afterwards the checks say what is wrong.
+int wait_for_last_moves(Session& session, const run::RunRecord&, bool, const RunOptions&) {
+  playbook::Step step;
+  step.args[playbook::kLeaving] = session.source.replacement.leaving;
+  const auto is_settled = [&] {
+    const auto now = session.poller->poll_now();
+    return gates::all_met(
+        gates::evaluate({"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"},
+                        {session.plan, step, now, {}, session.clock->now()}));
+  };
+  if (is_settled()) return run::kSuccess;
+  output::print_error("waiting until the streams that are being moved have leaders");
+  static_cast<void>(base::wait_until({.timeout = std::chrono::minutes(1)}, is_settled));
+  return run::kSuccess;
+}
+
+base::Result<void> verify_leaving_server(const Session& session, const Review& review) {
+  const auto& name = session.source.replacement.leaving;
+  const auto is_it = [&](const auto& peer) { return peer.is_named(name); };
+  if (review.predecessor || review.plan.find(name) != nullptr ||
+      std::ranges::any_of(cluster::peers_outside_of(review.now), is_it))
+    return {};
+  std::vector<std::string> members;
+  for (const auto& node : review.plan.nodes)
+    members.push_back(node.name);
+  return misuse(
+      fmt::format("the cluster has no server {}; it has {}", name, base::join(members, ", ")));
+}
+
+std::string screen_of_replacement(const Session& session, const Review& review) {
+  return output::overview_of_replacement(
+      review.plan,
+      review.preview,
+      review.now,
+      {review.subjects_of(checks::kStreamCopied), review.predecessor},
+      session.settings.terminal());
+}
+
+std::string question_of_replacement(const Review& review) {
+  const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
+  return successor.empty() ? "Remove " + leaving + " from " + name_of_cluster(review.plan)
+                           : "Replace " + leaving + " with " + successor;
+}
+
+std::string result_of_replacement(const Review& review) {
+  const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
+  return leaving + (successor.empty() ? " has left the cluster" : " is replaced by " + successor);
+}
+
+}  // namespace
+
+Operation replace_operation() {
+  return {
+      .playbook = playbook::kReplace,
+      .other_run = Operation::OtherRun::refuses,
+      .departing = [](const PlanSource& source) { return std::vector{source.replacement.leaving}; },
+      .prepare_plan = exclude_leaving_server,
+      .prepare_session = control_excluded_nodes,
+      .prepare_playbook = name_servers,
+      .settle = wait_for_last_moves,
+      .verify_names = verify_leaving_server,
+      .screen = screen_of_replacement,
+      .question = question_of_replacement,
+      .result = result_of_replacement};
+}
+
+}  // namespace upgrade

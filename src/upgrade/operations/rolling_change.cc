@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// An upgrade, a downgrade, a restart, a rollout of configs or the maintenance of hosts: each member has a
+// turn.
+#include "base/text.h"
+#include "checks/jetstream_checks.h"
+#include "output/console.h"
+#include "output/overview.h"
+#include "platform/for_each_node_parallel.h"
+#include "playbook/render.h"
+#include "upgrade/operations/operation.h"
+#include "upgrade/unfinished_run.h"
+
+#include <fmt/format.h>
+
+namespace upgrade {
+
+namespace {
+
+base::Result<void> add_maintenance_steps(playbook::Playbook& playbook, const PlanSource& source) {
+  if (playbook::add_maintenance(playbook, source.maintenance)) return {};
+  return base::Error(
+      base::ErrorCode::invalid,
+      "--run, --run-local and --reboot need a playbook that restarts every server, and " +
+          playbook.name + " does not");
+}
+
+// Returns the distinct changes on the hosts of the nodes that get another release.
+std::vector<std::string> host_changes(const Session& session, const Review& review) {
+  std::vector<const plan::Node*> nodes;
+  for (const auto& step : review.preview.steps.list) {
+    if (step.type().effect == playbook::Effect::selects_release)
+      nodes.push_back(review.plan.find(step.node));
+  }
+  return platform::collect_sentences(nodes, [&](const plan::Node& node) {
+    return session.executors.at(node.name)->describe_change(review.plan.release_of(node));
+  });
+}
+
+std::string screen_of_change(const Session& session, const Review& review) {
+  const auto& settings = session.settings;
+  auto on_hosts = host_changes(session, review);
+  for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
+    on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));
+  // Unlike the preview, the checks know to which accounts the run will have access.
+  const output::Outlook outlook{.releases = versions_of(review.path),
+                                .omitted_hops = review.path.omissions,
+                                .pauses = review.path.pauses,
+                                .kept_online = review.subjects_of(checks::kStreamCopied),
+                                .host_changes = on_hosts,
+                                .predecessor = review.predecessor};
+  return (settings.verbose ? playbook::to_text(review.plan, review.preview) + "\n" : "") +
+         output::overview_of_run(
+             review.plan, review.preview, review.now, outlook, settings.terminal());
+}
+
+std::string question_of_change(const Review& review) {
+  const auto& plan = review.plan;
+  const auto cluster = name_of_cluster(plan);
+  if (playbook::release_change_of(review.preview.steps) == playbook::ReleaseChange::none) {
+    return review.playbook == "restart"
+               ? "Restart " + (plan.only.empty() ? cluster : base::join(plan.only, ", "))
+               : fmt::format("Run the playbook {} on {}", review.playbook, cluster);
+  }
+  return fmt::format("{} {} to {}",
+                     output::is_downgrade(plan, review.now) ? "Downgrade" : "Upgrade",
+                     cluster,
+                     review.path.releases.back().version);
+}
+
+std::string result_of_change(const Review& review) {
+  const auto& plan = review.plan;
+  const auto cluster = name_of_cluster(plan);
+  const bool are_several = cluster.find(", ") != std::string::npos;
+  auto text = fmt::format("{} {} {}", cluster, are_several ? "run" : "runs", plan.release.version);
+  if (const auto other = output::other_releases(plan, review.now); !other.empty())
+    text += " (was " + other + ")";
+  if (const auto& path = review.path.releases; path.size() > 1)
+    text += " on its way to " + path.back().version;
+  if (plan.excluded_servers.empty()) return text;
+  return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
+}
+
+}  // namespace
+
+Operation rolling_change() {
+  return {.playbook = {},
+          .prepare_playbook = add_maintenance_steps,
+          .settle = complete_last_restart,
+          .screen = screen_of_change,
+          .question = question_of_change,
+          .result = result_of_change};
+}
+
+}  // namespace upgrade
