@@ -171,7 +171,11 @@ TEST_SUITE("discover: hostile text") {
       CHECK(as_json(*read).dump() == as_json(found.plan).dump());
       accepted += text.find("EVIL") == std::string::npos ? 0 : 1;
     };
-    for (const auto& text : kHostileTexts) {
+    auto texts = kHostileTexts;
+#ifdef SANITIZED  // all of them would take many minutes
+    texts.resize(1);
+#endif
+    for (const auto& text : texts) {
       CAPTURE(text);
       replace_each_text(honest_words("h1"), text, [&](const base::Json& said) {
         if (is_readable(said)) check(discover_with({server_that_says(said, "h1")}));
@@ -182,6 +186,6 @@ TEST_SUITE("discover: hostile text") {
         if (discover::is_temp_node(impostor)) check(discover_with({h1, impostor}));
       });
     }
-    CHECK(accepted > std::ssize(kHostileTexts));  // a reader that rejects all would pass, too
+    CHECK(accepted > std::ssize(texts));  // a reader that rejects all would pass, too
   }
 }
