@@ -34,7 +34,7 @@ test: with-tests
 	@tests/support/get-promtool
 	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
 
-# Only the unit tests, in two minutes.
+# Only the unit tests of natsctl, in two minutes.
 test-unit: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers

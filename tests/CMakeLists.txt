@@ -52,14 +52,14 @@ target_compile_definitions(project_paths PRIVATE PROJECT_ROOT="${CMAKE_SOURCE_DI
 add_subdirectory(support)
 add_subdirectory(fake_kubectl)
 
-# Unit tests: one directory for each of src/, and one for the broker.
+# Unit tests: one directory for each of src/.
 set(DEFAULT_LABEL unit)
-foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal broker)
+foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal)
   add_subdirectory(${directory})
 endforeach()
 
-# Tests of whole programs.
+# Tests of whole programs. Many of those of the broker connect it to real servers.
 set(DEFAULT_LABEL here)
-foreach(directory docs install fuzz protocol faults e2e bench lab containers kubernetes)
+foreach(directory broker docs install fuzz protocol faults e2e bench lab containers kubernetes)
   add_subdirectory(${directory})
 endforeach()
