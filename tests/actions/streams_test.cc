@@ -4,6 +4,7 @@
 #include "tests/support/jetstream_fixture.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 using namespace jetstream_fixture;
 

@@ -7,6 +7,8 @@
 #include "plan/plan_schema.h"
 #include "plan/plan_writer.h"
 
+#include <algorithm>
+
 #include <doctest/doctest.h>
 
 namespace {

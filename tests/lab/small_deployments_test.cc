@@ -199,7 +199,6 @@ systemd-run --quiet --unit shop --uid www-data shop -DV -l /tmp/heard -p 5222 --
 kind: ClusterPlan
 release: {{ version: {} }}
 system_auth: {{ user: sys, password_env: NATS_SYSTEM_PASSWORD }}
-temp_node: {{ use: never, executor: {{ host: h1 }} }}
 excluded_servers: [b]
 defaults:
   config: /etc/nats-server.conf
