@@ -471,10 +471,6 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.info("ORDERS")["state"]["messages"].integer() == kFirstMessages + 600);
   }
 
-  TEST_CASE("a repair mends a damaged leader") {
-    check_repair("newest", "D", "");
-  }
-
   TEST_CASE("a repair runs while a restart is paused for the damage, which goes on afterwards") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORDERS", 3);
@@ -667,9 +663,10 @@ TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
     });
   }
 
-  TEST_CASE("a repair mends a damaged follower, also after kill -9") {
+  TEST_CASE("a repair mends a damaged follower and a damaged leader") {
     check_repair("2.10", "A", "");
     check_repair("newest", "A", "after replicas_recorded");
+    check_repair("newest", "D", "");
   }
 
   TEST_CASE(
