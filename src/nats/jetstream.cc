@@ -53,6 +53,9 @@ void describe_fields(V& v, T& x) {
   v.omit_empty("filter_subjects", x.filter_subjects);
   v.omit_empty("inactive_threshold", x.inactive_threshold);
   v.omit_empty("metadata", x.metadata);
+  v.omit_empty("max_ack_pending", x.max_ack_pending);
+  v.omit_empty("deliver_subject", x.deliver_subject);
+  v.reported(x.reported);
 }
 
 template <class V, Is<ConsumerDetail> T>
@@ -68,6 +71,8 @@ void describe_fields(V& v, T& x) {
   v.always("num_waiting", x.num_waiting);
   v.always("num_pending", x.num_pending);
   v.always("cluster", x.cluster);
+  v.omit_empty("push_bound", x.push_bound);
+  v.omit_empty("paused", x.paused);
 }
 
 template <class V, Is<SourceInfo> T>
@@ -103,6 +108,8 @@ void describe_fields(V& v, T& x) {
   v.omit_empty("allow_msg_ttl", x.allow_msg_ttl);
   v.omit_empty("deny_delete", x.deny_delete);
   v.omit_empty("deny_purge", x.deny_purge);
+  v.omit_empty("allow_msg_schedules", x.allow_msg_schedules);
+  v.reported(x.reported);
 }
 
 template <class V, Is<StreamState> T>

@@ -74,6 +74,9 @@ struct ConsumerSettings {
   base::Json metadata = {};                       // 2.10+; _nats.req.level from 2.11 on
   std::string filter_subject = {};
   base::nanoseconds inactive_threshold{};  // it is deleted after so long without a client; 0: never
+  std::int64_t max_ack_pending = 0;        // -1: no limit
+  std::string deliver_subject = {};        // empty: a pull consumer
+  base::Json reported = {};                // see StreamSettings::reported
 };
 
 struct ConsumerDetail {
@@ -88,6 +91,8 @@ struct ConsumerDetail {
   std::uint64_t num_waiting = 0;      // pending pull requests
   std::uint64_t num_pending = 0;
   std::optional<RaftGroup> cluster = {};  // absent if the server is not clustered
+  bool push_bound = false;                // a client subscribes to its deliver_subject
+  bool paused = false;                    // 2.11+
 };
 
 // State of the replication from a mirror's or source's origin stream. Reported reliably only by the
@@ -124,6 +129,9 @@ struct StreamSettings {
   base::Json metadata = {};           // 2.10+; _nats.req.level from 2.11 on
   bool deny_delete = false;
   bool deny_purge = false;
+  bool allow_msg_schedules = false;  // 2.12+
+  // Every key of the response whose value is not false, 0 or empty. It is read, and never written.
+  base::Json reported = {};
 };
 
 struct StreamState {

@@ -60,6 +60,8 @@ class FieldWriter {
     if (value) describe_fields(*this, *value);
   }
 
+  void reported(const base::Json&) {}
+
   base::Json take() { return std::move(json_); }
 
  private:
@@ -148,7 +150,21 @@ class FieldReader {
     if (json_.find(required_field) != nullptr) describe_fields(*this, value.emplace());
   }
 
+  // Copies all fields that are set, also those that are not described.
+  void reported(base::Json& value) {
+    base::Json::Object fields;
+    for (const auto& field : json_.fields()) {
+      if (is_set(field.second)) fields.push_back(field);
+    }
+    value = base::Json(std::move(fields));
+  }
+
  private:
+  static bool is_set(const base::Json& json) {
+    return json.boolean() || json.real() != 0 || !json.text().empty() || !json.items().empty() ||
+           !json.fields().empty();
+  }
+
   static void read(const base::Json& json, bool& value) { value = json.boolean(value); }
 
   static void read(const base::Json& json, int& value) {
