@@ -6,6 +6,7 @@
 #include "findings/not_checked.h"
 #include "nats/version.h"
 #include "platform/for_each_node_parallel.h"
+#include "playbook/playbook.h"
 #include "rules/release_path.h"
 #include "rules/rule_reader.h"
 
@@ -62,6 +63,7 @@ findings::Findings check_versions(const Input& input) {
   if (input.occasion == Occasion::before_rollback) {
     facts.rollback = rules::Rollback::none;
   } else {
+    facts.restarts = playbook::has_effect(input.steps, playbook::Effect::restarts_server);
     found = test_running_binaries(input, facts);
   }
   findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));

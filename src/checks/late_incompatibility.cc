@@ -47,7 +47,7 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
         plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream)) {
       facts.assets->erase(asset);
     } else if (baseline != before.end() && has_grown(group, baseline->second)) {
-      asset->uses.insert("publishers");  // even if they are gone by now
+      asset->settings.set("publishers", true);  // even if they are gone by now
     }
   }
   for (auto& server : facts.servers) {

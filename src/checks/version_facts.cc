@@ -11,10 +11,6 @@ namespace {
 
 using rules::AssetFacts;
 
-bool is_set(const base::Json& json) {
-  return !json.is_null() && !(json.is_object() && json.fields().empty());
-}
-
 // 90 % or more
 bool is_near_limit(std::uint64_t used, std::int64_t limit) {
   return limit > 0 && used >= static_cast<std::uint64_t>(limit - limit / 10);
@@ -24,43 +20,34 @@ AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream
   const nats::StreamSettings& config = stream.config;
   AssetFacts asset{.name = account + "/" + stream.name,
                    .level = nats::required_level(config.metadata),
-                   .replicas = config.num_replicas,
-                   .mirror = is_set(config.mirror),
-                   .consumers = stream.state.consumer_count};
+                   .settings = config.reported};
   const auto& state = stream.state;
   const bool rejects = nats::rejects_when_full(config);
-  const bool has_keys = config.storage == "file" && config.max_msgs_per_subject > 0;
   const auto next_size = state.bytes / std::max<std::uint64_t>(state.messages, 1);
-  const std::pair<const char*, bool> uses[] = {
-      {"compression", !config.compression.empty() && config.compression != "none"},
-      {"discard_new", rejects},
-      {"discard_new_per_subject", config.discard_new_per_subject},
+  const std::pair<const char*, bool> derived[] = {
       {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
       {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
-      {"max_msgs_in_memory", config.storage == "memory" && config.max_msgs > 0},
-      {"keys_on_disk", has_keys && !config.allow_msg_ttl},
-      {"expiring_keys_on_disk", has_keys && config.allow_msg_ttl},
-      {"first_seq", config.first_seq > 1},
-      {"subject_transform", is_set(config.subject_transform)},
-      {"consumer_limits", is_set(config.consumer_limits)},
+      {"has_initial_message", config.first_seq > 0 && state.first_seq <= config.first_seq},
+      {"has_messages", state.messages > 0},
+      {"is_unused", state.last_seq == 0},
   };
-  for (const auto& [key, used] : uses) {
-    if (used) asset.uses.insert(key);
+  for (const auto& [key, holds] : derived) {
+    if (holds) asset.settings.set(key, true);
   }
+  asset.settings.set("consumer_count", state.consumer_count);
   return asset;
 }
 
-// `uses` contains num_replicas if the consumer's differs from its stream's, although they should be
-// equal.
 AssetFacts asset_of(const std::string& name,
                     const nats::StreamSettings& stream,
                     const nats::ConsumerDetail& consumer) {
   AssetFacts asset{.name = name + "/" + consumer.name,
-                   .level = nats::required_level(consumer.config.metadata)};
+                   .level = nats::required_level(consumer.config.metadata),
+                   .settings = consumer.config.reported,
+                   .stream = name};
   const auto replicas = consumer.config.num_replicas;
-  if (stream.retention != "limits" && replicas != 0 && replicas != stream.num_replicas)
-    asset.uses.insert("num_replicas");
-  if (!consumer.config.filter_subjects.empty()) asset.uses.insert("filter_subjects");
+  if (replicas != 0 && replicas != stream.num_replicas)
+    asset.settings.set("other_replica_count", true);
   return asset;
 }
 
@@ -80,7 +67,7 @@ class Assets {
         const auto last = base::parse_time(stream.state.last_ts);
         if (has_clients_ && stream.state.last_seq > 0 &&
             (!last || jsz.now - *last < std::chrono::hours(1)))
-          asset.uses.insert("publishers");
+          asset.settings.set("publishers", true);
         for (const auto& consumer : stream.consumer_detail)
           add_asset(asset_of(asset.name, stream.config, consumer));
         add_asset(std::move(asset));
@@ -89,22 +76,50 @@ class Assets {
   }
 
   std::vector<AssetFacts> take() {
+    const auto by_origin = sources_by_origin();
     std::vector<AssetFacts> list;
-    for (auto& [name, asset] : by_name_)
+    for (auto& [name, asset] : by_name_) {
+      const auto in_any_account = name.substr(name.rfind('/'));
+      auto sources = base::Json::array();
+      for (const auto& origin : {name, in_any_account}) {
+        for (auto [at, end] = by_origin.equal_range(origin); at != end; ++at)
+          sources.push(at->second);
+      }
+      if (asset.stream.empty() && !sources.items().empty())
+        asset.settings.set("sourced_by", std::move(sources));
       list.push_back(std::move(asset));
+    }
     return list;
   }
 
  private:
+  // The keys are "ACCOUNT/STREAM". An external source does not name the account, so its key is "/STREAM".
+  std::multimap<std::string, base::Json> sources_by_origin() const {
+    std::multimap<std::string, base::Json> by_origin;
+    for (const auto& [name, asset] : by_name_) {
+      auto sources = asset.settings["sources"].items();
+      if (asset.settings.find("mirror")) sources.push_back(asset.settings["mirror"]);
+      for (const auto& source : sources) {
+        const auto account = source.find("external") ? "" : name.substr(0, name.rfind('/'));
+        by_origin.emplace(account + "/" + source["name"].text(), source);
+      }
+    }
+    return by_origin;
+  }
+
   // The server chooses the settings of its own streams, whether or not its clients need them.
   void add_internal(const std::string& account, const nats::StreamDetail& stream) {
     if (stream.name == "$MQTT_rmsgs" && stream.state.last_seq > 0)
-      add_asset({.name = account + "/" + stream.name, .uses = {"mqtt_retained"}});
+      add_asset({.name = account + "/" + stream.name,
+                 .settings = base::Json::object({{"mqtt_retained", true}})});
   }
 
   void add_asset(AssetFacts asset) {
     auto& entry = by_name_[asset.name];
-    asset.consumers = std::max(asset.consumers, entry.consumers);
+    // A server counts only the consumers that it has itself.
+    if (const auto& count = entry.settings["consumer_count"];
+        count.integer() > asset.settings["consumer_count"].integer())
+      asset.settings.set("consumer_count", count);
     entry = std::move(asset);
   }
 
@@ -131,6 +146,7 @@ rules::ServerFacts server_of(const plan::Node& node,
   server.cluster = varz.cluster.name;
   server.version = varz.version;
   server.jetstream = cluster::has_jetstream(*sample);
+  server.has_leaf_nodes = varz.leafnodes > 0;
   server.pool_size = varz.cluster.pool_size;
   return server;
 }
@@ -153,7 +169,7 @@ rules::Facts version_facts(const plan::Plan& plan,
     all_known = all_known && jsz && !jsz->disabled;
     if (jsz) assets.add(*jsz);
   }
-  if (all_known) facts.assets = assets.take();
+  (all_known ? facts.assets.emplace() : facts.seen_assets) = assets.take();
   return facts;
 }
 

@@ -31,11 +31,15 @@ std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
     if (advisory.affects.contains(advice.running)) advice.advisories.push_back(&advisory);
   }
   std::ranges::stable_sort(advice.advisories, {}, rank_of);
-  const auto supported = std::ranges::find_if(rules.series, [&](const Series& series) {
-    return series.is_supported && series_number(series.last) >= series_number(*running.rbegin());
-  });
-  if (supported != rules.series.end() && supported->last > advice.running)
-    advice.recommended = supported->last;
+  std::vector<nats::Version> supported;
+  for (const auto& series : rules.series) {
+    if (series.is_supported && series_number(series.last) >= series_number(*running.rbegin()))
+      supported.push_back(series.last);
+  }
+  std::ranges::stable_partition(
+      supported, [&](const nats::Version& release) { return !is_exposed(rules, facts, release); });
+  if (!supported.empty() && supported.front() > advice.running)
+    advice.recommended = supported.front();
   return advice;
 }
 

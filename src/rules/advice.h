@@ -17,6 +17,7 @@ struct Advice {
   std::string defects = {};                      // sentences; empty: none concerns this cluster
   std::vector<const Advisory*> advisories = {};  // the most severe first
   // The last release of the running series if that is supported, or else of the oldest one that is.
+  // One whose defect this cluster is exposed to is passed over if a later series is free of it.
   // Nothing: the catalog knows no better release.
   std::optional<nats::Version> recommended = {};
 };

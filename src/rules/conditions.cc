@@ -2,8 +2,9 @@
 #include "rules/conditions.h"
 
 #include "base/text.h"
+#include "rules/pattern.h"
 
-#include <tuple>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -11,7 +12,7 @@ namespace rules {
 
 namespace {
 
-using nats::ConfigValue;
+using base::Json;
 using Status = Matches::Status;
 
 Matches make_result(std::vector<std::string> matches) {
@@ -28,7 +29,7 @@ Matches jetstream(const ConditionInput& input) {
     known = known && server.jetstream.has_value();
     if (server.jetstream.value_or(false)) with.push_back(server.name);
   }
-  const bool clustered = input.arguments.front() == "clustered";
+  const bool clustered = input.argument.text() == "clustered";
   if (with.size() >= (clustered ? 2U : 1U)) return {Status::yes, with};
   return {known ? Status::no : Status::unknown, with};
 }
@@ -54,46 +55,36 @@ Matches names_with_blanks(const ConditionInput& input) {
   return make_result({matches.begin(), matches.end()});
 }
 
-// ---- configs
-
-// Paths like "jetstream.limits.default_max_consumers"; also through lists,
-// "leafnodes.remotes.disabled", and with wildcards, "accounts.*.limits".
-bool has_key(const ConfigValue& config, std::string_view path) {
-  if (config.is(ConfigValue::Kind::list)) {
-    return std::any_of(config.items().begin(), config.items().end(), [&](const ConfigValue& item) {
-      return has_key(item, path);
-    });
-  }
-  const auto dot = path.find('.');
-  const auto key = path.substr(0, dot);
-  const auto matches_rest = [&](const ConfigValue& value) {
-    return dot == std::string_view::npos || has_key(value, path.substr(dot + 1));
-  };
-  if (key == "*") {
-    return std::any_of(config.fields().begin(), config.fields().end(), [&](const auto& field) {
-      return matches_rest(field.value);
-    });
-  }
-  const auto* value = config.find(key);
-  return value && matches_rest(*value);
+Matches leaf_nodes(const ConditionInput& input) {
+  const bool some = std::ranges::any_of(input.facts.servers, &ServerFacts::has_leaf_nodes);
+  return {some ? Status::yes : Status::no, {}};
 }
 
-Matches config_has(const ConditionInput& input) {
-  std::vector<std::string> matches;
-  for (const auto& server : input.facts.servers) {
-    for (const auto& key : input.arguments) {
-      if (server.config && has_key(*server.config, key))
-        matches.push_back(server.name + ": " + key);
-    }
+// ---- settings
+
+// Returns nothing if the settings do not match the argument of a condition. Otherwise returns what a
+// finding should add to the name of their owner: the keys that matched, if the argument is a list.
+std::optional<std::string> match_settings(const Json& settings, const Json& argument) {
+  if (argument.is_text()) return match_settings(settings, Json::object({{argument.text(), "set"}}));
+  if (argument.is_object())
+    return matches_pattern(settings, argument) ? std::optional(std::string()) : std::nullopt;
+  std::optional<std::vector<std::string>> keys;
+  for (const auto& one : argument.items()) {
+    if (!match_settings(settings, one)) continue;
+    if (!keys) keys.emplace();
+    if (one.is_text()) keys->push_back(one.text());
+    if (one.fields().size() == 1) keys->push_back(one.fields().front().first);
   }
-  return make_result(std::move(matches));  // an unreadable config is a separate finding
+  return keys ? std::optional(base::join(*keys, ", ")) : std::nullopt;
 }
 
-Matches config_lacks(const ConditionInput& input) {
+// An unreadable config is a separate finding, and has no keys here.
+Matches config_matches(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
-    if (!server.config || !has_key(*server.config, input.arguments.front()))
-      matches.push_back(server.name);
+    const auto settings = server.config ? settings_of(*server.config) : Json();
+    if (const auto keys = match_settings(settings, input.argument))
+      matches.push_back(keys->empty() ? server.name : server.name + ": " + *keys);
   }
   return make_result(std::move(matches));
 }
@@ -108,88 +99,56 @@ Matches config_test(const ConditionInput& input) {
   return make_result(std::move(matches));
 }
 
-bool flag_is(const ServerFacts& server, const std::string& flag, bool expected) {
-  const auto* flags = server.config ? server.config->find("feature_flags") : nullptr;
-  const auto* value = flags ? flags->find(flag) : nullptr;
-  return value && value->is(ConfigValue::Kind::boolean) && value->as_boolean() == expected;
+const std::vector<AssetFacts>& known_assets(const Facts& facts) {
+  return facts.assets ? *facts.assets : facts.seen_assets;
 }
 
-// Holds unless every server's config disables the flag.
-Matches flag_not_off(const ConditionInput& input) {
+// `match` returns nothing, or the details that follow the name of the asset.
+template <class Match>
+Matches match_assets(const ConditionInput& input, const Match& match) {
   std::vector<std::string> matches;
-  for (const auto& server : input.facts.servers) {
-    if (!flag_is(server, input.arguments.front(), false)) matches.push_back(server.name);
+  for (const auto& asset : known_assets(input.facts)) {
+    if (const std::optional<std::string> details = match(asset))
+      matches.push_back(details->empty() ? asset.name : asset.name + " (" + *details + ")");
   }
-  return make_result(std::move(matches));
-}
-
-Matches flag_on(const ConditionInput& input) {
-  std::vector<std::string> matches;
-  for (const auto& server : input.facts.servers) {
-    if (flag_is(server, input.arguments.front(), true)) matches.push_back(server.name);
-  }
-  return make_result(std::move(matches));
-}
-
-// ---- streams and consumers
-
-template <class Predicate>
-Matches match_assets(const ConditionInput& input, const Predicate& describe_match) {
-  if (!input.facts.assets) {
-    const bool none =
-        std::all_of(input.facts.servers.begin(), input.facts.servers.end(), [](const auto& server) {
-          return server.jetstream && !*server.jetstream;
-        });
-    return {none ? Status::no : Status::unknown, {}};
-  }
-  std::vector<std::string> matches;
-  for (const auto& asset : *input.facts.assets) {
-    const std::string match = describe_match(asset);
-    if (!match.empty()) matches.push_back(asset.name + " (" + match + ")");
-  }
+  const auto may_have_some = [](const auto& server) { return server.jetstream.value_or(true); };
+  if (!input.facts.assets && std::ranges::any_of(input.facts.servers, may_have_some))
+    return {Status::unknown, std::move(matches)};
   return make_result(std::move(matches));
 }
 
 Matches requires_newer_api(const ConditionInput& input) {
   const int offered = input.rules.milestone_at(input.to).api_level;
   return match_assets(input, [&](const AssetFacts& asset) {
-    return asset.level > offered ? fmt::format("API level {}", asset.level) : std::string();
+    return asset.level > offered ? std::optional(fmt::format("API level {}", asset.level))
+                                 : std::nullopt;
   });
 }
 
-Matches asset_uses(const ConditionInput& input) {
-  auto result = match_assets(input, [&](const AssetFacts& asset) {
-    std::vector<std::string> used;
-    for (const auto& key : input.arguments) {
-      if (asset.uses.contains(key)) used.push_back(key);
-    }
-    return base::join(used, ", ");
-  });
-  // The text of the rule already names a single key.
-  if (input.arguments.size() == 1) {
-    for (auto& name : result.names)
-      name.erase(name.rfind(" ("));
-  }
-  return result;
-}
-
-Matches replicated_mirror(const ConditionInput& input) {
-  auto result = match_assets(input, [](const AssetFacts& asset) {
-    return asset.mirror && asset.replicas > 1 ? fmt::format("a mirror, R{}", asset.replicas)
-                                              : std::string();
-  });
-  if (input.arguments.front() == "none") {
-    if (result.status == Status::unknown) return {};  // covered by the rule for mirrors
-    return {result.status == Status::no ? Status::yes : Status::no, {}};
-  }
-  return result;
-}
-
-Matches consumers_over(const ConditionInput& input) {
-  const auto max = base::parse_int(input.arguments.front());
+Matches stream_matches(const ConditionInput& input) {
   return match_assets(input, [&](const AssetFacts& asset) {
-    const bool over = max && asset.consumers > static_cast<std::uint64_t>(*max);
-    return over ? base::count_of(asset.consumers, "consumer") : std::string();
+    return asset.stream.empty() ? match_settings(asset.settings, input.argument) : std::nullopt;
+  });
+}
+
+Matches no_stream_matches(const ConditionInput& input) {
+  return {stream_matches(input).status == Status::no ? Status::yes : Status::no, {}};
+}
+
+// The key `stream` of the pattern applies to the stream of the consumer.
+Matches consumer_matches(const ConditionInput& input) {
+  const auto& of_stream = input.argument["stream"];
+  std::set<std::string_view> streams;
+  for (const auto& asset : known_assets(input.facts)) {
+    if (asset.stream.empty() && matches_pattern(asset.settings, of_stream))
+      streams.insert(asset.name);
+  }
+  auto own = input.argument;
+  if (!of_stream.is_null()) own.set("stream", "!set");  // which holds for every consumer
+  return match_assets(input, [&](const AssetFacts& asset) {
+    const bool is_candidate =
+        of_stream.is_null() ? !asset.stream.empty() : streams.contains(asset.stream);
+    return is_candidate ? match_settings(asset.settings, own) : std::nullopt;
   });
 }
 
@@ -198,14 +157,14 @@ Matches consumers_over(const ConditionInput& input) {
 Matches store_index(const ConditionInput& input) {
   const auto now = input.rules.milestone_at(input.from).index;
   const auto then = input.rules.milestone_at(input.to).index;
-  const bool matches = input.arguments.front() == "newer" ? now > then : now < then;
+  const bool matches = input.argument.text() == "newer" ? now > then : now < then;
   return {matches ? Status::yes : Status::no, {}};
 }
 
 Matches series(const ConditionInput& input) {
   const auto from = series_number(input.from);
   const auto to = series_number(input.to);
-  const auto& which = input.arguments.front();
+  const auto which = input.argument.text();
   std::vector<std::string> matches;
   if (which == "unknown") {
     if (!input.rules.series_of(input.to)) matches.push_back(series_name(input.to));
@@ -248,17 +207,15 @@ const std::vector<Condition>& conditions() {
       {"names",
        "with-blanks: the name of a server or the cluster contains a space",
        names_with_blanks},
-      {"conf", "a server's config has one of these keys", config_has},
-      {"conf_lacks", "a server's config does not have this key", config_lacks},
+      {"leaf_nodes", "connected: a server has a leaf node connection", leaf_nodes},
+      {"conf", "a server's config has this key, or matches this pattern", config_matches},
       {"conf_test", "refused: the release's own -t rejects a server's config", config_test},
-      {"flag_not_off", "not every config disables this feature flag", flag_not_off},
-      {"flag_on", "a config enables this feature flag", flag_on},
       {"api_level", "too-new: an asset requires more than the release offers", requires_newer_api},
-      {"asset_uses", "a stream's or consumer's configuration has one of these keys", asset_uses},
-      {"replicated_mirror",
-       "some: a replicated stream is a mirror; none: there is none",
-       replicated_mirror},
-      {"consumers_over", "a stream has more consumers than this", consumers_over},
+      {"stream", "a stream has this setting, or matches this pattern", stream_matches},
+      {"no_stream", "all streams are known, and none of them does", no_stream_matches},
+      {"consumer",
+       "a consumer does; the key `stream` has a pattern for its stream",
+       consumer_matches},
       {"store_index",
        "newer: the store's index has a later version; older: an earlier one",
        store_index},

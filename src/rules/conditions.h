@@ -17,7 +17,7 @@ struct Matches {
   enum class Status { no, yes, unknown };
 
   Status status = Status::no;
-  std::vector<std::string> names = {};
+  std::vector<std::string> names = {};  // if the status is unknown: those known so far
 };
 
 // The input of a condition.
@@ -26,7 +26,7 @@ struct ConditionInput {
   const Facts& facts;
   nats::Version from;
   nats::Version to;
-  const std::vector<std::string>& arguments;  // the arguments of the condition in the rule
+  const base::Json& argument;  // that of the condition in the rule
 };
 
 struct Condition {

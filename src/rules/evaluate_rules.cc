@@ -46,6 +46,8 @@ bool releases_match(const Rule& rule, const Transition& transition) {
     case Kind::upgrade:
       return is_upgrade && transition.from < transition.to && rule.from.contains(transition.from) &&
              rule.to.contains(transition.to);
+    case Kind::restart:
+      return is_upgrade && rule.from.contains(transition.from) && rule.to.contains(transition.to);
     case Kind::downgrade:
     case Kind::chosen_downgrade:
       return (is_upgrade || rule.kind == Kind::downgrade) && transition.to < transition.from &&
@@ -58,6 +60,7 @@ bool releases_match(const Rule& rule, const Transition& transition) {
       return is_upgrade && rule.to.contains(transition.to);
     case Kind::new_release:
       return is_upgrade && transition.from != transition.to && rule.to.contains(transition.to);
+    case Kind::start:
     case Kind::config_key:
       return rule.to.contains(transition.to);
   }
@@ -66,6 +69,7 @@ bool releases_match(const Rule& rule, const Transition& transition) {
 
 // Returns what satisfies the conditions; nothing if one of them does not hold.
 std::optional<std::string> find_matches(const Rules& rules,
+                                        const Incompatibility& own,
                                         const Rule& rule,
                                         const Facts& facts,
                                         const Transition& transition) {
@@ -75,9 +79,12 @@ std::optional<std::string> find_matches(const Rules& rules,
     const auto* condition = find_condition(when.condition);
     if (!condition) return std::nullopt;
     auto result =
-        condition->evaluate({rules, facts, transition.from, transition.to, when.arguments});
+        condition->evaluate({rules, facts, transition.from, transition.to, when.argument});
     if (result.status == Matches::Status::no) return std::nullopt;
-    if (result.status == Matches::Status::unknown) known = false;
+    if (result.status == Matches::Status::unknown) {
+      if (own.only_if_seen && result.names.empty()) return std::nullopt;
+      known = known && own.only_if_seen;
+    }
     if (!result.names.empty())
       matches = std::move(result.names);  // the last condition is the most specific
   }
@@ -142,11 +149,12 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
   const auto transitions = transitions_of(facts, *target);
   for (const auto& own : rules.incompatibilities) {
     for (const auto& rule : own.rules) {
+      if (!facts.restarts && (rule.kind == Kind::restart || rule.kind == Kind::start)) continue;
       for (const auto& transition : transitions) {
         const bool is_rollback = transition.direction == Direction::rollback;
         if (is_rollback && own.description.severity == Severity::note) continue;
         if (!releases_match(rule, transition)) continue;
-        const auto matches = find_matches(rules, rule, facts, transition);
+        const auto matches = find_matches(rules, own, rule, facts, transition);
         if (!matches) continue;
         const auto& reported = *rules.find(reported_id(own.description, rule, facts, transition));
         const bool has_own_remedy = &reported == &own && !rule.remedy.empty();

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/json.h"
 #include "nats/config_value.h"
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 // The input of the compatibility rules. Unknown facts are absent; a condition that depends on one
-// is assumed to hold, and the finding says so.
+// is assumed to hold, and the finding says so. Incompatibility::only_if_seen is the exception.
 namespace rules {
 
 struct ServerFacts {
@@ -19,6 +19,7 @@ struct ServerFacts {
   std::string version = {};  // the running release; empty if unknown
   std::optional<bool> jetstream = {};
   std::optional<int> pool_size = {};  // of its routes; absent in 2.9
+  bool has_leaf_nodes = false;
   std::optional<nats::ConfigValue> config = {};
   // Errors of a release's own config test (-t), by release.
   std::map<std::string, std::string> config_errors = {};
@@ -28,10 +29,10 @@ struct ServerFacts {
 struct AssetFacts {
   std::string name;  // "ACCOUNT/STREAM/CONSUMER"
   int level = 0;     // the required JetStream API level: its metadata _nats.req.level
-  std::set<std::string> uses = {};  // non-default configuration keys
-  int replicas = 1;
-  bool mirror = false;
-  std::uint64_t consumers = 0;
+  // The keys of its configuration that are not false, 0 or empty, and what checks/version_facts.h
+  // derives from its state.
+  base::Json settings = {};
+  std::string stream = {};  // of a consumer: the name of its stream's entry; empty: it is a stream
 };
 
 // How the servers would return to the releases that they run now.
@@ -45,7 +46,10 @@ struct Facts {
   std::string target;  // the release to install on every server
   std::vector<ServerFacts> servers = {};
   std::optional<std::vector<AssetFacts>> assets = {};
+  // If `assets` is absent: those of the servers that have answered.
+  std::vector<AssetFacts> seen_assets = {};
   Rollback rollback = Rollback::on_request;
+  bool restarts = true;  // false: every server keeps running, as in a reload
 };
 
 }  // namespace rules

@@ -47,6 +47,18 @@ bool has_clustered_jetstream(const Facts& facts) {
   return std::ranges::count_if(facts.servers, may_have_it) > 1;
 }
 
+bool is_exposed(const Rules& rules, const Facts& facts, const Version& release) {
+  auto of_release = rules;
+  for (auto& incompatibility : of_release.incompatibilities) {
+    std::erase_if(incompatibility.rules, [&](const Rule& rule) {
+      const bool is_own = rule.kind == Kind::bad_release || rule.kind == Kind::new_release ||
+                          rule.kind == Kind::start;
+      return !is_own || incompatibility.description.severity == findings::Severity::note;
+    });
+  }
+  return !evaluate_rules(of_release, facts_of_hop(facts, "0.0.0", release.text())).empty();
+}
+
 Hops hops_among(const Rules& rules, const Facts& facts, const std::vector<Version>& available) {
   const auto running = running_releases(facts);
   const auto target = Version::parse(facts.target);
@@ -55,14 +67,18 @@ Hops hops_among(const Rules& rules, const Facts& facts, const std::vector<Versio
   Hops hops;
   if (running.size() > 1 && !rules.is_defective(newest)) hops.push_back(newest);
   if (!has_clustered_jetstream(facts)) return hops;
-  std::map<std::pair<int, int>, Version> last_of_series;
+  std::map<std::pair<int, int>, std::vector<Version>> by_series;
   for (const auto& release : available) {
     const auto series = series_number(release);
     if (newest < release && series < series_number(*target) && !rules.is_defective(release))
-      last_of_series[series] = std::max(last_of_series[series], release);
+      by_series[series].push_back(release);
   }
-  for (const auto& [series, last] : last_of_series)
-    hops.push_back(last);
+  for (auto& [series, releases] : by_series) {
+    std::ranges::sort(releases, std::greater());
+    const auto safe = std::ranges::find_if(
+        releases, [&](const Version& release) { return !is_exposed(rules, facts, release); });
+    hops.push_back(safe == releases.end() ? releases.front() : *safe);
+  }
   return hops;
 }
 

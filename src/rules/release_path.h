@@ -22,7 +22,11 @@ using Hops = std::vector<nats::Version>;
 
 bool has_clustered_jetstream(const Facts& facts);
 
-// Returns the hops among these releases. Defective ones are never chosen.
+// Returns whether the release itself has a defect that this cluster is exposed to.
+bool is_exposed(const Rules& rules, const Facts& facts, const nats::Version& release);
+
+// Returns the hops among these releases. Defective ones are never chosen. One whose defect this cluster
+// is exposed to is chosen only if its series has no other.
 Hops hops_among(const Rules& rules,
                 const Facts& facts,
                 const std::vector<nats::Version>& available);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/json.h"
 #include "findings/finding.h"
 #include "nats/version.h"
 
@@ -35,10 +36,12 @@ class Range {
 
 enum class Kind {
   upgrade,           // from an older release to a newer one
+  restart,           // any restart of a release, with the same release or another one
   downgrade,         // from a newer release to an older one, also as the way back after a failure
   chosen_downgrade,  // only one that the operator asks for
   mixed_mesh,        // both releases in one cluster, in either direction
   bad_release,       // the release itself, also if it runs already
+  start,             // the release itself whenever it starts, also in a restart or a rollback
   new_release,       // the release itself, unless every server runs it already
   config_key,        // a config that one of the two releases rejects
 };
@@ -47,13 +50,13 @@ enum class Kind {
 // has the table. All conditions of a rule must hold.
 struct When {
   std::string condition;
-  std::vector<std::string> arguments;
+  base::Json argument;  // a word, or a pattern (pattern.h)
 };
 
 struct Rule {
   Kind kind = Kind::upgrade;
   Range from;  // mixed_mesh: one of the releases
-  Range to;    // mixed_mesh: the other release; the last three kinds: the release itself
+  Range to;    // mixed_mesh: the other release; the last four kinds: the release itself
   std::vector<When> when;
   std::string what;    // {from} and {to}: releases; {matches}: affected servers or assets
   std::string remedy;  // empty: that of its incompatibility
@@ -64,6 +67,10 @@ struct Incompatibility {
   findings::Description description;
   std::string remedy;
   std::vector<Rule> rules;
+  // The trouble lasts only while both releases run, or while the old one leads. Going on ends it.
+  bool ends_with_upgrade = false;
+  // Few streams meet its conditions, so those of a silent server are not assumed to meet them.
+  bool only_if_seen = false;
 };
 
 // Format and API versions of the releases from `since` up to the next milestone.

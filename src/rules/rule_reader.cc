@@ -36,12 +36,26 @@ nats::Version read_version(const base::Yaml& yaml) {
   return {};
 }
 
+base::Json read_argument(const base::Yaml& yaml) {
+  base::Json argument;
+  if (yaml.kind() == base::Yaml::Kind::list) {
+    for (const auto& item : yaml.items())
+      argument.push(read_argument(item));
+  } else if (yaml.kind() == base::Yaml::Kind::map) {
+    for (const auto& [key, value] : yaml.fields())
+      argument.set(key, read_argument(value));
+  } else {
+    argument = yaml.text();
+  }
+  return argument;
+}
+
 std::vector<When> read_conditions(const base::Yaml& yaml) {
   std::vector<When> when;
   if (!yaml) return when;
-  for (const auto& [name, arguments] : yaml.fields()) {
-    when.push_back({name, arguments.texts()});
-    if (!find_condition(name)) arguments.add_problem("unknown condition '" + name + "'");
+  for (const auto& [name, argument] : yaml.fields()) {
+    when.push_back({name, read_argument(argument)});
+    if (!find_condition(name)) argument.add_problem("unknown condition '" + name + "'");
   }
   return when;
 }
@@ -51,10 +65,12 @@ Rule read_rule(const base::Yaml& yaml) {
   Rule rule;
   rule.kind = parse_enum<Kind>(map.required("kind"),
                                {{"upgrade", Kind::upgrade},
+                                {"restart", Kind::restart},
                                 {"downgrade", Kind::downgrade},
                                 {"chosen-downgrade", Kind::chosen_downgrade},
                                 {"mixed-mesh", Kind::mixed_mesh},
                                 {"bad-release", Kind::bad_release},
+                                {"start", Kind::start},
                                 {"new-release", Kind::new_release},
                                 {"config-key", Kind::config_key}});
   rule.from = read_range(map.optional("from"));
@@ -79,6 +95,9 @@ Incompatibility read_incompatibility(const base::Yaml& yaml) {
   description.explanation = map.required("explanation").text();
   description.source = map.required("source").text();
   incompatibility.remedy = map.required("remedy").text();
+  if (const auto ends = map.optional("ends_with_upgrade"))
+    incompatibility.ends_with_upgrade = ends.flag();
+  if (const auto seen = map.optional("only_if_seen")) incompatibility.only_if_seen = seen.flag();
   if (const auto rules = map.optional("rules")) {
     for (const auto& item : rules.items())
       incompatibility.rules.push_back(read_rule(item));

@@ -1,13 +1,14 @@
 # The catalog of nats-server's releases, and of their known incompatibilities. README.md in this
 # directory describes how they are evaluated, and conditions.cc has the conditions for `when`.
+# pattern.h explains the patterns of `conf`, `stream` and `consumer`.
 #
 # Each entry is one kind of finding (findings/finding.h), with the rules that raise it. A rule may
 # have its own remedy.
 #
 # `from` and `to` are the releases of one direction: the upgrade (running release -> target release)
 # or its rollback. In a mixed-mesh rule they are the two releases in either order. In a bad-release,
-# new-release and config-key rule, `to` is the release itself. In `what` and `remedy`, {from} and {to} are the
-# two releases, and {matches} is the list of servers or assets that satisfy the conditions.
+# start, new-release and config-key rule, `to` is the release itself. rule.h has all kinds. In `what` and
+# `remedy`, {from} and {to} are the two releases, and {matches} is the list of servers or assets that satisfy the conditions.
 # In the remedy of a mixed-mesh rule, {path} is the path that avoids it (release_path.h).
 
 # How far the catalog reaches. Later releases, defects and advisories are unknown to it.
@@ -107,6 +108,7 @@ incompatibilities:
     severity: note
     why: The cluster already runs both releases, so finishing the upgrade ends the danger.
     remedy: Finish the upgrade soon.
+    ends_with_upgrade: true
     explanation: >-
       These two releases should not run in one cluster, and natsctl would not begin such an upgrade
       without asking. Since some servers already run the target release, refusing would only prolong
@@ -143,13 +145,17 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.14"
         to: ">=2.15"
-        when: { jetstream: clustered, replicated_mirror: none, flag_not_off: js_raft_delete_range }
+        when:
+          jetstream: clustered
+          no_stream: &replicated-mirror { mirror: set, num_replicas: ">1" }
+          conf: &delete-ranges-not-off { feature_flags.js_raft_delete_range: "!false" }
         what: Servers before 2.14 crash if a client creates a replicated mirror.
 
   - id: raft-delete-range
     severity: error
     why: Servers before 2.14 panic on these entries, again at every start.
     remedy: "Take the path {path}."
+    ends_with_upgrade: true
     explanation: >-
       A replicated mirror of a stream with gaps writes delete ranges to its Raft log. 2.15 does so by
       default, and 2.14 if the feature flag js_raft_delete_range is on. Instead of going through 2.14,
@@ -161,14 +167,31 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.14"
         to: ">=2.15"
-        when: { jetstream: clustered, flag_not_off: js_raft_delete_range, replicated_mirror: some }
+        when: { jetstream: clustered, conf: *delete-ranges-not-off, stream: *replicated-mirror }
         what: "2.15 writes delete ranges to the Raft logs of these mirrors: {matches}."
       - kind: mixed-mesh
         from: "<2.14"
         to: ">=2.14 <2.15"
-        when: { jetstream: clustered, flag_on: js_raft_delete_range }
+        when: { jetstream: clustered, conf: { feature_flags.js_raft_delete_range: true } }
         what: The flag js_raft_delete_range makes {matches} write delete ranges to Raft logs.
         remedy: Remove the flag from feature_flags until no server is older than 2.14.
+
+  - id: cluster-traffic
+    severity: risk
+    why: Upgraded replicas are cut off, and streams pause until most servers are upgraded.
+    remedy: "Remove `cluster_traffic: owner` from the configs first."
+    ends_with_upgrade: true
+    explanation: >-
+      Before 2.11.12 and 2.12.4, `cluster_traffic: owner` in a config file has no effect, and replication
+      uses the system account. Later releases use the account of the stream, so the two do not hear each
+      other. Removing the key changes nothing for the older release. Accounts in JWTs are not affected.
+    source: nats-server issue 7722, PR 7723; seen from 2.12.3 to 2.12.15
+    rules:
+      - kind: mixed-mesh
+        from: ">=2.11 <2.11.12 or >=2.12 <2.12.4"
+        to: ">=2.11.12 <2.12 or >=2.12.4"
+        when: { jetstream: clustered, conf: { accounts.*.jetstream.cluster_traffic: owner } }
+        what: "Only one of {from} and {to} obeys cluster_traffic in the configs of {matches}."
 
   - id: three-releases
     severity: risk
@@ -200,13 +223,14 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.10.14"
         to: ">=2.10.14"
-        when: { jetstream: clustered, asset_uses: publishers }
+        when: { jetstream: clustered, stream: publishers }
         what: "{from} and {to} disagree on duplicates. These streams have publishers: {matches}."
 
   - id: mqtt-retained
     severity: risk
     why: While both releases run, 2.9 acknowledges retained messages and drops them.
     remedy: Publish them again afterwards, and do not pause the run or use a canary.
+    ends_with_upgrade: true
     explanation: >-
       The first MQTT client of a 2.10 server converts the stream of retained messages to one subject per
       topic. The 2.9 servers still publish to the old subject, which the stream no longer stores. Messages
@@ -217,7 +241,7 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.10"
         to: ">=2.10"
-        when: { jetstream: clustered, asset_uses: mqtt_retained }
+        when: { jetstream: clustered, stream: mqtt_retained }
         what: "{from} and {to} store retained MQTT messages differently: {matches}."
 
   - id: stream-full
@@ -236,12 +260,12 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.12"
         to: ">=2.14"
-        when: { jetstream: clustered, asset_uses: [near_max_msgs, near_max_bytes, discard_new_per_subject] }
+        when: { jetstream: clustered, stream: [near_max_msgs, near_max_bytes, discard_new_per_subject] }
         what: "{from} and {to} disagree on what a full stream stores: {matches}."
       - kind: mixed-mesh
         from: "<2.10.5"
         to: ">=2.10.5"
-        when: { jetstream: clustered, asset_uses: near_max_bytes }
+        when: { jetstream: clustered, stream: near_max_bytes }
         what: "{from} and {to} disagree on when a stream has reached max_bytes: {matches}."
 
   - id: discard-new
@@ -257,13 +281,18 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.12"
         to: ">=2.14"
-        when: { jetstream: clustered, asset_uses: discard_new }
+        when:
+          jetstream: clustered
+          stream:
+            - { retention: limits, discard: new, max_msgs: ">0" }
+            - { retention: limits, discard: new, max_bytes: ">0" }
         what: "These streams reject messages when they are full: {matches}."
 
   - id: memory-stream-catch-up
     severity: note
     why: The run then pauses.
     remedy: If it does, scale the stream to one replica and back, and resume the run.
+    ends_with_upgrade: true
     explanation: >-
       An upgraded replica of a memory stream that has reached max_msgs may log "last sequence mismatch"
       for as long as its leader runs 2.9. `nats stream edit --replicas` changes the number of replicas.
@@ -272,7 +301,7 @@ incompatibilities:
       - kind: mixed-mesh
         from: "<2.10"
         to: ">=2.10"
-        when: { jetstream: clustered, asset_uses: max_msgs_in_memory }
+        when: { jetstream: clustered, stream: { storage: memory, max_msgs: ">0" } }
         what: "Upgraded replicas of these streams may never catch up with a 2.9 leader: {matches}."
 
   # ---- Upgrades
@@ -324,7 +353,7 @@ incompatibilities:
       - kind: upgrade
         from: "<2.15"
         to: ">=2.15"
-        when: { consumers_over: 1000 }
+        when: { stream: { consumer_count: ">1000", max_consumers: "!>0" } }
         what: "{to} limits a stream to 1000 consumers by default: {matches}."
 
   - id: consumer-replicas
@@ -340,34 +369,8 @@ incompatibilities:
       - kind: upgrade
         from: "<2.9.12"
         to: ">=2.9.12"
-        when: { asset_uses: num_replicas }
+        when: { consumer: { other_replica_count: true, stream: { retention: [interest, workqueue] } } }
         what: "{to} does not allow the replica count of these consumers: {matches}."
-
-  - id: lame-duck-counts-twice
-    severity: note
-    why: Near the limit, the other servers reject these clients.
-    remedy: If an account is close to its limit, raise the limit during the upgrade.
-    explanation: >-
-      A server in lame duck mode keeps reporting clients that have already moved to another server. This
-      was fixed in 2.11.11 and 2.12.2.
-    source: nats-server PR 7527
-    rules:
-      - kind: upgrade
-        from: "<2.11.11 or >=2.12 <2.12.2"
-        when: { conf: [accounts.*.limits, operator, resolver] }
-        what: While it drains, {from} counts a client twice against the connection limit of its account.
-
-  - id: gateway-queue-interest
-    severity: note
-    why: Queue subscribers in other clusters then receive nothing.
-    remedy: Check the queue subscribers in the other clusters after each server.
-    explanation: This defect of gateways was fixed in 2.10.28 and 2.11.
-    source: nats-server release 2.10.28
-    rules:
-      - kind: upgrade
-        from: "<2.10.28"
-        when: { conf: gateway }
-        what: "{from} may lose queue interest across gateways when a server restarts."
 
   - id: insecure-cipher-suites
     severity: note
@@ -383,6 +386,216 @@ incompatibilities:
         to: ">=2.12"
         when: { conf: [tls.cipher_suites, cluster.tls.cipher_suites, leafnodes.tls.cipher_suites, gateway.tls.cipher_suites, websocket.tls.cipher_suites] }
         what: "{to} rejects insecure cipher suites. These configs list suites: {matches}."
+
+  - id: rejected-settings
+    severity: risk
+    why: They go offline on every upgraded server.
+    remedy: Change these settings first.
+    only_if_seen: true
+    explanation: >-
+      A server checks the settings of each stream and consumer again when it starts, and later releases
+      check more. It keeps the files of one that fails, but does not serve it. A subject that begins with *
+      overlaps with those of the JetStream API. You can replace it by subjects with a literal first token.
+      Where a setting cannot be changed, copy the messages to a new stream, or create the consumer again.
+    source: >-
+      nats-server PR 5548, 6786, 7134, 7203, 7389, 8240; seen from 2.9.10 to 2.10.27, 2.10.27 to 2.10.29,
+      2.11.17 and 2.12.3 to 2.12.15, and 2.12.15 to 2.14.5
+    rules:
+      - kind: upgrade
+        from: "<2.10.17"
+        to: ">=2.10.17"
+        when:
+          stream:
+            - { no_ack: "!true", subjects: [">", $JS.>, ^$JS.ACK., ^$JSC., $SYS.>, ^$SYS.REQ., ^$SYS.SERVER.] }
+            - { subjects: ">", num_replicas: ">1" }
+        what: "{to} does not load these streams, which capture reserved subjects: {matches}."
+        remedy: Give these streams narrower subjects first.
+      - kind: upgrade
+        from: "<2.10.28 or >=2.11 <2.11.2"
+        to: ">=2.10.28 <2.11 or >=2.11.2"
+        when: { stream: { no_ack: "!true", subjects: ["^*.", ^$NRG.] } }
+        what: "{to} does not load streams with a subject that begins with * or $NRG: {matches}."
+        remedy: Give these streams narrower subjects first.
+      - kind: upgrade
+        from: "<2.12"
+        to: ">=2.12"
+        when:
+          consumer:
+            - { priority_policy: "!set", priority_groups: set }
+            - { priority_policy: "!set", priority_timeout: set }
+        what: "{to} does not load consumers with settings for priorities but no priority_policy: {matches}."
+      - kind: upgrade
+        from: "<2.12"
+        to: ">=2.12"
+        when: { consumer: [{ ack_wait: ^- }, { backoff: ^- }] }
+        what: "{to} does not load consumers with a negative duration: {matches}."
+      - kind: upgrade
+        from: "<2.12.10 or >=2.14 <2.14.2"
+        to: ">=2.12.10 <2.14 or >=2.14.2"
+        when:
+          stream:
+            - { allow_msg_schedules: true, discard: new }
+            - { allow_msg_schedules: true, allow_msg_counter: true }
+        what: "{to} does not load streams with schedules and either counters or `discard: new`: {matches}."
+      - kind: upgrade
+        from: "<2.14"
+        to: ">=2.14"
+        when: { stream: template_owner }
+        what: "{to} does not load the streams of a stream template: {matches}."
+        remedy: Copy their messages to ordinary streams first, and delete the template.
+
+  - id: rejected-connections
+    severity: risk
+    why: They cannot connect to an upgraded server.
+    remedy: Change the config first.
+    explanation: >-
+      A few releases give another meaning to a config that they still accept. Before 2.12.5, max_connections 0
+      stood for the default limit. With leafnodes.no_advertise, 2.15 announces no address at all, and
+      an older leaf node concludes that it has reached the wrong port. natsctl cannot see the release of a
+      leaf node, so accept the risk if all of them run 2.15.
+    source: >-
+      nats-server PR 7877, seen with 2.12.15; upgrade to 2.15, seen with 2.15.1 and leaf nodes of 2.10.27 to
+      2.14.5; PR 7452, reported
+    rules:
+      - kind: upgrade
+        from: "<2.12.5"
+        to: ">=2.12.5"
+        when: { conf: [{ max_connections: 0 }, { max_conn: 0 }] }
+        what: "{to} rejects all clients if their limit is 0: {matches}."
+        remedy: Remove that key first.
+      - kind: upgrade
+        from: "<2.15"
+        to: ">=2.15"
+        when: { leaf_nodes: connected, conf: { leafnodes.no_advertise: true, leafnodes: &listens [{ listen: set }, { port: set }] } }
+        what: "With leafnodes.no_advertise, {to} loses its leaf nodes before 2.15: {matches}."
+        remedy: Upgrade the leaf nodes first, or remove that key.
+      - kind: new-release
+        to: "=2.12.0 or =2.12.1"
+        when:
+          leaf_nodes: connected
+          conf: { authorization: [{ user: set }, { token: set }], leafnodes: *listens, leafnodes.authorization: "!set" }
+        what: "{to} rejects leaf nodes that log in with the token or the only user of {matches}."
+        remedy: Use 2.12.2 or later.
+
+  - id: leaf-logins
+    severity: note
+    why: A leaf node without credentials cannot connect to an upgraded server.
+    remedy: Make sure that the remote of every leaf node has credentials.
+    explanation: >-
+      Before 2.12, a server admitted a leaf node without credentials to the global account, even if its
+      clients had to log in. natsctl cannot see whether a leaf node has sent credentials. With no_auth_user,
+      it still needs none.
+    source: nats-server PR 7116; seen with 2.11.17 and 2.12.15
+    rules:
+      - kind: upgrade
+        from: "<2.12"
+        to: ">=2.12"
+        when:
+          leaf_nodes: connected
+          conf:
+            authorization: [{ user: set }, { users: set }, { token: set }]
+            leafnodes: *listens
+            leafnodes.authorization: "!set"
+            no_auth_user: "!set"
+        what: "{to} requires leaf nodes to log in like clients."
+
+  # ---- Restarts, with another release or with the same one
+
+  - id: edited-filter
+    severity: risk
+    why: When such a follower becomes the leader, these messages are lost.
+    remedy: If so, stop their publishers during the run, and let the consumers finish first.
+    ends_with_upgrade: true
+    only_if_seen: true
+    explanation: >-
+      After the filter of a consumer is edited, only its leader knows what it is interested in. The other
+      replicas of an interest stream drop its messages, until their server restarts. 2.11.12 and 2.12.4
+      fixed that. Monitoring does not show an edit, so natsctl names the consumers with several filters.
+      One with a single filter is affected in the same way. If no filter was edited since the servers
+      started, accept the risk.
+    source: nats-server issue 7760, PR 7773; seen with 2.12.3
+    rules:
+      - kind: restart
+        from: ">=2.10.16 <2.11.12 or >=2.12 <2.12.4"
+        when: { consumer: { filter_subjects: ">1", stream: { retention: interest, num_replicas: ">1" } } }
+        what: "If the filters of these consumers were edited, followers drop their messages: {matches}."
+
+  - id: lost-at-restart
+    severity: risk
+    why: The servers report no error, and the data is gone or cannot be found.
+    remedy: Use the last release of a supported series.
+    only_if_seen: true
+    explanation: >-
+      Some releases damage certain streams when they start. Before 2.10.28 and 2.11.2, a stream with
+      first_seq is emptied if it still has its first message. Before 2.11.6, an encrypted stream that has
+      never had a message writes the next ones without encryption, and drops them at the following start.
+      Before 2.11.7, a change of the key destroys compressed blocks. 2.12.7 to 2.12.10 write a wrong index,
+      which later releases read too. Without the file index.db, a server builds a correct one, but see
+      removed-messages. 2.12.14 and 2.14.4 can take a repeated request to create a stream for its deletion.
+    source: >-
+      nats-server PR 6753, 7008, 7099, seen with 2.10.27; PR 8254, 8285, seen with 2.12.8; PR 8449, reported
+    rules:
+      - kind: start
+        to: ">=2.10 <2.10.28 or >=2.11 <2.11.2"
+        when: { stream: { storage: file, has_initial_message: true } }
+        what: "{to} deletes all messages of these streams with first_seq when it starts: {matches}."
+        remedy: Use 2.10.29 or 2.11.3 or later, or delete the first message of these streams.
+      - kind: start
+        to: ">=2.10 <2.11.6"
+        when:
+          conf: [jetstream.key, jetstream.ek, jetstream.encryption_key]
+          stream: { storage: file, is_unused: true }
+        what: "{to} can lose the first messages of these encrypted and unused streams: {matches}."
+        remedy: Use 2.11.7 or later, or publish a message to each of them first.
+      - kind: restart
+        to: ">=2.10 <2.11.7"
+        when:
+          conf: [jetstream.prev_key, jetstream.prev_ek, jetstream.prev_encryption_key]
+          stream: { storage: file, compression: s2 }
+        what: "When {to} changes the key, it loses messages of these compressed streams: {matches}."
+        remedy: Change the key with 2.11.7 or later. If it is changed already, remove prev_key.
+      - kind: restart
+        from: ">=2.12.7 <=2.12.9"
+        when: { stream: { storage: file, max_msgs_per_subject: ">0" } }
+        what: &stale-index "After a restart, the index of {from} can hide keys of {matches}."
+        remedy: &delete-index Afterwards, stop each server in turn and delete the index.db of these streams.
+      - kind: restart
+        from: "=2.12.10"
+        when: { stream: { storage: file, max_msgs_per_subject: ">1" } }
+        what: *stale-index
+        remedy: *delete-index
+      - kind: restart
+        from: "=2.12.14 or =2.14.4"
+        to: "=2.12.14 or =2.14.4"
+        when: { jetstream: clustered, stream: { storage: file, num_replicas: 1 } }
+        what: "{to} can empty a stream that a client creates again while its server is down: {matches}."
+        remedy: Upgrade to 2.12.15 or 2.14.5 or later instead.
+
+  - id: lame-duck-counts-twice
+    severity: note
+    why: Near the limit, the other servers reject these clients.
+    remedy: If an account is close to its limit, raise the limit during the upgrade.
+    explanation: >-
+      A server in lame duck mode keeps reporting clients that have already moved to another server. This
+      was fixed in 2.11.11 and 2.12.2.
+    source: nats-server PR 7527
+    rules:
+      - kind: restart
+        from: "<2.11.11 or >=2.12 <2.12.2"
+        when: { conf: [accounts.*.limits, operator, resolver] }
+        what: While it drains, {from} counts a client twice against the connection limit of its account.
+
+  - id: gateway-queue-interest
+    severity: note
+    why: Queue subscribers in other clusters then receive nothing.
+    remedy: Check the queue subscribers in the other clusters after each server.
+    explanation: This defect of gateways was fixed in 2.10.28 and 2.11.
+    source: nats-server release 2.10.28
+    rules:
+      - kind: restart
+        from: "<2.10.28"
+        when: { conf: gateway }
+        what: "{from} may lose queue interest across gateways when a server restarts."
 
   # ---- Defective releases, and releases that lack a relevant fix
 
@@ -438,12 +651,45 @@ incompatibilities:
     rules:
       - kind: upgrade
         from: "=2.12.5"
-        when: { jetstream: clustered, conf_lacks: jetstream.meta_compact_sync }
+        when: { jetstream: clustered, conf: { jetstream.meta_compact_sync: "!true" } }
         what: "2.12.5 may have written incomplete snapshots on {matches}."
       - kind: bad-release
         to: "=2.12.5"
-        when: { jetstream: clustered, conf_lacks: jetstream.meta_compact_sync }
+        when: { jetstream: clustered, conf: { jetstream.meta_compact_sync: "!true" } }
         what: "2.12.5 may write incomplete snapshots on {matches}."
+
+  - id: scheduled-messages
+    severity: risk
+    why: They vanish on all replicas, and no server reports that.
+    remedy: Use 2.14.6 or later.
+    only_if_seen: true
+    explanation: >-
+      Since 2.14, a source or mirror acknowledges what it has copied from a work queue. Up to 2.14.5, a
+      filtered one also removes the earlier messages of a replicated queue that no consumer is waiting for.
+      Those are the messages that are scheduled for later, and those whose consumer does not exist yet.
+      natsctl cannot see a source in another JetStream domain.
+    source: nats-server issue 8423, PR 8431, PR 8529; seen from 2.12.15 to 2.14.5
+    rules:
+      - kind: new-release
+        to: ">=2.14 <2.14.6"
+        when:
+          stream:
+            retention: workqueue
+            num_replicas: ">1"
+            allow_msg_schedules: true
+            sourced_by: &filtered [{ filter_subject: set }, { subject_transforms.src: set }]
+        what: "With {to}, a filtered source deletes the scheduled messages of {matches}."
+      - kind: new-release
+        to: ">=2.14 <2.14.6"
+        when:
+          stream:
+            retention: workqueue
+            num_replicas: ">1"
+            allow_msg_schedules: "!true"
+            consumer_count: 0
+            has_messages: true
+            sourced_by: *filtered
+        what: "With {to}, a filtered source deletes the messages that wait for a consumer in {matches}."
 
   - id: defective-release
     severity: risk
@@ -451,9 +697,11 @@ incompatibilities:
     remedy: Use the last release of this series.
     explanation: >-
       A few releases had regressions that are serious enough to avoid them: 2.9.7, 2.9.12, 2.10.19,
-      2.10.25, 2.10.28, 2.11.2, 2.12.5, and 2.12.7 to 2.12.10. natsctl never chooses one for a path.
+      2.10.25, 2.10.28, 2.11.2, 2.12.5, 2.12.7 to 2.12.10, 2.12.14 and 2.14.4. natsctl never chooses one
+      for a path.
     source: >-
-      nats.go issue 1137; nats-server releases 2.9.12 and 2.10.20, issue 6419, PR 6845, PR 7939, PR 8285
+      nats.go issue 1137; nats-server releases 2.9.12 and 2.10.20, issue 6419, PR 6845, PR 7939, PR 8285,
+      PR 8449
     rules:
       - kind: new-release
         to: "=2.9.7"
@@ -482,6 +730,10 @@ incompatibilities:
         to: ">=2.12.7 <=2.12.10"
         when: { jetstream: on }
         what: "{to} can fail to find the keys of a bucket with history."
+      - kind: new-release
+        to: "=2.12.14 or =2.14.4"
+        when: { jetstream: clustered }
+        what: "{to} can empty a stream that a client creates again while a server is down."
 
   - id: prerelease
     severity: note
@@ -540,8 +792,12 @@ incompatibilities:
     rules:
       - kind: downgrade
         to: "<2.10"
-        when: { asset_uses: [subject_transform, subject_transforms, filter_subjects, compression, first_seq, consumer_limits] }
+        when: { stream: [subject_transform, { compression: s2 }, { first_seq: ">1" }, consumer_limits, sources.subject_transforms, mirror.subject_transforms] }
         what: "{to} drops the settings that 2.10 introduced: {matches}."
+      - kind: downgrade
+        to: "<2.10"
+        when: { consumer: filter_subjects }
+        what: "{to} drops the filter_subjects of {matches}."
       - kind: downgrade
         to: "<2.11.9"
         when: { api_level: too-new }
@@ -576,10 +832,10 @@ incompatibilities:
       2.10.29
     rules:
       - kind: downgrade
-        when: { store_index: newer, asset_uses: expiring_keys_on_disk }
+        when: { store_index: newer, stream: { storage: file, max_msgs_per_subject: ">0", allow_msg_ttl: true } }
         what: "{to} can revive the expired and purged keys of {matches}."
       - kind: chosen-downgrade
-        when: { store_index: newer, asset_uses: keys_on_disk }
+        when: { store_index: newer, stream: &keys-on-disk { storage: file, max_msgs_per_subject: ">0", allow_msg_ttl: "!true" } }
         what: "{to} can revive the purged keys of {matches}."
 
   - id: keys-after-rollback
@@ -592,7 +848,7 @@ incompatibilities:
     source: as for removed-messages
     rules:
       - kind: upgrade
-        when: { store_index: older, asset_uses: keys_on_disk }
+        when: { store_index: older, stream: *keys-on-disk }
         what: "In a rollback, {from} can revive the purged keys of {matches}."
 
   - id: store-index
@@ -660,7 +916,7 @@ incompatibilities:
         what: "{to} does not know these keys of 2.14: {matches}."
       - kind: config-key
         to: "<2.15"
-        when: { conf: jetstream.limits.default_max_consumers }
+        when: { conf: [jetstream.limits.default_max_consumers] }
         what: "{to} does not know these keys of 2.15: {matches}."
       - kind: config-key
         when: { conf_test: refused }

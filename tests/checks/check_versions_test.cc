@@ -16,6 +16,15 @@ void enable_jetstream(CheckFixture& fixture, const nats::Jsz& jsz = {}) {
     fixture.cluster.change(node, [&](auto& server) { server.jsz = jsz; });
 }
 
+// Returns a stream with these settings, as natsctl reads it from /jsz.
+nats::StreamDetail stream(const std::string& name, const std::string& settings) {
+  const auto jsz = nats::Jsz::from_json(*base::Json::parse(
+      R"({"server_id":"A","account_details":[{"name":"APP","stream_detail":[{"name":")" + name +
+      R"(","config":)" + settings + "}]}]}"));
+  REQUIRE(jsz);
+  return jsz->account_details.at(0).stream_detail.at(0);
+}
+
 }  // namespace
 
 TEST_SUITE("checks: versions") {
@@ -85,15 +94,51 @@ TEST_SUITE("checks: versions") {
     CHECK_FALSE(finds(findings(checks::check_versions), "raft-delete-range"));
     SUBCASE("a replicated mirror") {
       jsz.account_details = {{.name = "APP", .stream_detail = {{.name = "COPY"}}}};
-      auto& copy = jsz.account_details[0].stream_detail[0].config;
-      copy.num_replicas = 3;
-      copy.mirror = base::Json::object({{"name", "ORDERS"}});
+      jsz.account_details[0].stream_detail[0] =
+          stream("COPY", R"({"num_replicas":3,"mirror":{"name":"ORDERS"}})");
     }
     SUBCASE("no data") {
       jsz.disabled = true;
     }
     enable_jetstream(*this, jsz);
     CHECK(finds(findings(checks::check_versions), "raft-delete-range"));
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "a source counts for its origin, in its account unless it is external") {
+    plan.release.version = "2.14.5";
+    const auto timers = stream(
+        "TIMERS", R"({"retention":"workqueue","num_replicas":3,"allow_msg_schedules":true})");
+    const auto is_found = [&](const std::string& account, const std::string& settings) {
+      nats::Jsz jsz;
+      jsz.account_details = {{.name = "APP", .stream_detail = {timers}},
+                             {.name = account, .stream_detail = {stream("DUE", settings)}}};
+      enable_jetstream(*this, jsz);
+      return finds(findings(checks::check_versions), "scheduled-messages");
+    };
+    CHECK(is_found("APP", R"({"sources":[{"name":"TIMERS","filter_subject":"due"}]})"));
+    CHECK(is_found("APP", R"({"mirror":{"name":"TIMERS","filter_subject":"due"}})"));
+    CHECK(is_found(
+        "B", R"({"mirror":{"name":"TIMERS","filter_subject":"due","external":{"api":"a"}}})"));
+    CHECK_FALSE(is_found("B", R"({"mirror":{"name":"TIMERS","filter_subject":"due"}})"));
+    CHECK_FALSE(is_found("APP", R"({"mirror":{"name":"OTHER","filter_subject":"due"}})"));
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "a stream with first_seq is at risk while it has its first message") {
+    nats::Jsz jsz;
+    jsz.account_details = {
+        {.name = "APP",
+         .stream_detail = {stream("IDS", R"({"storage":"file","first_seq":1000})")}}};
+    const auto is_found = [&](std::uint64_t first_seq) {
+      jsz.account_details[0].stream_detail[0].state.first_seq = first_seq;
+      enable_jetstream(*this, jsz);
+      return finds(findings(checks::check_versions), "lost-at-restart");
+    };
+    CHECK(is_found(1000));
+    CHECK_FALSE(is_found(1001));
+    steps.list = {make_step("verify", "")};  // no server restarts
+    CHECK_FALSE(is_found(1000));
   }
 
   TEST_CASE_FIXTURE(CheckFixture, "the server's own streams count only for retained messages") {

@@ -18,7 +18,8 @@ bool is_affected(const std::string& running, const std::string& id) {
 
 TEST_SUITE("rules: catalog") {
   TEST_CASE("a withdrawn release is a risk as a target, but not for a restart") {
-    for (const auto* release : {"2.10.28", "2.11.2", "2.12.5", "2.12.7", "2.12.10"}) {
+    for (const auto* release :
+         {"2.10.28", "2.11.2", "2.12.5", "2.12.7", "2.12.10", "2.12.14", "2.14.4"}) {
       CAPTURE(release);
       CHECK(verdict(cluster("2.10.27", release), "defective-release") == "risk");
       CHECK(verdict(cluster(release, release), "defective-release") == "");
@@ -50,8 +51,9 @@ TEST_SUITE("rules: catalog") {
   }
 
   TEST_CASE("keys can return if an older release rebuilds the index") {
-    const AssetFacts bucket{.name = "APP/KV_A", .uses = {"keys_on_disk"}};
-    const AssetFacts expiring{.name = "APP/KV_B", .uses = {"expiring_keys_on_disk"}};
+    const auto bucket = stream("APP/KV_A", R"({"storage":"file","max_msgs_per_subject":1})");
+    const auto expiring =
+        stream("APP/KV_B", R"({"storage":"file","max_msgs_per_subject":1,"allow_msg_ttl":true})");
     CHECK(problems(with(cluster("2.14.5", "2.12.15"), bucket)) == Ids{"removed-messages"});
     CHECK(problems(with(cluster("2.12.15", "2.14.5"), expiring)) == Ids{"no-rollback"});
     CHECK(problems(with(cluster("2.12.15", "2.14.5"), bucket)).empty());

@@ -2,6 +2,7 @@
 #include "rules/release_path.h"
 
 #include "base/text.h"
+#include "rules/advice.h"
 #include "tests/rules/rules_fixture.h"
 
 #include <doctest/doctest.h>
@@ -65,6 +66,23 @@ TEST_CASE("a path uses the last available patch release of each series, but no d
   CHECK(path_among(facts, "2.9.25 2.10.29 2.11.9 2.12.3 2.12.6 2.14.9 2.15.0 2.15.1") ==
         "2.10.29 2.11.9 2.12.6 2.14.9");
   CHECK(path_among(facts, "2.10.27 2.10.28 2.11.2 2.12.4 2.12.5 2.12.10") == "2.10.27 2.12.4");
+}
+
+TEST_CASE("a path avoids a release whose defect the cluster is exposed to, if it can") {
+  auto catalog = rules::built_in_rules();
+  const auto defect = std::ranges::find_if(catalog.incompatibilities, [](const auto& one) {
+    return one.description.id == "scheduled-messages";
+  });
+  defect->rules.front().to = *rules::Range::parse(">=2.14.5 <2.15");
+  const auto plain = cluster("2.12.15", "2.15.1");
+  const auto exposed =
+      with(plain, stream("APP/TIMERS", R"({"retention":"workqueue","num_replicas":3,
+      "allow_msg_schedules":true,"sourced_by":[{"filter_subject":"due"}]})"));
+  CHECK(path_text(rules::hops_among(catalog, plain, {{2, 14, 3}, {2, 14, 5}})) == "2.14.5");
+  CHECK(path_text(rules::hops_among(catalog, exposed, {{2, 14, 3}, {2, 14, 5}})) == "2.14.3");
+  CHECK(path_text(rules::hops_among(catalog, exposed, {{2, 14, 5}, {2, 14, 7}})) == "2.14.7");
+  CHECK(rules::advise(catalog, plain)->recommended->text() == "2.14.7");
+  CHECK(rules::advise(catalog, exposed)->recommended->text() == "2.15.1");
 }
 
 TEST_CASE("a hop outlasts the compaction of logs that may have rejected writes") {

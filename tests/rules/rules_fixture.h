@@ -7,6 +7,7 @@
 #include "rules/rule_reader.h"
 #include "tests/support/findings.h"
 
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,21 @@ inline Facts with(Facts facts, const AssetFacts& asset) {
   return facts;
 }
 
+inline base::Json json(const std::string& text) {
+  auto parsed = base::Json::parse(text);
+  if (!parsed) throw std::invalid_argument(text);  // also used outside of a test case
+  return *std::move(parsed);
+}
+
+inline AssetFacts stream(const std::string& name, const std::string& settings) {
+  return {.name = name, .settings = json(settings)};
+}
+
+// Returns the consumer C of the stream.
+inline AssetFacts consumer(const AssetFacts& of, const std::string& settings) {
+  return {.name = of.name + "/C", .settings = json(settings), .stream = of.name};
+}
+
 inline Facts with_config(Facts facts, const std::string& text) {
   for (auto& server : facts.servers)
     server.config = config(text);
@@ -75,7 +91,8 @@ inline Ids problems(const Facts& facts) {
   return support::problem_ids(evaluate(facts));
 }
 
-inline const AssetFacts kMirror{.name = "APP/COPY", .replicas = 3, .mirror = true};
-inline const AssetFacts kStream{.name = "APP/ORDERS", .replicas = 3};
+inline const AssetFacts kMirror =
+    stream("APP/COPY", R"({"num_replicas":3,"mirror":{"name":"ORDERS"}})");
+inline const AssetFacts kStream = stream("APP/ORDERS", R"({"num_replicas":3})");
 inline const char* const kFlagOff = "feature_flags { js_raft_delete_range: false }\n";
 }  // namespace rules_fixture

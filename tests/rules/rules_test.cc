@@ -119,7 +119,8 @@ TEST_CASE("no rule blocks the same release or a patch upgrade") {
 
 // Scripts outside this repository accept exactly these.
 TEST_CASE("an ordinary cluster with publishers has only the risks that follow from its releases") {
-  const AssetFacts busy{.name = "APP/ORDERS", .uses = {"publishers", "discard_new"}};
+  const auto busy = stream(
+      "APP/ORDERS", R"({"publishers":true,"retention":"limits","discard":"new","max_bytes":1000})");
   CHECK(problems(with(cluster("2.9.10", "2.10.27"), busy)) ==
         Ids{"duplicate-messages", "no-rollback"});
   CHECK(problems(with(cluster("2.10.27", "2.15.1"), busy)) == Ids{"skip-releases"});

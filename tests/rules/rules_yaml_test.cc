@@ -61,8 +61,8 @@ TEST_CASE("a store of 2.10 or later cannot be downgraded below 2.9.22") {
 }
 
 TEST_CASE("settings that a release does not know would vanish, or their streams go offline") {
-  const AssetFacts with_ttl{.name = "APP/TTL", .level = 1, .uses = {"allow_msg_ttl"}};
-  const AssetFacts scheduled{.name = "APP/LATER", .level = 2, .uses = {"allow_msg_schedules"}};
+  const AssetFacts with_ttl{.name = "APP/TTL", .level = 1};
+  const AssetFacts scheduled{.name = "APP/LATER", .level = 2};
   CHECK(verdict(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish") == "error");
   CHECK(verdict(with(cluster("2.12.4", "2.11.8"), scheduled), "settings-vanish") == "error");
   CHECK(verdict(with(cluster("2.12.4", "2.11.8"), with_ttl), "settings-vanish") == "");
@@ -73,7 +73,7 @@ TEST_CASE("settings that a release does not know would vanish, or their streams 
 }
 
 TEST_CASE("2.9 drops settings that 2.10 introduced") {
-  const AssetFacts filtered{.name = "APP/S/C", .uses = {"filter_subjects"}};
+  const auto filtered = consumer(kStream, R"({"filter_subjects":["a","b"]})");
   CHECK(verdict(with(cluster("2.10.27", "2.9.25"), filtered), "settings-vanish") == "error");
   CHECK(verdict(with(cluster("2.10.27", "2.9.25"), kStream), "settings-vanish") == "");
   CHECK(verdict(with(cluster("2.9.25", "2.10.27"), filtered), "no-rollback") == "risk");
@@ -95,17 +95,18 @@ TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
   CHECK(verdict(core("2.10.27", "2.15.1"), "strict-api") == "");
   CHECK(verdict(cluster("2.12.4", "2.15.1"), "desired-state") == "note");
   CHECK(verdict(cluster("2.14.7", "2.15.1"), "desired-state") == "");
-  const AssetFacts many{.name = "APP/KV", .consumers = 1005};
-  const AssetFacts few{.name = "APP/KV", .consumers = 1000};
+  const auto many = stream("APP/KV", R"({"consumer_count":1005})");
+  const auto few = stream("APP/KV", R"({"consumer_count":1000})");
   CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "thousand-consumers") == "note");
   CHECK(verdict(with(cluster("2.14.8", "2.15.1"), few), "thousand-consumers") == "");
   CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "thousand-consumers") == "");
 }
 
 TEST_CASE("streams that can be full are named before 2.10 runs together with 2.14") {
-  const AssetFacts capped{.name = "APP/CAPPED", .uses = {"discard_new"}};
-  const AssetFacts full{.name = "APP/FULL", .uses = {"near_max_bytes"}};
-  const AssetFacts once{.name = "APP/ONCE", .uses = {"discard_new_per_subject"}};
+  const auto capped =
+      stream("APP/CAPPED", R"({"retention":"limits","discard":"new","max_bytes":1000})");
+  const auto full = stream("APP/FULL", R"({"near_max_bytes":true})");
+  const auto once = stream("APP/ONCE", R"({"discard_new_per_subject":true})");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), once), "stream-full") == "risk");
   CHECK(verdict(with(cluster("2.9.10", "2.10.27"), full), "stream-full") == "risk");
   CHECK(verdict(with(cluster("2.10.5", "2.10.27"), full), "stream-full") == "");
@@ -119,9 +120,11 @@ TEST_CASE("streams that can be full are named before 2.10 runs together with 2.1
 }
 
 TEST_CASE("a consumer that its application could not create again is named before") {
-  const AssetFacts fewer{.name = "APP/LOGS/C1", .uses = {"num_replicas"}};
-  CHECK(verdict(with(cluster("2.9.10", "2.10.27"), fewer), "consumer-replicas") == "note");
-  CHECK(verdict(with(cluster("2.9.15", "2.10.27"), fewer), "consumer-replicas") == "");
+  const auto queue = stream("APP/JOBS", R"({"retention":"workqueue"})");
+  const auto fewer = consumer(queue, R"({"other_replica_count":true})");
+  CHECK(verdict(with(with(cluster("2.9.10", "2.10.27"), queue), fewer), "consumer-replicas") ==
+        "note");
+  CHECK(verdict(with(with(cluster("2.9.15", "2.10.27"), queue), fewer), "consumer-replicas") == "");
   CHECK(verdict(cluster("2.9.10", "2.10.27"), "consumer-replicas") == "");
 }
 
@@ -172,13 +175,13 @@ TEST_CASE("/healthz of some releases has side effects") {
 }
 
 TEST_CASE("an ordinary cluster gets only notes that may need action") {
-  const AssetFacts busy{.name = "APP/ORDERS", .uses = {"publishers"}};
+  const auto busy = stream("APP/ORDERS", R"({"publishers":true})");
   CHECK(evaluate(core("2.9.10", "2.15.1")).empty());
   CHECK(evaluate(with(cluster("2.9.10", "2.10.27"), busy)).size() == 2);  // both are risks
 }
 
 TEST_CASE("retained MQTT messages are at risk while 2.9 runs with a later release") {
-  const AssetFacts retained{.name = "APP/$MQTT_rmsgs", .uses = {"mqtt_retained"}};
+  const auto retained = stream("APP/$MQTT_rmsgs", R"({"mqtt_retained":true})");
   CHECK(verdict(with(cluster("2.9.25", "2.10.27"), retained), "mqtt-retained") == "risk");
   CHECK(verdict(with(cluster("2.10.27", "2.15.1"), retained), "mqtt-retained") == "");
   CHECK(verdict(cluster("2.9.25", "2.10.27"), "mqtt-retained") == "");
