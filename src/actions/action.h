@@ -65,6 +65,8 @@ struct Context {
   // Writes a new value of `scaled` to the journal and to the record at the cluster.
   std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
 
+  const findings::Findings* found = nullptr;  // of the run so far; nullptr outside of a run
+
   // Of a step that is help (help.h), even within the turn of a node.
   std::optional<base::Time> deadline = {};
 

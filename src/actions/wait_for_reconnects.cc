@@ -10,7 +10,10 @@ namespace actions {
 namespace {
 
 base::Result<void> wait_before_next_member(const Context& context) {
-  TRY(wait_for_reconnects(context));
+  const auto are_back = wait_for_reconnects(context);
+  TRY(refuse_if_release_rejects_logins(
+      context, !are_back && are_back.error().code == base::ErrorCode::refused));
+  TRY(are_back);
   return refuse_if_clients_stay_away(context);
 }
 

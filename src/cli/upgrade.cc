@@ -4,6 +4,7 @@
 #include "upgrade/upgrade.h"
 
 #include "cli/command.h"
+#include "rehearsal/rehearse.h"
 
 #include <algorithm>
 
@@ -18,6 +19,10 @@ using upgrade::UpgradeOptions;
 void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
   add_plan_options(app, options.source);
   add_maintenance_options(app, options.source);
+  options.rehearse = rehearsal::rehearse_review;
+  app.add_flag("--rehearse",
+               options.must_rehearse,
+               "Rehearse on a local copy first, and stop unless that passes");
 }
 
 void add_repair_options(CLI::App& app, UpgradeOptions& all) {

@@ -2,6 +2,7 @@
 #include "cluster/data_loss.h"
 
 #include "base/excess.h"
+#include "cluster/dead_letters.h"
 #include "cluster/judge.h"
 #include "cluster/snapshot_summary.h"
 
@@ -75,8 +76,14 @@ bool may_have_been_full(const StreamBaseline& before, const nats::StreamDetail& 
   return now.last_seq > before.last_seq && now.bytes + largest > limit;
 }
 
-// Returns how many messages the limits of the stream, and headers of new messages, can have removed.
-std::uint64_t max_removed_by_limits(const StreamBaseline& before, const GroupReplica& replica) {
+// A rollup replaces the messages of its subject, or all. Nearly every one replaces a single message.
+enum class Rollups { any, usual };
+
+// Returns how many messages the limits of the stream, and headers of new messages, can have removed. A
+// schedule that is due becomes a new message, too.
+std::uint64_t max_removed_by_limits(const StreamBaseline& before,
+                                    const GroupReplica& replica,
+                                    Rollups rollups) {
   const auto& config = replica.stream->config;
   if (config.allow_msg_ttl || may_have_expired_since(before, replica) ||
       may_have_been_full(before, *replica.stream))
@@ -85,12 +92,63 @@ std::uint64_t max_removed_by_limits(const StreamBaseline& before, const GroupRep
   if (received == 0) return 0;
   if (!config.mirror.is_null()) return kAnyNumber;  // it skips the sequences that its origin lacks
   if (!config.allow_rollup_hdrs) return config.max_msgs_per_subject > 0 ? received : 0;
-  // A rollup replaces the messages of its subject, or all.
-  if (config.max_msgs_per_subject <= 0 || replica.stream->state.first_seq > before.last_seq)
+  if (rollups == Rollups::any &&
+      (config.max_msgs_per_subject <= 0 || replica.stream->state.first_seq > before.last_seq))
     return kAnyNumber;
   constexpr std::uint64_t kLargeHistory = std::uint64_t{1} << 20;  // the product must not overflow
-  return received *
-         std::min(static_cast<std::uint64_t>(config.max_msgs_per_subject), kLargeHistory);
+  const auto history =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(config.max_msgs_per_subject, 1));
+  return received * std::min(history, kLargeHistory);
+}
+
+// Returns how many messages the consumers of a work queue can have acknowledged since the baseline.
+// Returns any number unless all have filters, since sequences then say more.
+std::uint64_t max_acknowledged(const JetStreamBaseline& before,
+                               const RaftGroups& groups,
+                               const RaftGroupView& stream) {
+  const auto& detail = *stream.replicas.front().stream;
+  if (detail.config.retention != "workqueue" ||
+      before.streams.at(stream.key()).has_expiring_consumer)
+    return kAnyNumber;
+  const auto prefix = stream.key() + " > ";
+  for (auto at = before.consumers.lower_bound(prefix);
+       at != before.consumers.end() && at->first.starts_with(prefix);
+       ++at) {
+    if (!groups.contains(at->first)) return kAnyNumber;
+  }
+  std::uint64_t sum = 0;
+  for (const auto* consumer : consumers_of(groups, stream)) {
+    const auto* leader = consumer->leader();
+    const auto earlier = before.consumers.find(consumer->key());
+    const bool is_known = earlier != before.consumers.end();
+    if (!leader || !has_filter(*leader->consumer) ||
+        (is_known && consumer->created() > before.taken))
+      return kAnyNumber;
+    sum += base::excess(leader->consumer->delivered.consumer_seq,
+                        is_known ? earlier->second.acknowledged : 0);
+  }
+  return sum;
+}
+
+std::uint64_t count_doubtful_removals(const JetStreamBaseline& baseline,
+                                      const RaftGroups& groups,
+                                      const RaftGroupView& stream) {
+  const auto& before = baseline.streams.at(stream.key());
+  const auto delivered = last_delivered_sequence(stream);
+  const auto acknowledged = max_acknowledged(baseline, groups, stream);
+  auto fewest = kAnyNumber;
+  for (const auto& replica : stream.replicas) {
+    const auto& now = replica.stream->state;
+    const auto removed =
+        base::excess(before.messages + base::excess(now.last_seq, before.last_seq), now.messages);
+    const auto unacknowledged =
+        std::max(count_unacknowledged_removals(before, *replica.stream, delivered),
+                 base::excess(removed, acknowledged));
+    fewest = std::min(
+        fewest,
+        base::excess(unacknowledged, max_removed_by_limits(before, replica, Rollups::usual)));
+  }
+  return fewest;
 }
 
 }  // namespace
@@ -103,7 +161,7 @@ std::uint64_t count_unexplained_removals(const StreamBaseline& before,
     fewest =
         std::min(fewest,
                  base::excess(count_unacknowledged_removals(before, *replica.stream, delivered),
-                              max_removed_by_limits(before, replica)));
+                              max_removed_by_limits(before, replica, Rollups::any)));
   }
   return fewest;
 }
@@ -114,14 +172,20 @@ bool has_clients(const Snapshot& snapshot) {
   });
 }
 
-JetStreamBaseline make_later_baseline(const Snapshot& snapshot, const JetStreamBaseline& first) {
+JetStreamBaseline make_later_baseline(const Snapshot& snapshot,
+                                      const JetStreamBaseline& first,
+                                      const std::optional<JetStreamBaseline>& previous) {
   auto result = make_jetstream_baseline(snapshot);
   const auto groups = raft_groups(snapshot);
   for (const auto& [key, group] : groups) {
-    const auto before = first.streams.find(key);
     const auto now = result.streams.find(key);
-    if (before == first.streams.end() || now == result.streams.end()) continue;
-    now->second.removed = count_unexplained_removals(before->second, group);
+    if (!first.streams.contains(key) || now == result.streams.end()) continue;
+    auto& removed = now->second.removed;
+    removed = count_doubtful_removals(first, groups, group);
+    if (previous && previous->streams.contains(key))
+      removed = std::max(
+          removed,
+          previous->streams.at(key).removed + count_doubtful_removals(*previous, groups, group));
     now->second.is_in_doubt = judge(snapshot, groups, group).verdict() != Verdict::equal;
   }
   for (const auto& [node, sample] : snapshot.nodes) {

@@ -248,4 +248,8 @@ std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>
   return missing;
 }
 
+bool covers_subject(const std::string& filter, const std::string& subject) {
+  return filter_matches(filter, subject, Match::all);
+}
+
 }  // namespace cluster

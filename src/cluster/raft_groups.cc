@@ -301,7 +301,8 @@ StreamBaseline make_stream_baseline(const RaftGroupView& stream, const GroupRepl
           .first_time = time_of_message(state.first_ts),
           .has_expiring_consumer = has_consumer(expires),
           .may_have_dead_letters =
-              leader.stream->config.retention != "limits" && has_consumer(gives_up)};
+              leader.stream->config.retention != "limits" && has_consumer(gives_up),
+          .leader = leader.node};
 }
 
 void add_followed_sources(JetStreamBaseline& baseline,

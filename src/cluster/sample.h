@@ -127,10 +127,11 @@ struct StreamBaseline {
   base::WallTime first_time{};         // of the first message, like last_time
   bool has_expiring_consumer = false;  // see ConsumerBaseline::expires
   bool may_have_dead_letters = false;  // see dead_letters.h
-  // The messages removed since the start of the run that limits and acknowledgments do not explain.
-  // Only make_later_baseline() sets it, and the next.
+  // The messages removed since the start of the run that limits and acknowledgments do not clearly
+  // explain. Only make_later_baseline() sets it, and the next.
   std::uint64_t removed = 0;
   bool is_in_doubt = false;  // its replicas are not known to be equal
+  std::string leader = {};
 
   bool operator==(const StreamBaseline&) const = default;
 };

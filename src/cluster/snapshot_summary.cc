@@ -133,6 +133,10 @@ std::set<std::string> accepted_applications(const Sample& sample) {
   auto applications = sample.clients ? sample.clients->applications : std::set<std::string>();
   if (sample.logins)
     applications.insert(sample.logins->accepted.begin(), sample.logins->accepted.end());
+  if (!sample.leafz) return applications;
+  for (const auto& leaf : sample.leafz->leafs) {
+    if (!leaf.name.empty()) applications.insert(application_name({.name = leaf.name}));
+  }
   return applications;
 }
 

@@ -36,7 +36,7 @@ int client_count(const Sample& sample);
 // Returns "12 clients of billing, 10.0.0.7". A client without a name is known by its host.
 std::string describe_clients(const Sample& sample);
 
-// Returns the applications whose login the process has accepted, as far as the sample lists them.
+// Returns the applications and leaf nodes whose login the process has accepted, as far as the sample lists them.
 std::set<std::string> accepted_applications(const Sample& sample);
 
 // Returns the IDs of the servers to which it has routes. A 2.10 peer has four route connections but

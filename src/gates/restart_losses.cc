@@ -60,7 +60,19 @@ class RestartComparison {
 
   std::vector<RestartLoss> find_losses() const {
     auto losses = find_differences(*jetstream_.groups);
-    if (losses.empty() || is_unused()) return losses;
+    if (losses.empty()) return losses;
+    if (has_answered_request()) return find_losses_of_node(std::move(losses));
+    if (!held_.has_clients && !cluster::has_clients(jetstream_.samples)) return losses;
+    const auto certain = std::ranges::stable_partition(
+        losses, [&](const auto& loss) { return !was_led_elsewhere(loss.key); });
+    auto found = find_losses_of_node({losses.begin(), certain.begin()});
+    found.insert(found.end(), certain.begin(), certain.end());
+    return found;
+  }
+
+ private:
+  // Returns the losses of single replicas that the server had when it had recovered.
+  std::vector<RestartLoss> find_losses_of_node(std::vector<RestartLoss> losses) const {
     auto only_recovered = cluster::Snapshot{{{node_, jetstream_.samples.nodes.at(node_)}}};
     only_recovered.nodes.at(node_).jetstream = recovered_;
     const auto recovered = cluster::raft_groups(only_recovered);
@@ -77,21 +89,27 @@ class RestartComparison {
     return losses;
   }
 
- private:
+  // Only the leader of a stream answers a request that removes messages, and counts it.
+  bool was_led_elsewhere(const std::string& key) const {
+    const auto held = held_.streams.find(key);
+    const auto now = jetstream_.groups->find(key);
+    return held != held_.streams.end() && held->second.leader != node_ &&
+           now != jetstream_.groups->end() && now->second.created() <= held_.taken;
+  }
+
   std::string stream_of(const std::string& key) const {
     return held_.consumers.contains(key) ? parent_of(key) : key;
   }
 
-  // Returns whether no application has used the servers since the stop.
-  bool is_unused() const {
+  // Returns whether any server has, since the stop.
+  bool has_answered_request() const {
     const auto has_answered = [&](const auto& entry) {
       const auto& jsz = entry.second.jetstream->jsz;
       if (entry.first == node_) return jsz.api.total > 0;
       const auto before = held_.requests.find(jsz.server_id);
       return before == held_.requests.end() || before->second != jsz.api.total;
     };
-    return !held_.has_clients && !cluster::has_clients(jetstream_.samples) &&
-           std::ranges::none_of(jetstream_.samples.nodes, has_answered);
+    return std::ranges::any_of(jetstream_.samples.nodes, has_answered);
   }
 
   // In a cluster, the meta group can delete a stream or consumer while its server is down.

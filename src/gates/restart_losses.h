@@ -12,8 +12,9 @@
 // them out:
 // - Only its server answers requests for data with a single replica. Its first healthy response shows
 //   what it has recovered, and how many requests it had answered by then.
-// - Other data is lost only if no client was connected, and no server has answered a request. A single
-//   replica that differs from the others is the subject of streams-caught-up.
+// - Other data is lost only if no server has answered a request. If a client was connected, the stopped
+//   server may have answered one at its end. Then only the messages of streams with another leader count.
+//   A single replica that differs from the others is the subject of streams-caught-up.
 // - Nobody counts a request between the last poll and the stop. So what applications were seen to
 //   delete earlier in the run is not compared.
 namespace gates {

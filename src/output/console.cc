@@ -11,6 +11,7 @@
 #include <optional>
 
 #include <poll.h>
+#include <termios.h>
 #include <unistd.h>
 
 namespace output {
@@ -69,13 +70,21 @@ bool can_ask() {
   return ::isatty(STDIN_FILENO) == 1;
 }
 
-int ask_to_confirm(const std::string& question) {
+int ask_to_confirm(const std::string& question, const std::function<int()>& rehearse) {
   if (!can_ask()) {
     print_error("cannot ask for confirmation without a terminal; pass --yes or --dry-run");
     return run::kUsageError;
   }
-  print(question + " [y/N] ");
-  const auto reply = read_reply();
+  const auto ask = [&] {
+    print(question + (rehearse ? " [y/N/r] " : " [y/N] "));
+    return read_reply();
+  };
+  auto reply = ask();
+  while (rehearse && (reply == "r" || reply == "R")) {
+    if (const int exit_code = rehearse()) return exit_code;
+    ::tcflush(STDIN_FILENO, TCIFLUSH);  // an answer must follow the result
+    reply = ask();
+  }
   if (!reply) print("\n");
   if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
   print_line(with_reason("nothing was changed", run::Reason::declined));

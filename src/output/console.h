@@ -5,6 +5,7 @@
 #include "output/terminal.h"
 #include "run/exit_code.h"
 
+#include <functional>
 #include <string>
 
 // The standard streams of natsctl.
@@ -28,8 +29,9 @@ bool has_printed();
 // Returns whether stdin is a terminal, at which an operator can answer.
 bool can_ask();
 
-// Prompts on the terminal. Returns 0 to continue, otherwise the exit code.
-int ask_to_confirm(const std::string& question);
+// Prompts on the terminal. Returns 0 to continue, otherwise the exit code. With `rehearse`, the answer `r`
+// calls that, and the question is repeated unless it returns an exit code.
+int ask_to_confirm(const std::string& question, const std::function<int()>& rehearse = nullptr);
 
 // Prints the error and returns `exit_code`.
 int fail(const base::Error& error, int exit_code);

@@ -59,6 +59,10 @@ struct EventText {
     return base::join(lines, "\n");
   }
 
+  std::string operator()(const run::ClusterSampled&) const {
+    return event.text.empty() ? "" : terminal.paint(Color::yellow, event.text);
+  }
+
   std::string operator()(const run::RequestReceived&) const {
     return terminal.paint(Color::bold, event.text);
   }

@@ -51,6 +51,8 @@ std::string describe_ending(const run::RunState& state) {
   auto text = predicate_for(status_of(*state.reason));
   if (!state.succeeded()) text += fmt::format(" ({})", id_of(*state.reason));
   text += ": " + for_chat(state.message);
+  for (const auto& harm : state.harm)
+    text += "\n" + for_chat(harm);
   if (!state.succeeded()) text += "\n" + for_chat(run::describe_servers(state));
   for (const auto& left : state.left)
     text += "\nLeft to do: " + for_chat(left);
@@ -73,6 +75,8 @@ std::string predicate_of(const run::Event& event, const run::RunState& state) {
     return "continues, approved by " + for_chat(given->by) + ".";
   if (event.is<run::HoldStarted>())
     return predicate_for(run::Status::held) + ", because " + for_chat(event.text);
+  if (event.is<run::ClusterSampled>() && !event.text.empty())
+    return "reports: " + for_chat(event.text);
   return event.ending() != nullptr ? describe_ending(state) : std::string();
 }
 

@@ -108,7 +108,10 @@ std::string summary_text(const ProgressState& progress,
                          const run::Ending& ending,
                          const Terminal& terminal) {
   const auto& state = progress.state;
-  auto text = node_marks(progress, terminal);
+  std::string text;
+  for (const auto& line : ending.harm)
+    text += wrap(terminal.paint(Color::bold, line), terminal.width);
+  text += node_marks(progress, terminal);
   const auto add = [&](const std::string& line) {
     if (!line.empty()) text += wrap(line, terminal.width);
   };

@@ -9,7 +9,7 @@
 // paths. Pure.
 namespace output {
 
-// Returns what happened. `ending` is that of the last event in `progress`.
+// Returns what happened. `ending` is that of the last event in `progress`. Its harm comes first.
 //
 //   ✓ nats3 24s   ✓ nats2 18s   ✓ nats1 22s
 //   prod runs 2.10.27 (was 2.9.10), 1m18s

@@ -36,7 +36,8 @@ void RunView::show(const run::Event& event) {
   add(event);
   const bool asks = event.is<run::ApprovalRequested>();
   if (prompt_ && asks) prompt_->open();
-  if (prompt_ && !asks && !event.is<run::ClusterSampled>()) prompt_->close();
+  const bool has_news = event.is<run::ClusterSampled>() && !event.text.empty();
+  if (prompt_ && !asks && (has_news || !event.is<run::ClusterSampled>())) prompt_->close();
   if (event.ending() != nullptr || asks) printer_.clear();
   switch (format_) {
     case Output::jsonl:
@@ -51,6 +52,7 @@ void RunView::show(const run::Event& event) {
   }
   if (asks) print_server_to_approve();
   if (prompt_ && asks) print_question();
+  if (prompt_ && has_news && progress_.state.question) prompt_->open();
   if (event.is<run::ClusterSampled>() && health != health_to_approve()) {
     // The answer may come hours after the question.
     if (prompt_) prompt_->close();
@@ -152,6 +154,7 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
+  document.set("harm", base::Json(state.harm));
   document.set("left", base::Json(state.left));
   auto commands = base::Json::array();
   for (const auto& way : run::ways_out(state))

@@ -71,7 +71,7 @@ class RunView {
   std::vector<run::Event> events_;  // only for the format json
 };
 
-// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "left", "next",
+// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "harm", "left", "next",
 // "findings", "events"}. `next` has the commands that lead on. It omits the samples of the cluster.
 base::Json events_to_json(const std::vector<run::Event>& events);
 

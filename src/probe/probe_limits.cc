@@ -28,8 +28,8 @@ std::optional<std::string> find_probe_violation(const ProbeResult& result,
   }
   if (handover.longest_gap > limits.max_gap) {
     return fmt::format(
-        "handover subscriber {} received nothing for {}, starting {} after the first message; the "
-        "plan allows {}",
+        "handover subscriber {} received nothing for {}, starting {} after the first message; "
+        "probe.max_gap allows {}",
         handover.gap_subscriber,
         format_milliseconds(handover.longest_gap),
         format_milliseconds(handover.gap_start),

@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "cluster/judge.h"
 #include "cluster/raft_groups.h"
 #include "cluster/restart_risks.h"
 #include "gates/gate_waiter.h"
@@ -100,11 +101,11 @@ struct Stream {
   std::map<std::uint64_t, base::WallTime> expiring = {};   // by sequence: when it is gone
   std::map<std::uint64_t, base::WallTime> scheduled = {};  // by number: when it is stored
 
-  Stream(StreamModel its_model, std::size_t its_client)
+  Stream(StreamModel its_model, std::size_t its_client, const Readers& readers)
       : model(std::move(its_model)),
         client(its_client),
-        ledger(model.config),
-        writes(model.config) {}
+        ledger(model.config, readers.copied),
+        writes(model.config, readers.filters) {}
 
   bool is_publishable() const { return !writes.subjects().empty(); }
 
@@ -205,6 +206,7 @@ struct JetStreamLoad::State {
   bool sends_duplicates = true;
   bool confirms_early = false;  // see has_early_confirmations()
   bool sends_conflicts = true;
+  bool may_have_more_replicas = false;
   std::jthread traffic;
 
   explicit State(const plan::Plan& its_sandbox) : sandbox(its_sandbox) {}
@@ -672,7 +674,7 @@ struct JetStreamLoad::State {
     }
     const auto replicas = info["config"]["num_replicas"].integer();
     const auto original = stream.model.config["num_replicas"].integer(1);
-    if (replicas != original)
+    if (replicas < original || (replicas > original && !may_have_more_replicas))
       violations.push_back(fmt::format("has {} replicas instead of {}", replicas, original));
     std::map<std::string, Json> consumers;
     for (const auto& config : stream.model.consumers) {
@@ -705,13 +707,16 @@ std::string state_text(const nats::StreamState& state) {
 // Returns whether a replica has the same messages as the leader. A replica of a work queue or of a
 // stream with interest retention may still have acknowledged messages after a restart, until it
 // becomes the leader. Source: nats-server issue 3368; seen with 2.10.27 and 2.15.1.
-bool is_same(const nats::StreamDetail& replica, const nats::StreamDetail& leader) {
+bool is_same(const nats::StreamDetail& replica,
+             const nats::StreamDetail& leader,
+             bool may_leader_keep_more) {
   const auto& own = replica.state;
   const auto& wanted = leader.state;
   if (leader.config.retention == "limits")
     return own.messages == wanted.messages && own.bytes == wanted.bytes &&
            own.first_seq == wanted.first_seq && own.last_seq == wanted.last_seq;
-  return own.messages >= wanted.messages && own.last_seq == wanted.last_seq;
+  return (may_leader_keep_more || own.messages >= wanted.messages) &&
+         own.last_seq == wanted.last_seq;
 }
 
 // Returns the differences between the replicas of each stream, and the mirrors that lack messages
@@ -726,8 +731,9 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
       differences.push_back(group.name() + ": has no leader");
       continue;
     }
+    const bool may_keep_more = cluster::may_keep_removed_messages(groups, group, {});
     for (const auto& copy : group.replicas) {
-      if (is_same(*copy.stream, *leader->stream)) continue;
+      if (is_same(*copy.stream, *leader->stream, may_keep_more)) continue;
       differences.push_back(fmt::format("{}: the leader {} has {}; {} has {}",
                                         group.name(),
                                         leader->node,
@@ -800,7 +806,7 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
   for (const auto& model : settings.streams) {
     const auto client = TRY(state->client_for(model, settings));
     state->clients[client].streams[model.name()] = state->streams.size();
-    state->streams.emplace_back(model, client);
+    state->streams.emplace_back(model, client, find_readers(model, settings.streams));
   }
   for (const auto& client : state->clients)
     TRY(state->subscribe(client, client.inbox + ".>", {}));
@@ -824,6 +830,10 @@ void JetStreamLoad::avoid(const findings::Acceptances& risks) {
   const std::lock_guard lock(state_->mutex);
   state_->sends_conflicts = !risks.covers("skip-releases");
   state_->sends_duplicates = state_->sends_conflicts && !risks.covers("duplicate-messages");
+}
+
+void JetStreamLoad::allow_additional_replicas() {
+  state_->may_have_more_replicas = true;
 }
 
 void JetStreamLoad::resume() {

@@ -62,6 +62,9 @@ class JetStreamLoad {
   // compare-and-set. start() calls it with the acceptances of the plan.
   void avoid(const findings::Acceptances& risks);
 
+  // For a run that has stopped before it has restored the replica counts.
+  void allow_additional_replicas();
+
   // Starts the traffic again after finish(). The next report includes the earlier one.
   void resume();
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/load_subjects.h"
 
+#include "base/contains.h"
 #include "base/text.h"
+#include "cluster/interest.h"
+
+#include <algorithm>
 
 namespace rehearsal {
 
@@ -19,7 +23,40 @@ Json without(const Json& config, std::initializer_list<std::string_view> keys) {
   return kept;
 }
 
+// Of a consumer, a mirror or a source. Empty: it takes every message.
+std::vector<std::string> filters_in(const Json& reader) {
+  auto filters = reader["filter_subjects"].texts();
+  filters.push_back(reader["filter_subject"].text());
+  for (const auto& transform : reader["subject_transforms"].items())
+    filters.push_back(transform["src"].text(">"));
+  std::erase(filters, "");
+  return filters;
+}
+
 }  // namespace
+
+Readers find_readers(const StreamModel& stream, const std::vector<StreamModel>& all) {
+  Readers readers;
+  for (const auto& other : all) {
+    auto origins = other.config["sources"].items();
+    origins.push_back(other.config["mirror"]);
+    for (const auto& origin : origins) {
+      if (origin["name"].text() != stream.name() ||
+          (other.account != stream.account && origin["external"].is_null()))
+        continue;
+      const auto filters = filters_in(origin);
+      readers.filters.insert(readers.filters.end(), filters.begin(), filters.end());
+      if (filters.empty()) readers.copied.emplace_back(">");
+    }
+  }
+  readers.copied.insert(readers.copied.end(), readers.filters.begin(), readers.filters.end());
+  for (const auto& consumer : stream.consumers) {
+    for (const auto& filter : filters_in(consumer)) {
+      if (!base::contains(readers.filters, filter)) readers.filters.push_back(filter);
+    }
+  }
+  return readers;
+}
 
 Json stream_to_create(Json config) {
   config = without(config, {"sealed", "first_seq"});
@@ -41,7 +78,7 @@ Json consumer_to_create(Json config) {
   return config;
 }
 
-LoadSubjects::LoadSubjects(const Json& stream_config) {
+LoadSubjects::LoadSubjects(const Json& stream_config, const std::vector<std::string>& filters) {
   if (stream_config["mirror"].is_object() || stream_config["no_ack"].boolean()) return;
   patterns_ = stream_config["subjects"].texts();
   // A repeated subject would remove earlier messages.
@@ -49,16 +86,32 @@ LoadSubjects::LoadSubjects(const Json& stream_config) {
       !stream_config["allow_msg_schedules"].boolean())
     variety_ = kVariety;
   is_transformed_ = stream_config["subject_transform"].is_object();
+  for (const auto& filter : filters) {
+    const auto covers = [&](const auto& pattern) {
+      return cluster::covers_subject(pattern, filter);
+    };
+    if (!is_transformed_ && !base::contains(patterns_, filter) &&
+        std::ranges::any_of(patterns_, covers))
+      filters_.push_back(filter);
+  }
+}
+
+const std::string& LoadSubjects::pattern_of(std::uint64_t number) const {
+  constexpr std::uint64_t kPeriod = 8;
+  constexpr std::uint64_t kTurnOfFilters =
+      6;  // see LoadWrites: it is no feature, and is not repeated
+  if (filters_.empty() || number % kPeriod != kTurnOfFilters)
+    return patterns_[number % patterns_.size()];
+  return filters_[number / kPeriod % filters_.size()];
 }
 
 bool LoadSubjects::is_unique(std::uint64_t number) const {
-  return variety_ == 0 && !is_transformed_ &&
-         subject(number) != patterns_[number % patterns_.size()];
+  return variety_ == 0 && !is_transformed_ && subject(number) != pattern_of(number);
 }
 
 std::string LoadSubjects::subject(std::uint64_t number) const {
   const auto word = std::to_string(variety_ == 0 ? number : number % variety_);
-  auto words = base::split(patterns_[number % patterns_.size()], '.');
+  auto words = base::split(pattern_of(number), '.');
   for (auto& each : words) {
     if (each == "*" || each == ">") each = word;
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/json.h"
+#include "rehearsal/jetstream_contents.h"
 
 #include <cstdint>
 #include <string>
@@ -15,10 +16,21 @@ namespace rehearsal {
 base::Json stream_to_create(base::Json config);
 base::Json consumer_to_create(base::Json config);
 
-// Subjects for the generated messages of a stream: "orders.*.new" gives "orders.7.new".
+// What the consumers of a stream ask for, and the streams that mirror or source it.
+struct Readers {
+  std::vector<std::string> filters = {};  // of both kinds, without duplicates
+  std::vector<std::string> copied =
+      {};  // the filters of these streams; ">" for one that copies all
+};
+
+Readers find_readers(const StreamModel& stream, const std::vector<StreamModel>& all);
+
+// Subjects for the generated messages of a stream: "orders.*.new" gives "orders.7.new". Every eighth one
+// matches one of the `filters`, so that its reader has something to do.
 class LoadSubjects {
  public:
-  explicit LoadSubjects(const base::Json& stream_config);
+  explicit LoadSubjects(const base::Json& stream_config,
+                        const std::vector<std::string>& filters = {});
 
   // Returns whether nothing can be published: mirrors, streams without subjects, and those that do
   // not confirm messages.
@@ -30,8 +42,11 @@ class LoadSubjects {
   bool is_unique(std::uint64_t number) const;
 
  private:
+  const std::string& pattern_of(std::uint64_t number) const;
+
   std::vector<std::string> patterns_;
-  std::uint64_t variety_ = 0;  // number of different words for each wildcard; 0: unlimited
+  std::vector<std::string> filters_;  // those within a pattern
+  std::uint64_t variety_ = 0;         // number of different words for each wildcard; 0: unlimited
   bool is_transformed_ = false;
 };
 

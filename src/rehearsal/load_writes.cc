@@ -15,6 +15,8 @@ using Kind = Write::Kind;
 
 constexpr std::uint64_t kWritesPerFeature = 4;
 constexpr auto kFeatureDelay = std::chrono::seconds(2);
+constexpr std::string_view kDistantSchedule = "distant schedule";
+constexpr std::chrono::seconds kDistantDelay = std::chrono::hours(24);
 // A shorter limit may remove a message before it is repeated.
 constexpr base::nanoseconds kMinMemoryOfStream = std::chrono::minutes(1);
 
@@ -62,6 +64,8 @@ Write LoadWrites::write(std::uint64_t number, std::size_t size, base::WallTime n
   }
   if (!subjects_.is_unique(number) || !subjects_.is_unique(number + 1) || !keeps_last_message())
     std::erase(features, "allow_msg_schedules");
+  if (config_["allow_msg_schedules"].boolean() && subjects_.is_unique(number))
+    features.push_back(kDistantSchedule);
   if (features.empty() || number % kWritesPerFeature != 0 || config_["allow_msg_counter"].boolean())
     return plain_write(number, size);
   const auto feature = features[number / kWritesPerFeature % features.size()];
@@ -74,10 +78,12 @@ Write LoadWrites::write(std::uint64_t number, std::size_t size, base::WallTime n
     message.headers = {{"Nats-TTL", fmt::format("{}s", ttl.count())}};
     return {.kind = Kind::expiring, .messages = {message}, .delay = ttl};
   }
-  if (feature == "allow_msg_schedules") {
-    message.headers = {{"Nats-Schedule", "@at " + base::format_time(now + kFeatureDelay)},
+  if (feature == "allow_msg_schedules" || feature == kDistantSchedule) {
+    const auto delay = feature == kDistantSchedule ? kDistantDelay : kFeatureDelay;
+    message.headers = {{"Nats-Schedule", "@at " + base::format_time(now + delay)},
                        {"Nats-Schedule-Target", subjects_.subject(number + 1)}};
-    return {.kind = Kind::scheduled, .messages = {message}, .delay = kFeatureDelay};
+    if (feature == kDistantSchedule) return {.messages = {message}};
+    return {.kind = Kind::scheduled, .messages = {message}, .delay = delay};
   }
   return batch_of(std::move(message),
                   {subjects_.subject(number + 1), make_message(number + 1, size)},

@@ -13,7 +13,8 @@
 // What applications write to a stream, so that every feature in its config is used. Pure.
 //
 // Each message has a Nats-Msg-Id. A key of a bucket is created by compare-and-set. Every fourth write
-// uses a later feature, if the stream allows one.
+// uses a later feature, if the stream allows one. Some schedules are due at once, and others never during the
+// rehearsal, so that they must still be there at its end.
 // Source: ADR-43 (TTL), ADR-49 (counters), ADR-50 (batches), ADR-51 (schedules).
 namespace rehearsal {
 
@@ -40,8 +41,8 @@ struct Write {
 
 class LoadWrites {
  public:
-  explicit LoadWrites(base::Json stream_config)
-      : config_(std::move(stream_config)), subjects_(config_) {}
+  explicit LoadWrites(base::Json stream_config, const std::vector<std::string>& filters = {})
+      : config_(std::move(stream_config)), subjects_(config_, filters) {}
 
   const LoadSubjects& subjects() const { return subjects_; }
 

@@ -2,6 +2,8 @@
 #include "rehearsal/rehearse.h"
 
 #include "base/files.h"
+#include "base/first_few.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "cluster/snapshot_summary.h"
 #include "output/console.h"
@@ -78,9 +80,13 @@ struct Model {
 // The result of a rehearsal.
 struct Verdict {
   upgrade::RunSummary run;
-  findings::Findings findings = {};  // in addition to those of the run
-  std::string verified = {};         // the result of comparing the streams, if they are intact
+  findings::Findings findings = {};       // in addition to those of the run
+  std::string verified = {};              // the result of comparing the streams, if they are intact
+  std::vector<std::string> omitted = {};  // see omitted_parts()
 };
+
+// Who shows the steps of the sandbox.
+enum class Progress { live_view, few_lines };
 
 // Writes the reports that a CI system shows, and returns the exit code.
 int write_reports(const Options& options, const std::string& cluster, const Verdict& verdict) {
@@ -107,14 +113,17 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
 // Reports why the upgrade of a sandbox cannot begin, and returns the exit code.
 int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Error& error) {
   if (const int exit_code = output::fail_if_interrupted(output::Output::text)) return exit_code;
-  output::print_error(error.what);
-  const upgrade::RunSummary failed{.reason = run::Reason::not_ready};
+  output::print_error(
+      output::with_reason("not rehearsed: " + error.what, run::Reason::not_rehearsed));
+  const upgrade::RunSummary failed{.reason = run::Reason::not_rehearsed};
   return write_reports(
       options, plan.cluster, {.run = failed, .findings = {kSandboxFailed.at({}, error.what)}});
 }
 
 // Compares the data after the upgrade, and adjusts the exit code.
 void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdict) {
+  if (!run::fold(verdict.run.events).scaled.empty() && verdict.run.reason != run::Reason::succeeded)
+    load.allow_additional_replicas();
   const auto data = load.finish(*session.poller, session.settings.graceful());
   const bool passed = data && data->violations.empty();
   auto& reason = verdict.run.reason;
@@ -129,7 +138,7 @@ void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdi
   }
 }
 
-void print_verdict(const Verdict& verdict, const std::vector<std::string>& omitted) {
+void print_verdict(const Verdict& verdict) {
   for (const auto& finding : verdict.findings)
     output::print_line(to_line(finding));
   if (!verdict.verified.empty()) output::print_line("JetStream: " + verdict.verified);
@@ -138,7 +147,7 @@ void print_verdict(const Verdict& verdict, const std::vector<std::string>& omitt
   if (result.traffic)
     output::print(fmt::format("\ntraffic: {}\n", output::traffic_sentence(result.traffic)));
   output::print_line("rehearsal: " + output::describe_result(result.state));
-  output::print_line("not exercised: " + base::join(omitted, ", "));
+  output::print_line("not exercised: " + base::join(verdict.omitted, ", "));
 }
 
 // Returns whether the upgrade of the real cluster has a step with this effect.
@@ -177,8 +186,10 @@ void report_untested_reload(Verdict& verdict) {
 upgrade::RunSummary run_path(upgrade::Session& session,
                              const Options& options,
                              const Model& model,
-                             const std::vector<std::string>& omitted) {
+                             const std::vector<std::string>& omitted,
+                             Progress progress) {
   upgrade::RunOptions run_options;
+  run_options.is_quiet = progress == Progress::few_lines;
   run_options.deadline = options.deadline;
   run_options.html = options.html;
   run_options.keeps_run = false;
@@ -189,8 +200,11 @@ upgrade::RunSummary run_path(upgrade::Session& session,
   for (const auto& release : model.releases.path) {
     session.plan = upgrade::with_release(session.plan, release);
     const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
-    if (session.settings.output == output::Output::text && session.settings.verbose)
+    if (run_options.is_quiet) {
+      output::print_error("rehearsal: upgrading the copy to " + release.version);
+    } else if (session.settings.output == output::Output::text && session.settings.verbose) {
       output::print(playbook::to_text(session.plan, preview));
+    }
     last = upgrade::execute_run(
         session, make_run(session.plan, model.playbook, preview, omissions), run_options);
     if (last.reason != run::Reason::succeeded) break;
@@ -199,11 +213,14 @@ upgrade::RunSummary run_path(upgrade::Session& session,
   return last;
 }
 
-int rehearse_in_sandbox(const upgrade::Settings& settings,
-                        const Options& options,
-                        const Model& model) {
+// The error says why the sandbox has not started.
+base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
+                                          const Options& options,
+                                          const Model& model,
+                                          Progress progress) {
   const auto print_progress = [&](const std::string& sentence) {
-    if (settings.output == output::Output::text) output::print_line(sentence);
+    if (settings.output == output::Output::text && progress == Progress::live_view)
+      output::print_line(sentence);
   };
   const auto started = start_sandbox({.plan = model.plan,
                                       .cluster = model.cluster,
@@ -212,26 +229,21 @@ int rehearse_in_sandbox(const upgrade::Settings& settings,
                                      {.data_limit = options.data_limit,
                                       .stop = settings.graceful(),
                                       .report_progress = print_progress});
-  if (!started) {
-    return fail_to_begin(options,
-                         model.plan,
-                         base::Error(started.error()).in("the sandbox did not start on this host"));
-  }
+  if (!started) return base::Error(started.error()).in("the sandbox did not start on this host");
   const auto& running = **started;
   const auto& plan = running.sandbox.plan;
   auto in_sandbox = settings;
   in_sandbox.state_dir = running.directory->path() / "natsctl";
   upgrade::Session session(in_sandbox, plan);
   const auto omitted = omitted_parts(model, running.sandbox);
-  Verdict verdict{.run = run_path(session, options, model, omitted)};
+  Verdict verdict{.run = run_path(session, options, model, omitted, progress), .omitted = omitted};
 
   // Otherwise the run says nothing about the data.
   if (running.load && verdict.run.reason != run::Reason::interrupted &&
       verdict.run.exit_code() != run::kRefused)
     compare_data(session, *running.load, verdict);
   if (has_effect(model, playbook::Effect::reloads_config)) report_untested_reload(verdict);
-  if (settings.output == output::Output::text) print_verdict(verdict, omitted);
-  return write_reports(options, plan.cluster, verdict);
+  return verdict;
 }
 
 // The plan, its cluster and the access to it, or the exit code if the rehearsal must not start.
@@ -337,10 +349,82 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
                     .playbook = input.playbook,
                     .cluster = input.cluster,
                     .releases = *releases};
-  return rehearse_in_sandbox(settings, options, model);
+  const auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
+  if (!verdict) return fail_to_begin(options, input.plan, verdict.error());
+  if (settings.output == output::Output::text) print_verdict(*verdict);
+  return write_reports(options, input.plan.cluster, *verdict);
+}
+
+base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
+                                    const playbook::Playbook& playbook,
+                                    const upgrade::Review& review) {
+  std::signal(SIGPIPE, SIG_IGN);
+  output::print_error("rehearsal: starting a copy of the cluster on this host");
+  auto plan = review.plan;
+  const auto cluster =
+      TRY(read_cluster(plan, *session.poller, session.poller->poll_now(), session.executors));
+  const auto binaries = TRY(SandboxDirectory::create());
+  const auto releases = TRY(find_releases(plan,
+                                          review.path.releases,
+                                          cluster,
+                                          {.given = {},
+                                           .executors = session.executors,
+                                           .download = upgrade::download_options(),
+                                           .directory = binaries->path()}));
+  TRY(findings::refusal(releases.risks, plan.policy.accept));
+  // The sandbox has binaries for this host, and no images.
+  plan = upgrade::with_release(session.plan, releases.path.front());
+  for (const auto& risk : findings::blocking(review.findings, plan.policy.accept))
+    plan.policy.accept.add(risk.id);
+  return rehearse_in_sandbox(
+      session.settings,
+      {},
+      {plan, playbook, cluster, releases},
+      session.settings.verbose && session.settings.output == output::Output::text
+          ? Progress::live_view
+          : Progress::few_lines);
+}
+
+std::string first_line_of(const std::string& text) {
+  constexpr std::size_t kMaxBytes = 400;
+  return base::shortened(text.substr(0, text.find('\n')), kMaxBytes);
+}
+
+upgrade::RehearsalResult not_rehearsed(const std::string& cause) {
+  return {.text = fmt::format("Not rehearsed, which says nothing about the upgrade.\nCause: {}\n"
+                              "`natsctl rehearse` has options for that, and shows every step.",
+                              first_line_of(cause))};
+}
+
+upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review& review) {
+  const auto state = run::fold(verdict.run.events);
+  if (verdict.run.reason == run::Reason::succeeded) {
+    return {.has_passed = true,
+            .text = fmt::format(
+                "The rehearsal has passed: the copy runs {}.\n{}\nNot exercised: {}.",
+                base::join(upgrade::versions_of(review.path), ", then "),
+                verdict.verified.empty() ? "No message was lost." : verdict.verified + ".",
+                base::first_few(verdict.omitted, 2))};
+  }
+  const bool has_run_failed = !state.succeeded() || verdict.findings.empty();
+  const auto cause = has_run_failed ? state.message : verdict.findings.front().what;
+  if (verdict.run.exit_code() <= run::kPaused || verdict.run.reason == run::Reason::not_rehearsed)
+    return not_rehearsed(cause.empty() ? "the upgrade of the copy did not begin" : cause);
+  return {.text =
+              fmt::format("The rehearsal has FAILED on the way to {}.\nCause: {}\n"
+                          "The cluster could suffer the same. `natsctl rehearse` shows every step.",
+                          state.release,
+                          first_line_of(cause))};
 }
 
 }  // namespace
+
+upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
+                                         const playbook::Playbook& playbook,
+                                         const upgrade::Review& review) {
+  const auto verdict = rehearse_hops(session, playbook, review);
+  return verdict ? summarize(*verdict, review) : not_rehearsed(verdict.error().what);
+}
 
 int rehearse(const upgrade::Settings& settings, const Options& options) {
   const int code = prepare_and_rehearse(settings, options);

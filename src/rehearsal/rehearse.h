@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rehearsal/running_sandbox.h"
-#include "upgrade/review.h"
+#include "upgrade/rehearsal_offer.h"
 #include "upgrade/settings.h"
 
 #include <cstdint>
@@ -15,6 +15,8 @@
 // 3. It runs the steps of the upgrade there, under the traffic probe and JetStream clients. It
 //    does so for each release on the path.
 // 4. It compares the streams with what they have confirmed, and names what it could not test (I22).
+//
+// It fails on harm, and not because this host is slow.
 namespace rehearsal {
 
 // Empty strings stand for options that were not given.
@@ -33,5 +35,11 @@ struct Options {
 
 // Prints progress and the result, and returns the exit code. Only reads from the real cluster.
 int rehearse(const upgrade::Settings& settings, const Options& options);
+
+// The upgrade::Rehearse of `natsctl upgrade`. The sandbox takes the risks of the review as accepted. The
+// binaries that run on this host need the operator's own acceptances.
+upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
+                                         const playbook::Playbook& playbook,
+                                         const upgrade::Review& review);
 
 }  // namespace rehearsal

@@ -54,6 +54,8 @@ constexpr auto kDrain = std::chrono::seconds(30);
 constexpr auto kGrace = std::chrono::seconds(1);
 constexpr auto kMaxStableFor = std::chrono::seconds(2);
 
+constexpr auto kMaxGap = std::chrono::seconds(30);
+
 void shorten(plan::Policy& policy) {
   policy.drain.duration = kDrain;
   policy.drain.grace = kGrace;
@@ -164,6 +166,8 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   // It was checked for the real publishers. Those of the sandbox repeat no messages.
   plan.policy.accept.add("duplicate-messages");
   if (!plan.probe) plan.probe.emplace();
+  // The limit of the plan is meant for the real hosts. All servers of the sandbox share this one.
+  plan.probe->max_gap = std::max<base::nanoseconds>(plan.probe->max_gap, kMaxGap);
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;
   if (plan.temp_node) {

@@ -2,6 +2,7 @@
 #include "rehearsal/stream_ledger.h"
 
 #include "base/text.h"
+#include "cluster/interest.h"
 
 #include <algorithm>
 #include <utility>
@@ -139,13 +140,18 @@ std::uint64_t StreamLedger::confirmed_count() const {
   return count;
 }
 
-// A work queue removes a message that its consumer acknowledged; a stream with interest retention
+// A work queue removes a message that its consumer acknowledged, or that another stream copied; a stream with interest retention
 // one that all consumers acknowledged. Whether a filter matches is not evaluated: such a consumer
 // never requires a message.
 bool StreamLedger::may_be_removed(std::uint64_t sequence) const {
   const auto retention = config_["retention"].text();
   const auto finished = [&](const auto& each) { return each.second.has_finished(sequence); };
-  if (retention == "workqueue") return std::any_of(consumers_.begin(), consumers_.end(), finished);
+  const auto is_copied = [&](const std::string& filter) {
+    return config_["subject_transform"].is_object() ||
+           cluster::covers_subject(filter, messages_.at(sequence).subject);
+  };
+  if (retention == "workqueue")
+    return std::ranges::any_of(consumers_, finished) || std::ranges::any_of(copied_, is_copied);
   if (retention != "interest") return false;
   return std::all_of(consumers_.begin(), consumers_.end(), [&](const auto& each) {
     return each.second.is_filtered() || finished(each);

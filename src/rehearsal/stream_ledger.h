@@ -27,7 +27,9 @@ std::string numbers_text(const std::vector<std::uint64_t>& all);
 // What a server confirmed about one stream and its consumers. Pure and not thread-safe.
 class StreamLedger {
  public:
-  explicit StreamLedger(base::Json config) : config_(std::move(config)) {}
+  // `copied`: the filters of the streams that mirror or source this one.
+  explicit StreamLedger(base::Json config, std::vector<std::string> copied = {})
+      : config_(std::move(config)), copied_(std::move(copied)) {}
 
   // The server confirmed that a message is stored.
   void stored(std::uint64_t sequence, std::uint64_t number, const std::string& subject);
@@ -89,6 +91,7 @@ class StreamLedger {
   bool may_be_removed(std::uint64_t sequence) const;
 
   base::Json config_;
+  std::vector<std::string> copied_;
   std::map<std::uint64_t, Message> messages_;  // by sequence
   std::map<std::string, Consumer> consumers_;
 };

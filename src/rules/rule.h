@@ -67,7 +67,8 @@ struct Incompatibility {
   findings::Description description;
   std::string remedy;
   std::vector<Rule> rules;
-  // The trouble lasts only while both releases run, or while the old one leads. Going on ends it.
+  // An upgraded server cannot rejoin its groups until the others are upgraded, too. If the risk is
+  // accepted, a run goes on without it (run/harm.h).
   bool ends_with_upgrade = false;
   // Few streams meet its conditions, so those of a silent server are not assumed to meet them.
   bool only_if_seen = false;

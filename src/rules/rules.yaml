@@ -108,7 +108,6 @@ incompatibilities:
     severity: note
     why: The cluster already runs both releases, so finishing the upgrade ends the danger.
     remedy: Finish the upgrade soon.
-    ends_with_upgrade: true
     explanation: >-
       These two releases should not run in one cluster, and natsctl would not begin such an upgrade
       without asking. Since some servers already run the target release, refusing would only prolong
@@ -155,7 +154,6 @@ incompatibilities:
     severity: error
     why: Servers before 2.14 panic on these entries, again at every start.
     remedy: "Take the path {path}."
-    ends_with_upgrade: true
     explanation: >-
       A replicated mirror of a stream with gaps writes delete ranges to its Raft log. 2.15 does so by
       default, and 2.14 if the feature flag js_raft_delete_range is on. Instead of going through 2.14,
@@ -230,7 +228,6 @@ incompatibilities:
     severity: risk
     why: While both releases run, 2.9 acknowledges retained messages and drops them.
     remedy: Publish them again afterwards, and do not pause the run or use a canary.
-    ends_with_upgrade: true
     explanation: >-
       The first MQTT client of a 2.10 server converts the stream of retained messages to one subject per
       topic. The 2.9 servers still publish to the old subject, which the stream no longer stores. Messages
@@ -292,7 +289,6 @@ incompatibilities:
     severity: note
     why: The run then pauses.
     remedy: If it does, scale the stream to one replica and back, and resume the run.
-    ends_with_upgrade: true
     explanation: >-
       An upgraded replica of a memory stream that has reached max_msgs may log "last sequence mismatch"
       for as long as its leader runs 2.9. `nats stream edit --replicas` changes the number of replicas.
@@ -505,7 +501,6 @@ incompatibilities:
     severity: risk
     why: When such a follower becomes the leader, these messages are lost.
     remedy: If so, stop their publishers during the run, and let the consumers finish first.
-    ends_with_upgrade: true
     only_if_seen: true
     explanation: >-
       After the filter of a consumer is edited, only its leader knows what it is interested in. The other

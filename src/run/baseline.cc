@@ -34,7 +34,8 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
                                      stream.has_expiring_consumer,
                                      stream.may_have_dead_letters,
                                      stream.removed,
-                                     stream.is_in_doubt});
+                                     stream.is_in_doubt,
+                                     stream.leader});
   Json::Object consumers;
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.emplace_back(name,
@@ -82,7 +83,8 @@ cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
                                .has_expiring_consumer = item(list, 10).boolean(),
                                .may_have_dead_letters = item(list, 11).boolean(),
                                .removed = item(list, 12).unsigned_integer(),
-                               .is_in_doubt = item(list, 13).boolean()};
+                               .is_in_doubt = item(list, 13).boolean(),
+                               .leader = item(list, 14).text()};
   }
   for (const auto& [name, list] : json["consumers"].fields()) {
     jetstream.consumers[name] = {.ack_floor = item(list, 0).unsigned_integer(),

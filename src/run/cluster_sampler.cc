@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/cluster_sampler.h"
 
+#include "base/text.h"
+
 #include <algorithm>
 #include <chrono>
 
@@ -18,24 +20,37 @@ bool have_same_states(const cluster::ServerStatuses& one, const cluster::ServerS
   });
 }
 
+std::string first_lines(std::vector<std::string> news) {
+  constexpr std::size_t kMaxLines = 3;
+  if (const auto count = news.size(); count > kMaxLines) {
+    news.resize(kMaxLines - 1);
+    news.push_back("and " + base::count_of(count - news.size(), "more such change"));
+  }
+  return base::join(news, "\n");
+}
+
 }  // namespace
 
 ClusterSampler::ClusterSampler(Journal& journal,
                                base::Clock& clock,
+                               cluster::FlowWatch& flows,
                                std::function<cluster::Snapshot()> latest,
                                std::function<std::optional<probe::Gaps>()> take_gaps)
-    : thread_([&journal, &clock, latest = std::move(latest), take_gaps = std::move(take_gaps)](
-                  const std::stop_token& stop) {
-        cluster::ServerStatuses written;
-        auto due = clock.now();
-        while (clock.wait(kComparisonInterval, stop)) {
-          auto servers = cluster::server_statuses(latest());
-          if (clock.now() < due && have_same_states(servers, written)) continue;
-          if (!journal.append_sample({servers, take_gaps()})) continue;
-          due = clock.now() +
-                std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));
-          written = std::move(servers);
-        }
-      }) {}
+    : thread_(
+          [&journal, &clock, &flows, latest = std::move(latest), take_gaps = std::move(take_gaps)](
+              const std::stop_token& stop) {
+            cluster::ServerStatuses written;
+            auto due = clock.now();
+            while (clock.wait(kComparisonInterval, stop)) {
+              const auto now = latest();
+              auto servers = cluster::server_statuses(now);
+              auto news = first_lines(flows.observe(now, clock.now()));
+              if (clock.now() < due && have_same_states(servers, written) && news.empty()) continue;
+              if (!journal.append_sample({servers, take_gaps()}, std::move(news))) continue;
+              due = clock.now() +
+                    std::max(kMinSampleInterval, kSampleIntervalPerServer * std::ssize(servers));
+              written = std::move(servers);
+            }
+          }) {}
 
 }  // namespace run

@@ -154,6 +154,7 @@ void map_fields(Ending& data, auto&& field) {
   field("applications", data.applications);
   field("risks", data.risks);
   field("left", data.left);
+  field("harm", data.harm);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

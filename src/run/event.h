@@ -90,7 +90,8 @@ struct BaselineRecorded {
   cluster::Baseline baseline = {};
 };
 
-// For outputs only. No decision depends on it.
+// For outputs only. No decision depends on it. Event::text has a line for each stall that has begun or
+// ended since the previous sample (cluster/flow_watch.h).
 struct ClusterSampled {
   static constexpr std::string_view kName = "cluster_sampled";
   cluster::ServerStatuses servers = {};
@@ -206,6 +207,7 @@ struct Ending {
   ApplicationCount applications = {};
   std::vector<std::string> risks = {};  // accepting these entries lets the run continue
   std::vector<std::string> left = {};   // what the run leaves to the operator, one sentence each
+  std::vector<std::string> harm = {};   // see describe_harm()
 };
 
 // `natsctl resume` continues the run.

@@ -152,6 +152,19 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
   return facts && !facts->running ? &*add : nullptr;
 }
 
+// A server that is about to stop would lose the leadership again.
+std::vector<cluster::Stall> Execution::find_stalls_to_undo(const Step& step) const {
+  const auto phase = state().phase_of(state().node_in_progress());
+  if (step.type().effect != playbook::Effect::none ||
+      (phase != NodePhase::pending && !is_changed(phase)))
+    return {};
+  auto stalls = context.flows->stalls();
+  std::erase_if(stalls, [&](const cluster::Stall& stall) {
+    return stall.previous_leader.empty() || undone_stalls_.contains({stall.key, stall.step});
+  });
+  return stalls;
+}
+
 void Execution::watch(const Step& step) {
   leases.keep();
   const std::unique_lock lock(watch_mutex_, std::try_to_lock);
@@ -161,7 +174,7 @@ void Execution::watch(const Step& step) {
   const bool are_all_silent =
       std::ranges::none_of(now.nodes, [](const auto& at) { return at.second.varz.has_value(); });
   if (leases.conflict() || (are_all_silent && !find_outage().empty()) ||
-      find_lost_temp_node(step) != nullptr)
+      find_lost_temp_node(step) != nullptr || (step.gate && !find_stalls_to_undo(step).empty()))
     disturbance_.request_stop();
   watched_at_ = context.clock.now();
 }
@@ -203,6 +216,11 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
       if (is_restarting) add.gate.reset();
       done = steps.execute(add, stop);
     }
+    if (const auto stalls = find_stalls_to_undo(step); done && !stalls.empty()) {
+      for (const auto& stall : stalls)
+        undone_stalls_.emplace(stall.key, stall.step);
+      done = steps.return_leaders(step, stalls, stop);
+    }
     const bool may_repeat = done && attempt < kMaxDisturbances;
     std::stop_source source;
     if (done || is_restarting) {
@@ -224,7 +242,14 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
 Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
   return persist(step, stop, [&](const std::stop_token& token) -> Result<void> {
     if (!leases.is_held() && (step.type().needs_leases() || state().predecessor)) TRY(hold_lease());
-    return steps.execute(step, token);
+    const auto effect = step.type().effect;
+    if (effect == playbook::Effect::none || effect == playbook::Effect::stages_release ||
+        effect == playbook::Effect::selects_release)
+      return steps.execute(step, token);
+    context.flows->begin_step(step.id);
+    auto done = steps.execute(step, token);
+    context.flows->end_step(context.clock.now());
+    return done;
   });
 }
 
@@ -249,6 +274,16 @@ bool Execution::is_stop_requested() const {
   const bool is_late = options.deadline && context.clock.now() >= *options.deadline;
   return is_late || options.graceful.stop_requested() ||
          (options.pending_request && options.pending_request());
+}
+
+std::vector<std::string> Execution::silent_members() const {
+  std::vector<std::string> names;
+  const auto now = context.poller.latest();
+  for (const auto& node : context.plan.nodes) {
+    if (const auto* sample = now.find(node.name); sample != nullptr && !sample->varz)
+      names.push_back(node.name);
+  }
+  return names;
 }
 
 // A stream without a visible leader would be missing from a baseline, and its loss unnoticed.

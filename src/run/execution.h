@@ -9,7 +9,9 @@
 
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace run {
@@ -54,6 +56,8 @@ struct Execution {
   // Does `work` for the step, and repeats it after a disturbance that says nothing about the members:
   // - The network or a tunnel was away. natsctl waits for the network without a time limit.
   // - The temporary node has ended. It is started again.
+  // - A stream or consumer has stalled since its leader was moved, while the step only waits. The
+  //   leader is moved back.
   // The work is canceled as soon as that is noticed, and also if the run has lost its lease.
   base::Result<void> persist(const playbook::Step& step,
                              const std::stop_token& stop,
@@ -78,6 +82,8 @@ struct Execution {
 
   // Returns whether a signal, the deadline or a control request tells the run to stop.
   bool is_stop_requested() const;
+
+  std::vector<std::string> silent_members() const;  // by the latest poll
 
   // Fails unless the snapshot shows every stream and consumer with its leader.
   base::Result<void> check_complete(const cluster::Snapshot& snapshot) const;
@@ -107,6 +113,7 @@ struct Execution {
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
   std::string find_outage();
+  std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;
   const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
@@ -114,6 +121,7 @@ struct Execution {
   std::mutex watch_mutex_;
   std::stop_source disturbance_{std::nostopstate};  // of the current work
   base::Time watched_at_{};
+  std::set<std::pair<std::string, std::string>> undone_stalls_;  // key and step
 };
 
 }  // namespace run

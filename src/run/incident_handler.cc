@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/incident_handler.h"
 
+#include "actions/common/reconnects.h"
 #include "base/contains.h"
 #include "clients/auth_callout.h"
 #include "clients/expected_clients.h"
@@ -79,12 +80,28 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure) {
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == clients::kMissingClients.id)
     return Outcome::paused(Reason::clients_missing, cause).unless_accepted(failure.risks);
-  if (run_.context.plan.policy.on_failure != plan::OnFailure::rollback ||
-      keeps_release(state.steps) || risk == clients::kAuthCallout.id) {
+  const bool is_harm_of_release = run_.steps.lag().is_stuck() || risk == actions::kLoginRejected.id;
+  const bool goes_back = run_.context.plan.policy.on_failure == plan::OnFailure::rollback ||
+                         (is_harm_of_release && can_return_first_server());
+  if (!goes_back || keeps_release(state.steps) || risk == clients::kAuthCallout.id) {
     return Outcome::paused(Reason::step_failed, cause).unless_accepted(failure.risks);
   }
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
+}
+
+// If another server has the new release, that is not what sets this one apart.
+bool IncidentHandler::can_return_first_server() const {
+  const auto& state = run_.state();
+  const auto now = run_.context.poller.poll_now();
+  const auto nodes = nodes_to_roll_back(state, now);
+  if (nodes.size() != 1 || !run_.silent_members().empty()) return false;
+  const auto is_upgraded_too = [&](const plan::Node& other) {
+    return other.name != nodes.front() && state.version_before(other.name) == state.release;
+  };
+  if (std::ranges::any_of(run_.context.plan.nodes, is_upgraded_too)) return false;
+  const auto seen = run_.context.observe(state, nodes.front());
+  return seen && seen->blocker.empty();
 }
 
 // A host that cannot be written must not keep the operator from ending the run.

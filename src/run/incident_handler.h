@@ -14,7 +14,8 @@ class IncidentHandler {
   explicit IncidentHandler(Execution& run) : run_(run) {}
 
   // Records the failure, recovers the node if its changes have started, and then pauses the run or
-  // rolls back all nodes. While a tunnel is broken, it only pauses.
+  // rolls back all nodes. It rolls back if the plan says so, or if the only upgraded server does harm that
+  // the others do not (I32). While a tunnel is broken, it only pauses.
   base::Result<Outcome> handle_failure(const playbook::Step& step, const base::Error& failure);
 
   // Ends the run after a signal, at the deadline, or for a control request.
@@ -32,6 +33,7 @@ class IncidentHandler {
 
  private:
   base::Result<Outcome> pause_or_roll_back(const base::Error& failure);
+  bool can_return_first_server() const;
   base::Result<Outcome> execute_request(ControlRequest request);
   base::Result<EarlyOutcome> settle_nodes(Intent intent, const std::string& cause);
   base::Result<EarlyOutcome> redo_effects(const std::string& cause);

@@ -188,9 +188,9 @@ Result<Event> Journal::append(Event event) {
   return event;
 }
 
-bool Journal::append_sample(ClusterSampled sample) {
+bool Journal::append_sample(ClusterSampled sample, std::string text) {
   const std::lock_guard lock(*mutex_);
-  Event event{.data = std::move(sample)};
+  Event event{.text = std::move(text), .data = std::move(sample)};
   return takes_samples_ && reserve_for_node(path_, position_) &&
          write(event, base::AppendFile::Sync::no);
 }

@@ -75,7 +75,7 @@ class Journal {
 
   // Writes the sample if this process is executing the run, which it is from its first event until
   // one that ends the run. Never uses the reserved disk space. Returns whether it was written.
-  bool append_sample(ClusterSampled sample);
+  bool append_sample(ClusterSampled sample, std::string text = {});
 
   // Reserves the disk space that the events of one node's change need, in case the disk fills up.
   base::Result<void> reserve();

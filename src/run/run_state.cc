@@ -68,6 +68,7 @@ struct Transition {
     for (const auto& [node, before] : recorded.baseline) {
       if (before.at_stop) {
         state.before[node].at_stop = before.at_stop;  // it adds to the baseline of the node
+        state.at_last_stop = before.at_stop;
       } else {
         state.before[node] = before;
       }
@@ -265,6 +266,7 @@ struct Transition {
     state.message = event.text;
     state.open_risks = ending.risks;
     state.left = ending.left;
+    state.harm = ending.harm;
     state.newly_lost_messages = 0;  // the final ledger includes them
     const bool counts =
         exit_code_of(ending.reason) == kPaused || ending.reason == Reason::messages_lost;

@@ -63,11 +63,13 @@ struct RunState {
   Oversight oversight;
   playbook::Steps steps;
   cluster::Baseline before;
+  std::optional<cluster::JetStreamBaseline> at_last_stop;  // of any server
   Phase phase = Phase::running;
   std::optional<Reason> reason;  // why natsctl last stopped; nothing: it is running, or was killed
   std::string message;           // of that stop, or of a later failure
   std::vector<std::string> open_risks;  // of that stop; see Ending
   std::vector<std::string> left;
+  std::vector<std::string> harm;
   findings::Findings findings;  // of the checks before the run, and of its steps
   findings::Acceptances accepted;
 

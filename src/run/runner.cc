@@ -22,6 +22,7 @@
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
 #include "run/go_ahead.h"
+#include "run/harm.h"
 #include "run/recovery.h"
 #include "run/ways_out.h"
 
@@ -264,13 +265,8 @@ std::optional<std::string> Runner::find_lost_messages() const {
 // The journal cannot know that a server has failed by itself. The node in progress may be starting.
 std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome) const {
   constexpr std::size_t kMaxNames = 5;
-  std::vector<std::string> names;
-  const auto now = run_.context.poller.latest();
-  for (const auto& node : run_.context.plan.nodes) {
-    const auto* sample = now.find(node.name);
-    if (sample != nullptr && !sample->varz && node.name != state().node_in_progress())
-      names.push_back(node.name);
-  }
+  auto names = run_.silent_members();
+  std::erase(names, state().node_in_progress());
   if (names.empty() || outcome.reason == Reason::succeeded || outcome.reason == Reason::locked ||
       outcome.reason == Reason::connection_lost)
     return {};
@@ -394,6 +390,12 @@ Result<Outcome> Runner::final_outcome() {
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   if (!run_.leases.conflict()) {
+    ending.harm = describe_harm(state(),
+                                {.reason = outcome.reason,
+                                 .risks = outcome.risks,
+                                 .stalls = run_.context.flows->stalls(),
+                                 .lag = run_.steps.lag(),
+                                 .silent_members = run_.silent_members()});
     ending.left = tidy_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
   }
@@ -407,7 +409,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
   if (before != state().before.end() && before->second.jetstream) {
     auto& poller = run_.context.poller;
     auto& last = ending.jetstream[cluster::kWholeCluster].jetstream;
-    last = cluster::make_later_baseline(poller.latest(), *before->second.jetstream);
+    last = cluster::make_later_baseline(
+        poller.latest(), *before->second.jetstream, state().at_last_stop);
     const auto is_in_doubt = [&](const std::string& key) {
       return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
     };

@@ -3,6 +3,7 @@
 
 #include "actions/action.h"
 #include "base/process.h"
+#include "cluster/flow_watch.h"
 #include "gates/gate_waiter.h"
 #include "run/leases.h"
 #include "run/next_steps.h"
@@ -35,6 +36,8 @@ struct RunnerContext {
   WaitAtGate wait_at_gate;
   // observe_node() of rollback_checks.h.
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
+  // A ClusterSampler shows it the samples.
+  std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
 };
 
 // Which messages count as lost: those proven lost so far, or at the end of the traffic also all

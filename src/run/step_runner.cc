@@ -2,6 +2,7 @@
 #include "run/step_runner.h"
 
 #include "actions/common/damaged_leaders.h"
+#include "actions/common/replicas.h"
 #include "actions/common/server.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -10,6 +11,7 @@
 #include "net/dialer.h"
 #include "platform/last_output.h"
 #include "playbook/playbook.h"
+#include "run/harm.h"
 
 #include <algorithm>
 #include <array>
@@ -24,6 +26,16 @@ namespace {
 using base::Error;
 using base::ErrorCode;
 using base::Result;
+
+const findings::Kind kLeaderReturned(
+    {.id = "leader-returned",
+     .severity = findings::Severity::note,
+     .why = "It has stopped since a step of natsctl gave it another leader.",
+     .explanation =
+         "A stream or consumer that was flowing has been silent for 15 seconds, although "
+         "it has a leader. natsctl returns the leadership to the server under which it "
+         "flowed, once for each step. If that helps, the other server has a defect, which "
+         "its restart may end. A publisher that has just finished causes this note, too."});
 
 // Limits `step_waiting` events: at most one per second, and one that differs from an earlier one
 // only in its numbers at most every ten seconds. Faster changes are visible in the live view only.
@@ -99,7 +111,8 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
       .record_scaled = [this, &step](const actions::ScaledGroups& scaled) -> Result<void> {
         TRY(recorder_.record({.data = ReplicasRecorded{scaled}}));
         return guard_.before_effect(step);
-      }};
+      },
+      .found = &recorder_.state().findings};
 }
 
 void StepRunner::report_progress(const playbook::Step& step,
@@ -179,22 +192,69 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                       const std::function<std::string()>& find_failure) {
   if (!step.gate) return {};
   const auto& state = recorder_.state();
+  auto plan = context_.plan;
+  plan.policy.accept.add_all(risks_of_split(state));
+  lag_ = {};
+  const bool is_rejoining = state.phase_of(step.node) == NodePhase::verifying && !step.is_undo();
+  gates::RejoinWatch rejoin;
+  const auto cache = std::make_shared<cluster::RaftGroupCache>();
+  const auto on_results = [&](const std::vector<gates::ConditionResult>& results) {
+    report_conditions(step, results);
+    if (!is_rejoining) return;
+    const auto now = context_.poller.latest();
+    lag_ = rejoin.observe({plan, step, now, state.before, context_.clock.now(), false, cache});
+    if (gates::all_met(results) || goes_on_through_split(plan)) lag_ = {};
+  };
   const auto find_any_failure = [&, started = context_.clock.now()] {
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
     if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kPatience)
       return tunnels.failure;
+    if (lag_.without_progress >= gates::kMaxTimeWithoutProgress) return lag_.describe();
     return find_failure ? find_failure() : std::string();
   };
-  return context_.wait_at_gate(
-      {.plan = context_.plan,
-       .step = step,
-       .before = state.before,
-       .temp_node_expected =
-           state.has_temp_node() && !step.type().removes_temp_node() && !step.type().maintains_host,
-       .stop = stop,
-       .on_results = [&](const auto& results) { report_conditions(step, results); },
-       .find_failure = find_any_failure,
-       .next = following_gates(step)});
+  auto passed = context_.wait_at_gate({.plan = plan,
+                                       .step = step,
+                                       .before = state.before,
+                                       .temp_node_expected = state.has_temp_node() &&
+                                                             !step.type().removes_temp_node() &&
+                                                             !step.type().maintains_host,
+                                       .stop = stop,
+                                       .on_results = on_results,
+                                       .find_failure = find_any_failure,
+                                       .next = following_gates(step)});
+  if (passed || passed.error().code != ErrorCode::timeout || !lag_.is_stuck()) return passed;
+  return Error(ErrorCode::timeout, lag_.describe());
+}
+
+// Adds to the plan what its gates then overlook.
+bool StepRunner::goes_on_through_split(plan::Plan& plan) {
+  if (!lag_.is_stuck() || !lag_.is_only_cut_off) return false;
+  const auto splits = note_split(recorder_.state(), lag_);
+  if (splits.empty() || !recorder_.record({.data = FindingsRecorded{splits}})) return false;
+  plan.policy.accept.add_all(risks_of_split(recorder_.state()));
+  return true;
+}
+
+Result<void> StepRunner::return_leaders(const playbook::Step& step,
+                                        const std::vector<cluster::Stall>& stalls,
+                                        const std::stop_token& stop) {
+  constexpr auto kPatience = std::chrono::seconds(10);
+  auto context = action_context(step, stop);
+  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
+  cluster::LeaderMoves moves;
+  findings::Findings notes;
+  for (const auto& stall : stalls) {
+    moves[stall.key] = stall.previous_leader;
+    notes.push_back(kLeaderReturned.at(
+        cluster::path_of(stall.key),
+        fmt::format("It has stalled, so {} is to lead it again.", stall.previous_leader)));
+  }
+  TRY(recorder_.record({.step = step.id, .data = FindingsRecorded{notes}}));
+  context.add_note = [&](const std::string& note) { report_progress(step, note); };
+  return actions::give_help(context,
+                            {.failure = "its previous leader has not returned", .give = [&] {
+                               return actions::transfer_leaders(context, moves, kPatience);
+                             }});
 }
 
 // Returns the following steps with gates, up to the next step that changes anything.
@@ -284,8 +344,8 @@ Result<void> StepRunner::record_data_at_stop(const std::string& node) {
       !own->second.has_jetstream)
     return {};
   cluster::Baseline baseline;
-  baseline[node].at_stop =
-      cluster::make_later_baseline(context_.poller.latest(), *first->second.jetstream);
+  baseline[node].at_stop = cluster::make_later_baseline(
+      context_.poller.latest(), *first->second.jetstream, recorder_.state().at_last_stop);
   return recorder_.record({.data = BaselineRecorded{std::move(baseline)}});
 }
 

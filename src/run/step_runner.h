@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "gates/rejoin_watch.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
 
@@ -21,7 +22,7 @@ namespace run {
 // The intent is synced to disk before the effect. A skipped step still waits for its gate, which
 // verifies the effect after a crash. If a server exits while the gate of its start is waiting, it
 // is started once more; after a second exit the step fails at once, with the server's last log
-// lines.
+// lines. A gate after the restart fails if the server makes no progress in rejoining its groups.
 class StepRunner {
  public:
   struct Guard {
@@ -47,6 +48,15 @@ class StepRunner {
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
+  // Help (I29): returns the leadership of stalled streams and consumers to the server under which they
+  // flowed, since a step has moved it. `step` is the next one.
+  base::Result<void> return_leaders(const playbook::Step& step,
+                                    const std::vector<cluster::Stall>& stalls,
+                                    const std::stop_token& stop);
+
+  // Returns what the restarted server had not rejoined at the end of the last gate.
+  const gates::Lag& lag() const { return lag_; }
+
   // Records what the step waits for, rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
@@ -70,6 +80,7 @@ class StepRunner {
   base::Result<void> wait_at_gate(const playbook::Step& step,
                                   const std::stop_token& stop,
                                   const std::function<std::string()>& find_failure = nullptr);
+  bool goes_on_through_split(plan::Plan& plan);
   base::Result<void> wait_until_dispensable(const playbook::Step& step,
                                             const std::stop_token& stop);
   base::Result<void> record_data_at_stop(const std::string& node);
@@ -80,6 +91,7 @@ class StepRunner {
   Recorder& recorder_;
   const Guard guard_;
   Attempt attempt_;
+  gates::Lag lag_;
   std::mutex progress_mutex_;  // the threads of a parallel step report their progress, too
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;

@@ -342,11 +342,12 @@ RunSummary run_steps(Session& session,
           : start_notifier(runner_settings.oversight, session.plan, journal.path());
   run::Runner runner(context, std::move(runner_settings), journal);
   if (options.site) show_on_site(*options.site, active_run.run);
-  auto view = start_view(session, journal, options);
+  auto view = options.is_quiet ? std::jthread() : start_view(session, journal, options);
   const auto outcome = [&] {
     const run::ClusterSampler sampler(
         journal,
         *session.clock,
+        *context.flows,
         [&] { return session.poller->latest(); },
         [&] { return traffic.take_gaps(); });
     return execution.start(runner);
@@ -355,8 +356,7 @@ RunSummary run_steps(Session& session,
   active_run.store.clear_request(active_run.run);
   active_run.lock.reset();  // the view may have to wait for its reader
   write_report(active_run, journal, options.html);
-  view.request_stop();
-  view.join();
+  view = {};  // waits until it has printed all
   const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);
   if (notifier) wait_for_last_posts(*notifier, session.settings);
   return {.reason = reason,

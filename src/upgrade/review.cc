@@ -3,7 +3,9 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "checks/check_table.h"
+#include "checks/gate_preview.h"
 #include "checks/version_facts.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
@@ -27,6 +29,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -117,6 +120,36 @@ std::string verdict_on(const findings::Findings& found,
                      base::count_of(risks.size(), "risk"),
                      risks.size() == 1 ? "it" : "them",
                      run::command_line(settings.state_dir_option(), arguments));
+}
+
+// Polls at least twice. A healthy cluster has elections, too, and a busy server may miss a poll. Neither is
+// a finding, so this waits for them to pass. It does not wait for a server that has never answered.
+cluster::Snapshot poll_between_elections(const Session& session) {
+  constexpr auto kMaxElectionTime = std::chrono::seconds(10);
+  std::set<std::string> seen;
+  cluster::Snapshot now;
+  const auto poll = [&] {
+    now = session.poller->poll_now();
+    for (const auto& [node, sample] : now.nodes) {
+      if (sample.varz) seen.insert(node);
+      if (sample.refused) seen.erase(node);
+    }
+  };
+  poll();
+  session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
+  const auto is_calm = [&] {
+    poll();
+    const auto was_seen = [&](const plan::Node& node) { return seen.contains(node.name); };
+    return !std::ranges::all_of(session.plan.nodes, was_seen) ||
+           checks::preview_gate(
+               {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
+               .empty();
+  };
+  // However the wait ends, the checks report what the last poll shows.
+  static_cast<void>(base::wait_until(
+      {"waiting for an election, or for a busy server", kMaxElectionTime, kTimeBetweenSamples},
+      is_calm));
+  return now;
 }
 
 ReleasePath path_of(const Session& session,
@@ -244,15 +277,13 @@ bool Review::has_error() const {
 Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished) {
-  auto& poller = *session.poller;
-  poller.poll_now();
-  session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
-  const auto path = path_of(session, playbook, poller.poll_now());
+  const auto now = poll_between_elections(session);
+  const auto path = path_of(session, playbook, now);
   const bool has_hops = path.releases.size() > 1;
   const auto succession = succession_of(unfinished.record, playbook);
   Review review{.plan = has_hops ? with_release(session.plan, path.releases.front()) : session.plan,
                 .playbook = playbook.name,
-                .now = has_hops ? poller.poll_now() : poller.latest(),  // downloads take time
+                .now = has_hops ? poll_between_elections(session) : now,  // downloads take time
                 .path = path,
                 .predecessor = succession.taken_over,
                 .paused_run = succession.left_paused};
@@ -314,10 +345,19 @@ int confirm(Session& session, const Confirmation& confirmation) {
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
     return print_verdict(settings, found, accepted);
   if (is_text) output::print(findings_screen(settings, found, accepted));
+  const auto& offered_time = confirmation.time_of_rehearsal;
+  if (confirmation.rehearse && !offered_time) {
+    if (const int exit_code = confirmation.rehearse()) return exit_code;
+  }
   if (!confirmation.is_confirmed) {
+    const bool offers = can_accept && offered_time;
+    if (offers)
+      output::print_line("r rehearses this on a local copy first, which takes about " +
+                         playbook::about(*offered_time) + ".");
     const auto risks = ids_with(findings::Severity::risk, open).size();
     const auto acceptance = risks == 0 ? "" : " and accept " + base::count_of(risks, "risk");
-    if (const int exit_code = output::ask_to_confirm(confirmation.action + acceptance + "?"))
+    if (const int exit_code = output::ask_to_confirm(confirmation.action + acceptance + "?",
+                                                     offers ? confirmation.rehearse : nullptr))
       return exit_code;
   }
   for (const auto& risk : open)

@@ -8,6 +8,7 @@
 #include "upgrade/release_path.h"
 #include "upgrade/session.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -60,6 +61,10 @@ struct Confirmation {
   findings::Findings findings;
   std::string action;
   bool is_confirmed = false;  // as by --yes, which accepts no risk
+  // Runs a rehearsal and prints its result. Returns 0 to go on, otherwise the exit code.
+  std::function<int()> rehearse = nullptr;
+  // With a value, the question offers the rehearsal. Otherwise it precedes the question.
+  std::optional<base::nanoseconds> time_of_rehearsal = {};
 };
 
 int confirm(Session& session, const Confirmation& confirmation);

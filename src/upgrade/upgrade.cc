@@ -124,16 +124,46 @@ std::optional<int> end_without_question(const Session& session, const Review& re
   return run::kSuccess;
 }
 
+// How the operator has answered on the command line.
+struct Consent {
+  bool yes = false;
+  Rehearse rehearse = nullptr;
+  bool must_rehearse = false;
+};
+
+// Prints the result. Returns the exit code if that ends the command.
+int show_rehearsal(const Settings& settings, const RehearsalResult& result, bool must_pass) {
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  const bool is_text = settings.output == output::Output::text;
+  if (is_text) output::print(output::wrap(result.text, settings.terminal().width));
+  if (result.has_passed || !must_pass) return run::kSuccess;
+  return output::fail(settings.output,
+                      run::Reason::rehearsal_failed,
+                      is_text ? "the upgrade has not begun" : result.text);
+}
+
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to go on.
-int ask(Session& session, const Review& review, bool yes) {
+int ask(Session& session,
+        const playbook::Playbook& playbook,
+        const Review& review,
+        const Consent& consent) {
   const auto& operation = operation_for(review);
-  const bool needs_answer = changes_anything(review.preview.steps) || review.predecessor ||
+  const bool changes = changes_anything(review.preview.steps);
+  const bool needs_answer = changes || review.predecessor ||
                             !findings::blocking(review.findings, review.plan.policy.accept).empty();
-  return confirm(session,
-                 {.overview = operation.screen(session, review),
-                  .findings = review.findings,
-                  .action = operation.question(review),
-                  .is_confirmed = yes || !needs_answer});
+  Confirmation confirmation{.overview = operation.screen(session, review),
+                            .findings = review.findings,
+                            .action = operation.question(review),
+                            .is_confirmed = consent.yes || !needs_answer};
+  if (changes && consent.rehearse && !consent.must_rehearse)
+    confirmation.time_of_rehearsal = time_of_useful_rehearsal(review);
+  if ((changes && consent.must_rehearse) || confirmation.time_of_rehearsal) {
+    confirmation.rehearse = [&] {
+      return show_rehearsal(
+          session.settings, consent.rehearse(session, playbook, review), consent.must_rehearse);
+    };
+  }
+  return confirm(session, confirmation);
 }
 
 NewRun run_of(const Review& review) {
@@ -149,7 +179,8 @@ NewRun run_of(const Review& review) {
 }
 
 // Checks the cluster, asks the operator, and runs the first release of the path.
-Hop run_next_hop(Session& session, bool yes, RunOptions options) {
+Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
+  const bool yes = consent.yes;
   const auto playbook = load_playbook(session);
   if (!playbook) return run::kUsageError;
   if (const int exit_code = verify_start(session, options)) return exit_code;
@@ -166,20 +197,20 @@ Hop run_next_hop(Session& session, bool yes, RunOptions options) {
   if (const auto exit_code = end_without_question(session, review)) return *exit_code;
   const auto reviewed_at = session.clock->now();
   auto hop = session.with(review.plan);
-  if (const int exit_code = ask(hop, review, yes)) return exit_code;
+  if (const int exit_code = ask(hop, *playbook, review, consent)) return exit_code;
   auto again = session.with(session.plan);
   again.plan.policy.accept = hop.plan.policy.accept;
   if (again.plan.temp_node) again.plan.temp_node->use = hop.plan.temp_node->use;
   // The binary may be downloaded only now, so the checks have not seen it yet.
   if (!review.subjects_of(release::kMirrorUnencrypted).empty())
-    return run_next_hop(again, yes, std::move(options));
+    return run_next_hop(again, consent, std::move(options));
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
   auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
   if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
   output::print_error("going on without the temporary node");
   again.plan.temp_node->use = plan::TempNode::Use::never;
   session.poller->remove(again.plan.temp_node->node.name);
-  return run_next_hop(again, yes, std::move(options));
+  return run_next_hop(again, {.yes = yes}, std::move(options));
 }
 
 std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {
@@ -248,7 +279,8 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   if (!run_options) return run::kUsageError;
   auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
-  auto hop = run_next_hop(*session, options.yes, *run_options);
+  auto hop =
+      run_next_hop(*session, {options.yes, options.rehearse, options.must_rehearse}, *run_options);
   const auto running = session->plan.release.version;
   session.reset();  // stops its polling
   if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
@@ -302,7 +334,7 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
       return pause_between_hops(settings, *reason, state, session.plan);
     options.inherited = oversight_after(state);
     if (last.time_left) options.deadline = base::format_duration(*last.time_left);
-    auto hop = run_next_hop(session, true, options);
+    auto hop = run_next_hop(session, {.yes = true}, options);
     if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
     last = lookout.after(std::get<RunSummary>(std::move(hop)));
   }

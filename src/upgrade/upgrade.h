@@ -2,6 +2,7 @@
 #pragma once
 
 #include "upgrade/execute_run.h"
+#include "upgrade/rehearsal_offer.h"
 #include "upgrade/review.h"
 
 namespace upgrade {
@@ -12,6 +13,8 @@ struct UpgradeOptions {
   // If the maintenance of a host installs another release, the run goes on as an upgrade to it.
   bool follows_new_release = false;
   RunOptions run_options;
+  Rehearse rehearse = nullptr;  // null: the command has no rehearsal
+  bool must_rehearse = false;   // --rehearse
 };
 
 // `natsctl upgrade`: checks the cluster, shows the steps and the findings, asks for confirmation,

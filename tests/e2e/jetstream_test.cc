@@ -133,8 +133,7 @@ TEST_SUITE("e2e: jetstream") {
     cluster.testbed->change_plan(
         "policy: {", "policy: { jetstream: { keep_online: [], rebalance_leaders: true },");
     const auto refused = cluster.upgrade();  // streams with one replica are not accepted yet
-    CAPTURE(refused.text);
-    CHECK(refused.exit_code == 3);
+    CHECK_MESSAGE(refused.exit_code == 3, refused.text);
     CHECK(support::finds(refused.text, "stream-offline", "$G/SINGLE"));
     CHECK(support::finds(refused.text, "stream-lost", "$G/CACHE"));
     // This test creates no mirror, and publishes without headers.

@@ -5,6 +5,7 @@
 #include "tests/e2e/jetstream_client.h"
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
@@ -12,6 +13,7 @@
 #include "tests/support/scripted_server.h"
 
 #include <regex>
+#include <set>
 
 #include <doctest/doctest.h>
 #include <elf.h>
@@ -74,13 +76,14 @@ std::vector<std::string> urls_of_run_in(const std::filesystem::path& directory) 
 // Checks that a rehearsal refuses with the words, and leaves nothing behind.
 void check_rehearsal_refused(const Testbed& testbed,
                              std::vector<std::string> options,
-                             const std::vector<std::string>& words) {
+                             const std::vector<std::string>& words,
+                             const std::set<int>& exit_codes = {2, 3}) {
   std::filesystem::create_directories(testbed.path("tmp"));
   const support::ScopedVariable temporary("TMPDIR", testbed.path("tmp"));
   options.insert(options.begin(), {"rehearse", testbed.plan()});
   const auto result = testbed.natsctl(options);
   CAPTURE(result.text);
-  CHECK((result.exit_code == 2 || result.exit_code == 3));
+  CHECK(exit_codes.contains(result.exit_code));
   for (const auto& word : words)
     CHECK_MESSAGE(result.has(word), word);
   CHECK(std::filesystem::is_empty(testbed.path("tmp")));
@@ -138,6 +141,60 @@ TEST_SUITE("e2e: rehearse") {
     CAPTURE(result.text);
     CHECK(result.exit_code != 0);
     CHECK(support::finds(result.text, "sandbox-data-damaged"));
+  }
+
+  TEST_CASE("r at the prompt rehearses the upgrade, shows the result, and asks again") {
+    const auto setup = three_servers_with_jetstream();
+    const Testbed testbed(setup);
+    testbed.up();
+    JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
+    const auto ids = testbed.server_ids();
+    auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
+    upgrade.expect("which takes about");
+    upgrade.expect("accept 1 risk? [y/N/r] ");
+    const auto asked = upgrade.output().size();
+    upgrade.type("r\n");
+    support::eventually(
+        "it asks again",
+        [&] { return upgrade.output().find("[y/N/r]", asked) != std::string::npos; },
+        std::chrono::minutes(4));
+    upgrade.type("n\n");
+    CHECK(upgrade.wait() == 3);
+    CHECK_MESSAGE(upgrade.output().find("The rehearsal has passed: the copy runs " +
+                                        setup.to.version) != std::string::npos,
+                  upgrade.output());
+    CHECK(testbed.server_ids() == ids);
+  }
+
+  TEST_CASE("--rehearse upgrades only after a rehearsal that has passed") {
+    const TestbedOptions setup;
+    const Testbed testbed(setup);
+    testbed.up();
+    const std::vector<std::string> command = {"upgrade", "--yes", "--rehearse", testbed.plan()};
+    SUBCASE("it passes") {
+      const auto result = testbed.natsctl(command);
+      CHECK_MESSAGE(result.exit_code == 0, result.text);
+      CHECK(result.has("The rehearsal has passed"));
+      CHECK(testbed.version("A") == setup.to.version);
+      return;
+    }
+    std::string verdict = "Not rehearsed";
+    std::optional<support::ScopedVariable> temporary;
+    SUBCASE("the new release exits") {
+      testbed.change_plan(setup.to.binary.string(),
+                          e2e::fake_server_binary(testbed, setup.to.version, "exit 1"));
+      testbed.change_plan("use: always", "use: never");
+      verdict = "The rehearsal has FAILED";
+    }
+    SUBCASE("the sandbox has no directory") {
+      temporary.emplace("TMPDIR", testbed.file("no-directory", ""));
+    }
+    const auto ids = testbed.server_ids();
+    const auto result = testbed.natsctl(command);
+    CAPTURE(result.text);
+    CHECK(support::ended_with(result, run::Reason::rehearsal_failed));
+    CHECK(result.has(verdict));
+    CHECK(testbed.server_ids() == ids);
   }
 
   TEST_CASE("a config key that the plan's release rejects is found") {
@@ -201,7 +258,8 @@ TEST_SUITE("e2e: rehearse") {
     check_rehearsal_refused(
         testbed,
         {"--from-binary", testbed.file("other-cpu", header), "--junit", testbed.path("result.xml")},
-        {"built for 386"});
+        {"not rehearsed", "built for 386"},
+        {6});
     CHECK(base::read_or_empty(testbed.path("result.xml")).find("built for 386") !=
           std::string::npos);
     const auto newer =

@@ -85,7 +85,7 @@ TEST_SUITE("e2e: screens") {
       client.make_stream("LOGS", 1, R"({"storage":"memory"})");
     }
     auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
-    upgrade.expect("[y/N]");
+    upgrade.expect("[y/N/r]");
     const auto before = upgrade.output();
     CAPTURE(before);
     CHECK(lines_of_screen(before).size() <= 24);

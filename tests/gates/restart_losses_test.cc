@@ -240,6 +240,53 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(has(losses(), "DUR is gone") == is_lost);
   }
 
+  TEST_CASE_FIXTURE(Restart, "messages that vanish on all replicas without a request are lost") {
+    is_standalone = false;
+    stream() = {};
+    bool is_lost = false;
+    SUBCASE("the stopped server led the stream, and may have answered one") {
+      stream().leader = "D";
+      stop();
+    }
+    SUBCASE("its leader has answered one") {
+      stop();
+      ++api["A"].total;
+    }
+    SUBCASE("neither") {
+      stop();
+      is_lost = true;
+    }
+    remove_oldest(30);
+    start();
+    CHECK(has(losses(), "lacks 30 of its 100 messages") == is_lost);
+  }
+
+  TEST_CASE_FIXTURE(Restart, "a stream that shrinks by more than was delivered is in doubt") {
+    stream().retention = "workqueue";
+    configure = [](auto& orders) {
+      orders.config.allow_rollup_hdrs = orders.config.allow_msg_schedules = true;
+      orders.consumer_detail[0].config.filter_subject = "due";
+    };
+    stop();
+    std::uint64_t expected = 0;
+    SUBCASE("schedules were due, and were acknowledged") {
+      remove_oldest(15);
+    }
+    SUBCASE("the others are gone, too") {
+      remove_oldest(100);
+      expected = 85;
+    }
+    publish(5);
+    stream().consumers[0].delivered += 5;
+    report();
+    const auto& first = *before[cluster::kWholeCluster].jetstream;
+    const auto middle = cluster::make_later_baseline(now(), first, before["D"].at_stop);
+    publish(1000);  // which does not hide it
+    report();
+    CHECK(cluster::make_later_baseline(now(), first, middle).streams.at("APP > ORDERS").removed ==
+          expected);
+  }
+
   TEST_CASE_FIXTURE(Restart, "a stream that the meta group has created again is lost") {
     is_standalone = false;
     stop();

@@ -183,7 +183,7 @@ TEST_SUITE("probe: probe limits") {
     result.handover.gap_start = 12s;
     CHECK(output(result, false) ==
           "handover subscriber 2 received nothing for 700ms, starting 12s after the first message; "
-          "the plan allows 500ms");
+          "probe.max_gap allows 500ms");
   }
 }
 

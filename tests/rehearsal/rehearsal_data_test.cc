@@ -64,6 +64,24 @@ TEST_CASE("the load uses the features that a stream allows, and no others") {
         std::set{Kind::message, Kind::expiring, Kind::batch, Kind::scheduled});
 }
 
+TEST_CASE("the load of a work queue has distant schedules, and messages for its filtered source") {
+  const rehearsal::StreamModel timers{
+      .config = json(
+          R"({"name":"TIMERS","subjects":["t.>"],"retention":"workqueue","allow_msg_schedules":true})")};
+  const rehearsal::StreamModel due{
+      .config = json(R"({"name":"DUE","sources":[{"name":"TIMERS","filter_subject":"t.due"}]})")};
+  const auto readers = rehearsal::find_readers(timers, {timers, due});
+  const rehearsal::LoadWrites writes(timers.config, readers.filters);
+  const auto schedule = writes.write(0, 32, {});
+  CHECK(schedule.kind == rehearsal::Write::Kind::message);
+  CHECK(schedule.messages[0].headers[0].second.starts_with("@at 1970-01-02"));
+  CHECK(writes.subjects().subject(6) == "t.due");
+  rehearsal::StreamLedger ledger(timers.config, readers.copied);
+  ledger.stored(1, 0, "t.0");
+  ledger.stored(2, 6, "t.due");
+  CHECK(ledger.expected(json("{}"), {}) == std::map<std::uint64_t, std::uint64_t>{{1, 0}});
+}
+
 TEST_CASE("the load expects a rejection only from a stream that still has the first message") {
   const auto rejects = [](const std::string& config) {
     const rehearsal::LoadWrites writes(json(config));

@@ -7,6 +7,7 @@
 #include "base/first_few.h"
 #include "base/log.h"
 #include "cluster/client_library.h"
+#include "gates/auth_failures.h"
 
 #include <algorithm>
 #include <set>
@@ -15,6 +16,18 @@
 #include <fmt/core.h>
 
 namespace actions {
+
+const findings::Kind kLoginRejected(
+    {.id = "login-rejected",
+     .severity = findings::Severity::risk,
+     .why = "After the last restart, no server would accept them.",
+     .explanation =
+         "A server with the new release rejects clients or leaf nodes that the old release accepts "
+         "with the same config. If it is the only upgraded server, natsctl returns it to the old "
+         "release. Otherwise the run pauses.\n\n"
+         "The log of that server says why it rejects them. Correct their credentials or the "
+         "config, "
+         "and upgrade again."});
 
 namespace {
 
@@ -173,6 +186,13 @@ base::Error rejected_logins_error(const Connections& rejected,
   return error;
 }
 
+bool may_have_edited_config(const Context& context) {
+  return context.found != nullptr && std::ranges::any_of(*context.found, [](const auto& finding) {
+           return finding.id == "config-edited" || finding.id == "config-maybe-edited" ||
+                  finding.id == "config-change";
+         });
+}
+
 // Otherwise the missing clients may be connected where natsctl does not see them.
 bool sees_all_servers(const Context& context) {
   const auto now = context.poller.latest();
@@ -308,6 +328,29 @@ Result<void> refuse_if_clients_stay_away(const Context& context) {
   update_record(context.poller, expected);  // the run may have been resumed after a repair
   try_to_save(context.run_directory, expected);
   return findings::refusal(expected.reasons_to_pause(), context.plan.policy.accept);
+}
+
+Result<void> refuse_if_release_rejects_logins(const Context& context, bool are_missing) {
+  const auto& plan = context.plan;
+  // An edited config explains it as well, and so does an auth callout service that was reconnecting.
+  if (plan.policy.accepts_config_change("authorization") || may_have_edited_config(context) ||
+      !TRY(load_expected_clients(context.run_directory)).auth_callouts().empty())
+    return {};
+  const auto now = are_missing ? context.poller.poll_now() : context.poller.latest();
+  findings::Findings found;
+  for (const auto& [node, before] : context.before) {
+    const auto* sample = now.find(node);
+    if (!sample || !sample->varz || sample->varz->version == before.version) continue;
+    const auto locked_out = gates::find_locked_out(context.before, now, node);
+    if (!locked_out.is_significant() && (!are_missing || locked_out.instances.empty())) continue;
+    found.push_back(
+        kLoginRejected.at(node,
+                          fmt::format("With {}, it rejects the login of {}.",
+                                      sample->varz->version,
+                                      base::first_few(locked_out.instances, kMaxNamedApplications)),
+                          "See its log."));
+  }
+  return findings::refusal(found, plan.policy.accept);
 }
 
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,

@@ -13,6 +13,8 @@
 // directory (expected_clients.h), so that a resumed run still expects them.
 namespace actions {
 
+extern const findings::Kind kLoginRejected;  // subject: the node that rejects them
+
 // Reads the record. It is empty before the first disconnect.
 base::Result<clients::ExpectedClients> load_expected_clients(
     const std::filesystem::path& run_directory);
@@ -82,6 +84,10 @@ base::Result<void> wait_for_reconnects(const Context& context);
 // Fails if the restart of another server would cost further clients, unless that risk is accepted
 // (ExpectedClients::reasons_to_pause()). Follows wait_for_reconnects(), and does not wait itself.
 base::Result<void> refuse_if_clients_stay_away(const Context& context);
+
+// Fails with kLoginRejected if an upgraded server rejects logins that the old release accepts. Clients may
+// try that server for the first time when a later one restarts. `are_missing`: some have not returned.
+base::Result<void> refuse_if_release_rejects_logins(const Context& context, bool are_missing);
 
 // Makes a new run expect the applications that an earlier one still missed.
 base::Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,

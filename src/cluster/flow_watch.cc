@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/flow_watch.h"
+
+#include "base/units.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+constexpr auto kMaxDelayOfEffect = std::chrono::seconds(10);  // after the end of a step
+constexpr int kMinAdvances = 4;
+constexpr int kMinMissedAdvances = 10;
+
+// Clients abandon an ephemeral consumer and create another one.
+bool is_watched(const RaftGroupView& group) {
+  return !group.is_ephemeral() && !nats::is_internal(*group.replicas.front().stream);
+}
+
+std::string in_whole_seconds(base::nanoseconds duration) {
+  return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
+}
+
+struct Evidence {
+  Stall::Cause cause;
+  std::string clause;
+};
+
+// Returns why a silent consumer should deliver; nothing if it need not.
+std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consumer,
+                                               bool has_stream_advanced) {
+  const auto limit = consumer.config.max_ack_pending;
+  if (consumer.paused || (limit > 0 && std::cmp_greater_equal(consumer.num_ack_pending, limit)))
+    return std::nullopt;
+  const bool is_awaited = consumer.num_waiting > 0 || consumer.push_bound;
+  if (is_awaited && (consumer.num_pending > 0 || has_stream_advanced))
+    return Evidence{Stall::Cause::unknown, ", although its clients wait"};
+  if (consumer.num_pending > 0 && consumer.num_ack_pending == 0)
+    return Evidence{Stall::Cause::no_requests, ", because no client asks for its messages"};
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool FlowWatch::Flow::is_steady() const {
+  return advances >= kMinAdvances && (seen - last_advance) * (advances - 1) >=
+                                         (last_advance - first_advance) * kMinMissedAdvances;
+}
+
+void FlowWatch::begin_step(const std::string& id) {
+  const std::lock_guard lock(mutex_);
+  step_ = id;
+  step_ended_.reset();
+}
+
+void FlowWatch::end_step(base::Time time) {
+  const std::lock_guard lock(mutex_);
+  step_ended_ = time;
+}
+
+void FlowWatch::note_silence(Flow& flow, base::Time time) const {
+  flow.seen = time;
+  if (flow.step) return;
+  flow.step = step_ended_ && time - *step_ended_ > kMaxDelayOfEffect ? "" : step_;
+}
+
+void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
+  const auto* leader = group.leader();
+  const auto time = (leader ? *leader : group.replicas.front()).sample->requested;
+  if (time <= flow.seen) return;
+  if (!leader) return note_silence(flow, time);
+  const auto counter =
+      leader->consumer ? leader->consumer->delivered.consumer_seq : leader->stream->state.last_seq;
+  const auto previous = std::exchange(flow.leader, leader->node);
+  const bool has_advanced = std::exchange(flow.counter, counter) != counter && !previous.empty();
+  // What a new leader reports at first may be the work of the previous one.
+  if (previous.empty() || (has_advanced && previous == leader->node))
+    flow.flowing_leader = leader->node;
+  if (!has_advanced) return note_silence(flow, time);
+  if (flow.advances++ == 0) flow.first_advance = time;
+  flow.last_advance = flow.seen = time;
+  flow.step.reset();
+}
+
+std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGroups& groups) const {
+  const auto& flow = flows_.at(key);
+  const auto silence = flow.seen - flow.last_advance;
+  if (flow.advances == 0 || silence < kMinStall || flow.step.value_or("").empty())
+    return std::nullopt;
+  const auto group = groups.find(key);
+  const auto* leader = group == groups.end() ? nullptr : group->second.leader();
+  std::optional<Evidence> evidence;
+  if (!leader) {
+    evidence = {Stall::Cause::no_leader, ", because it has no leader"};
+  } else if (flow.is_steady() && !leader->consumer) {
+    evidence = {Stall::Cause::unknown, ""};
+  } else if (flow.is_steady()) {
+    const auto& stream = flows_.at(group->second.stream_key());
+    evidence = find_reason_to_deliver(*leader->consumer,
+                                      stream.last_advance > flow.last_advance + kMinStall / 2);
+  }
+  if (!evidence) return std::nullopt;
+  const bool has_moved =
+      evidence->cause == Stall::Cause::unknown && flow.leader != flow.flowing_leader;
+  return Stall{.key = key,
+               .what = fmt::format("{} has {} nothing for {}{}",
+                                   flow.name,
+                                   flow.name.starts_with("stream") ? "stored" : "delivered",
+                                   in_whole_seconds(silence),
+                                   evidence->clause),
+               .step = *flow.step,
+               .cause = evidence->cause,
+               .previous_leader = has_moved ? flow.flowing_leader : ""};
+}
+
+std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {
+  const std::lock_guard lock(mutex_);
+  const auto groups = cache_.of(now, SampleSelection::latest);
+  if (std::exchange(groups_, groups) != groups) {
+    for (const auto& [key, group] : *groups) {
+      if (!is_watched(group)) continue;
+      auto at = flows_.find(key);
+      if (at == flows_.end()) at = flows_.emplace(key, Flow{.name = group.name()}).first;
+      update(at->second, group);
+    }
+  }
+  // A group that no server reports is offline with its only server, or out of sight, or deleted.
+  for (auto at = flows_.begin(); at != flows_.end();) {
+    const auto* server = groups->contains(at->first) ? nullptr : now.find(at->second.leader);
+    if (server && server->refused) note_silence(at->second, time);
+    const bool is_deleted = server && server->jetstream && server->healthz && server->healthz->ok();
+    at = is_deleted ? flows_.erase(at) : std::next(at);
+  }
+  std::set<std::string> known;
+  for (const auto& stall : std::exchange(stalls_, {}))
+    known.insert(stall.key);
+  std::vector<std::string> news;
+  std::string stalled_prefix;  // a stream precedes its consumers
+  for (const auto& [key, flow] : flows_) {
+    if (!stalled_prefix.empty() && key.starts_with(stalled_prefix)) continue;
+    if (auto stall = find_stall(key, *groups)) {
+      if (!known.contains(key)) news.push_back(stall->what + "; that began with " + stall->step);
+      stalled_prefix = key + " > ";
+      stalls_.push_back(*std::move(stall));
+    } else if (known.contains(key) && flow.seen - flow.last_advance < kMinStall) {
+      news.push_back(flow.name + " flows again");
+    }
+  }
+  return news;
+}
+
+std::vector<Stall> FlowWatch::stalls() const {
+  const std::lock_guard lock(mutex_);
+  return stalls_;
+}
+
+}  // namespace cluster

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/flow_watch.h"
+
+#include "tests/support/fake_clock.h"
+#include "tests/support/fake_jetstream.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+using Cause = cluster::Stall::Cause;
+
+namespace {
+
+// The stream ORDERS and its consumer DUR, both led by A, which have flowed for five seconds.
+struct Flowing {
+  support::FakeCluster servers{{"A", "B", "D"}};
+  support::FakeJetStream jetstream{.streams = {{.consumers = {{.delivered = 5, .ack_floor = 5}}}}};
+  support::FakeClock clock;
+  cluster::FlowWatch watch;
+  std::function<void(nats::ConsumerDetail&)> adjust = [](auto& one) { one.num_waiting = 1; };
+  std::vector<std::string> news;
+  bool publishes = true;
+  bool delivers = true;
+
+  Flowing() { pass(5); }
+
+  support::FakeStream& stream() { return jetstream.streams.front(); }
+
+  support::FakeConsumer& consumer() { return stream().consumers.front(); }
+
+  void pass(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      clock.advance(1s);
+      if (publishes) stream().messages = ++stream().last;
+      if (delivers) consumer().ack_floor = ++consumer().delivered;
+      jetstream.show(servers, [&](const std::string&, nats::Jsz& jsz) {
+        for (auto& detail : jsz.account_details[0].stream_detail) {
+          for (auto& one : detail.consumer_detail)
+            adjust(one);
+        }
+      });
+      std::ranges::copy(watch.observe(servers.snapshot(clock.now()), clock.now()),
+                        std::back_inserter(news));
+    }
+  }
+
+  void step(const std::string& id) {
+    watch.begin_step(id);
+    watch.end_step(clock.now());
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("cluster: flow watch") {
+  TEST_CASE_FIXTURE(Flowing, "a consumer that stops with a step is reported once, and its end") {
+    step("A/step-down");
+    consumer().leader = "B";
+    delivers = false;
+    pass(2);
+    step("A/restart-node");
+    pass(12);
+    CHECK(news.empty());
+    pass(10);
+    CHECK(news == std::vector<std::string>{
+                      "consumer APP > ORDERS > DUR has delivered nothing for 15s, although its "
+                      "clients wait; that began with A/step-down"});
+    REQUIRE(watch.stalls().size() == 1);
+    CHECK(watch.stalls()[0].previous_leader == "A");
+    delivers = true;
+    pass(1);
+    CHECK(news.back() == "consumer APP > ORDERS > DUR flows again");
+    CHECK(watch.stalls().empty());
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "no leader returns for a consumer whose clients do not ask") {
+    step("A/step-down");
+    consumer().leader = "B";
+    delivers = false;
+    adjust = [](auto& one) { one.num_pending = 7; };
+    pass(20);
+    REQUIRE(watch.stalls().size() == 1);
+    CHECK(watch.stalls()[0].cause == Cause::no_requests);
+    CHECK(watch.stalls()[0].previous_leader.empty());
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "a stream without a leader stands for its consumers") {
+    step("A/restart-node");
+    stream().leader.clear();
+    publishes = delivers = false;
+    pass(20);
+    REQUIRE(watch.stalls().size() == 1);
+    CHECK(watch.stalls()[0].key == "APP > ORDERS");
+    CHECK(watch.stalls()[0].cause == Cause::no_leader);
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "what applications do by themselves is no stall") {
+    step("A/step-down");
+    SUBCASE("a pause of ten seconds") {
+      delivers = false;
+      pass(10);
+      delivers = true;
+    }
+    SUBCASE("an end long after the step") {
+      pass(20);
+      publishes = delivers = false;
+    }
+    SUBCASE("a worker with long jobs") {
+      delivers = false;
+      adjust = [](auto& one) { one.num_pending = one.num_ack_pending = 1; };
+    }
+    SUBCASE("a consumer at its limit of pending acknowledgments") {
+      delivers = false;
+      adjust = [](auto& one) {
+        one.num_waiting = one.num_pending = one.num_ack_pending = 1;
+        one.config.max_ack_pending = 1;
+      };
+    }
+    SUBCASE("a paused consumer") {
+      delivers = false;
+      adjust = [](auto& one) { one.paused = one.push_bound = true; };
+    }
+    SUBCASE("a deleted consumer") {
+      delivers = false;
+      stream().consumers.clear();
+    }
+    pass(40);
+    CHECK(news.empty());
+  }
+
+  TEST_CASE_FIXTURE(Flowing, "a stream with a message every ten seconds may be silent for forty") {
+    delivers = false;
+    for (int i = 0; i < 6; ++i) {
+      publishes = false;
+      pass(9);
+      step("A/step-down");
+      publishes = true;
+      pass(1);
+    }
+    publishes = false;
+    pass(40);
+    CHECK(news.empty());
+  }
+}

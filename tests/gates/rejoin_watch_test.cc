@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "gates/rejoin_watch.h"
+
+#include "gates/auth_failures.h"
+#include "tests/support/jetstream_fixture.h"
+
+#include <doctest/doctest.h>
+
+using namespace jetstream_fixture;
+using namespace std::chrono_literals;
+
+namespace {
+
+// D has restarted, and lacks half of ORDERS.
+struct Rejoining : JetStreamFixture {
+  gates::RejoinWatch watch;
+  std::function<void(nats::Jsz&)> as_leader = [](nats::Jsz& jsz) {
+    support::stream_peer(jsz, "ORDERS", "D").active = 1min;
+  };
+
+  Rejoining()
+      : JetStreamFixture({FakeStream{.ends_at = {{"D", 50}}}, FakeStream{.name = "BUSY"}}) {}
+
+  gates::Lag pass(
+      int seconds, const std::function<void()>& each_second = [] {}) {
+    gates::Lag lag;
+    for (int i = 0; i <= seconds; ++i) {
+      clock.advance(1s);
+      each_second();
+      show([&](const std::string& node, nats::Jsz& jsz) {
+        if (node == "A") as_leader(jsz);
+      });
+      const auto seen = now();
+      lag = watch.observe({plan, step, seen, before, clock.now()});
+    }
+    return lag;
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("gates: rejoining") {
+  TEST_CASE_FIXTURE(Rejoining, "a replica that nobody hears is stuck, whatever other streams do") {
+    auto& busy = jetstream.streams.back();
+    const auto lag = pass(45, [&] { busy.messages = ++busy.last; });
+    CHECK(lag.describe() ==
+          "D cannot rejoin stream APP > ORDERS, and has made no progress for 45s");
+    CHECK(lag.is_stuck());
+    CHECK(lag.is_only_cut_off);
+    CHECK(lag.streams == std::set<std::string>{"APP/ORDERS"});
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a server that catches up slowly lags, and is not stuck") {
+    as_leader = [](nats::Jsz& jsz) { support::stream_peer(jsz, "ORDERS", "D").current = false; };
+    const auto lag = pass(45, [&] { ++stream().ends_at["D"]; });
+    CHECK(lag.names.size() == 1);
+    CHECK_FALSE(lag.is_stuck());
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a silent server and an accepted risk are no evidence") {
+    SUBCASE("another server is down") {
+      cluster.change("B", [](auto& b) { b.up = false; });
+    }
+    SUBCASE("the stream is accepted as unhealthy") {
+      plan.policy.accept.add("stream-unhealthy:ORDERS");
+    }
+    const auto lag = pass(60);
+    CHECK(lag.names.empty());
+    CHECK_FALSE(lag.is_stuck());
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a stream in memory and the meta group must keep their quorum") {
+    SUBCASE("memory") {
+      stream().storage = "memory";
+    }
+    SUBCASE("meta group") {
+      as_leader = [](nats::Jsz& jsz) { support::meta_peer(jsz, "D").offline = true; };
+    }
+    const auto lag = pass(30);
+    CHECK(lag.is_stuck());
+    CHECK_FALSE(lag.is_only_cut_off);
+  }
+
+  TEST_CASE_FIXTURE(JetStreamFixture,
+                    "one rejected leaf node counts if the old release serves it") {
+    cluster.change("D", [](auto& d) {
+      d.restart("2.10.29");
+      d.logins.rejected = {{"edge (10.0.0.7)", "edge"}};
+    });
+    auto seen = now();
+    seen.nodes.at("A").leafz = nats::Leafz{.leafs = {{.name = "edge"}}};
+    before["A"] = cluster::node_baseline("A", seen);
+    CHECK(gates::find_locked_out(before, seen, "D").is_significant());
+    SUBCASE("it has gone away") {
+      seen.nodes.at("A").leafz.reset();
+    }
+    SUBCASE("the old release rejects it, too") {
+      seen.nodes.at("B").logins = seen.nodes.at("D").logins;
+    }
+    CHECK_FALSE(gates::find_locked_out(before, seen, "D").is_significant());
+  }
+}
