@@ -4,12 +4,22 @@
 #include "base/units.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <fmt/core.h>
 
 namespace cluster {
+
+const findings::Kind kMessagesSkipped(
+    {.id = "messages-skipped",
+     .severity = findings::Severity::note,
+     .why = "Publishers have got a confirmation for messages that this consumer may never receive.",
+     .explanation = "The consumer of an interest stream received nothing for at least 15 seconds, "
+                    "while its clients waited "
+                    "and the stream confirmed messages. These were not pending for it. Either none "
+                    "matched its filter, or "
+                    "the server has dropped them, as in edited-filter. natsctl cannot tell, so it "
+                    "does not call the stream complete."});
 
 namespace {
 
@@ -115,7 +125,10 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
                                    evidence->clause),
                .step = *flow.step,
                .cause = evidence->cause,
-               .previous_leader = has_moved ? flow.flowing_leader : ""};
+               .previous_leader = has_moved ? flow.flowing_leader : "",
+               .may_skip_messages = evidence->cause == Stall::Cause::unknown && leader->consumer &&
+                                    leader->consumer->num_pending == 0 &&
+                                    leader->stream->config.retention == "interest"};
 }
 
 std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {
@@ -145,6 +158,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     if (!stalled_prefix.empty() && key.starts_with(stalled_prefix)) continue;
     if (auto stall = find_stall(key, *groups)) {
       if (!known.contains(key)) news.push_back(stall->what + "; that began with " + stall->step);
+      if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
       stalled_prefix = key + " > ";
       stalls_.push_back(*std::move(stall));
     } else if (known.contains(key) && flow.seen - flow.last_advance < kMinStall) {
@@ -152,6 +166,11 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     }
   }
   return news;
+}
+
+std::set<std::string> FlowWatch::consumers_in_doubt() const {
+  const std::lock_guard lock(mutex_);
+  return in_doubt_;
 }
 
 std::vector<Stall> FlowWatch::stalls() const {

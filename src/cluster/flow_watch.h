@@ -2,12 +2,14 @@
 #pragma once
 
 #include "cluster/raft_groups.h"
+#include "findings/finding.h"
 
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +25,8 @@
 // A stall is reported, and may move a leader back. It fails no step, since a publisher may have ended
 // just then (I23).
 namespace cluster {
+
+extern const findings::Kind kMessagesSkipped;  // subject: one of consumers_in_doubt()
 
 // An election takes up to nine seconds, and a client then needs a few more to repeat its request.
 inline constexpr base::nanoseconds kMinStall = std::chrono::seconds(15);
@@ -41,6 +45,8 @@ struct Stall {
   Cause cause = Cause::unknown;
   // The node that led it while it flowed, if another one leads now and that may be the cause.
   std::string previous_leader = {};
+  // Its stream has gone on, and keeps a message only for a consumer that is interested in it.
+  bool may_skip_messages = false;
 };
 
 // Thread-safe.
@@ -55,6 +61,9 @@ class FlowWatch {
 
   // Returns those of the last observation. It omits the consumers of a stream that has stalled.
   std::vector<Stall> stalls() const;
+
+  // Returns the consumers that have had a stall with `may_skip_messages`, as RaftGroupView::path().
+  std::set<std::string> consumers_in_doubt() const;
 
  private:
   struct Flow {
@@ -82,6 +91,7 @@ class FlowWatch {
   std::shared_ptr<const RaftGroups> groups_;
   std::map<std::string, Flow> flows_;  // by key
   std::vector<Stall> stalls_;
+  std::set<std::string> in_doubt_;
 };
 
 }  // namespace cluster

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cluster/data_loss.h"
 #include "cluster/dead_letters.h"
+#include "cluster/flow_watch.h"
 #include "cluster/restart_risks.h"
 #include "playbook/playbook.h"
 
@@ -61,6 +62,13 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
              : describe_acceptance(risk);
 }
 
+bool may_have_skipped_messages(const run::RunState& state, const std::string& key) {
+  return std::ranges::any_of(state.findings, [&](const findings::Finding& finding) {
+    return finding.id == cluster::kMessagesSkipped.id &&
+           finding.subject.starts_with(cluster::path_of(key) + "/");
+  });
+}
+
 void judge_consumers(DataVerdict& verdict,
                      const findings::Acceptances& accepted,
                      const cluster::JetStreamBaseline& start,
@@ -101,7 +109,9 @@ std::optional<DataVerdict> judge_data(const run::RunState& state,
       if (now->second.messages < before.messages) verdict.has_smaller_stream = true;
       if (now->second.created <= start.taken) ++verdict.remaining_streams;
     }
-    const auto difference = find_stream_difference(state.accepted, key, start, end);
+    auto difference = find_stream_difference(state.accepted, key, start, end);
+    if (difference.empty() && may_have_skipped_messages(state, key))
+      difference = " may have dropped messages while a consumer stalled";
     if (difference.empty()) {
       ++verdict.complete_streams;
     } else {

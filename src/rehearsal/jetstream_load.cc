@@ -53,6 +53,10 @@ constexpr auto kTimerMargin = 10s;  // a server expires and schedules nothing du
 
 constexpr auto kCatchUpTimeout = 60s;  // time for replicas and mirrors to catch up at the end
 
+// The consumer of a mirror or source acknowledges in batches, and the rest when it is idle.
+// Source: nats-server server/stream.go of 2.14, AckFlowControl.
+constexpr std::string_view kAckOfCopies = "flow_control";
+
 std::uint64_t as_count(const Json& json) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, json.integer()));
 }
@@ -359,7 +363,8 @@ struct JetStreamLoad::State {
     for (const auto& config : stream.model.consumers) {
       const auto consumer = config["durable_name"].text();
       stream.ledger.add_consumer(config);
-      if (const auto subject = config["deliver_subject"].text(); !subject.empty())
+      if (const auto subject = config["deliver_subject"].text();
+          !subject.empty() && config["ack_policy"].text() != kAckOfCopies)
         TRY(subscribe(client, subject, config["deliver_group"].text()));
       made = request(client,
                      fmt::format("CONSUMER.DURABLE.CREATE.{}.{}", name, consumer),
@@ -762,6 +767,15 @@ bool has_early_confirmations(const plan::Plan& sandbox) {
          });
 }
 
+bool have_copies_acknowledged(const cluster::Snapshot& now) {
+  return std::ranges::all_of(cluster::raft_groups(now), [](const auto& entry) {
+    const auto* leader = entry.second.leader();
+    const auto* consumer = leader ? leader->consumer : nullptr;
+    return !consumer || consumer->config.ack_policy != kAckOfCopies ||
+           consumer->num_ack_pending + consumer->num_pending == 0;
+  });
+}
+
 // Waits until every stream has a leader and identical replicas. Returns what is missing.
 std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                            cluster::Poller& poller,
@@ -782,6 +796,10 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
   gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
+  // An acknowledgment may remove the wrong messages, so the comparison comes after the last one.
+  static_cast<void>(base::wait_until({.timeout = kTimerMargin},
+                                     [&] { return have_copies_acknowledged(poller.poll_now()); },
+                                     {.stop = stop}));
   std::vector<std::string> differences;
   const auto are_equal = [&] {
     differences = replica_differences(poller.poll_now());

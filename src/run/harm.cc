@@ -125,6 +125,9 @@ std::vector<std::string> describe_harm(const RunState& state, const HarmEvidence
   const bool has_failed = evidence.reason == Reason::step_failed ||
                           evidence.reason == Reason::recovery_failed ||
                           evidence.reason == Reason::clients_missing;
+  if (evidence.reason == Reason::failed_and_rolled_back && evidence.silent_members.empty() &&
+      (evidence.risks.empty() || !subjects_of(evidence, actions::kLoginRejected).empty()))
+    return {"natsctl has gone back to the old release, and sees no harm to applications now."};
   if (!has_failed || !changed_the_cluster(state)) return {};
   if (auto lines = describe_cause(state, evidence); !lines.empty()) return lines;
   // Every other risk of a stop says by itself what applications suffer.

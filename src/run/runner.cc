@@ -389,6 +389,12 @@ Result<Outcome> Runner::final_outcome() {
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
+  findings::Findings doubts;
+  for (const auto& consumer : run_.context.flows->consumers_in_doubt())
+    doubts.push_back(
+        cluster::kMessagesSkipped.at(consumer, "It may have missed messages while it stalled."));
+  if (!doubts.empty() && outcome.is_recorded)
+    TRY(run_.recorder.record({.data = FindingsRecorded{doubts}}));
   if (!run_.leases.conflict()) {
     ending.harm = describe_harm(state(),
                                 {.reason = outcome.reason,

@@ -9,7 +9,7 @@ namespace upgrade {
 
 std::optional<base::nanoseconds> time_of_useful_rehearsal(const Review& review) {
   // Measured with three servers on two cores.
-  constexpr auto kStartAndComparison = std::chrono::seconds(10);
+  constexpr auto kStartAndComparison = std::chrono::seconds(15);
   constexpr auto kPerHop = std::chrono::seconds(7);
   constexpr auto kPerRestart = std::chrono::seconds(6);
   const bool has_jetstream = std::ranges::any_of(

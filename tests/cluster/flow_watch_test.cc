@@ -67,6 +67,10 @@ TEST_SUITE("cluster: flow watch") {
                       "clients wait; that began with A/step-down"});
     REQUIRE(watch.stalls().size() == 1);
     CHECK(watch.stalls()[0].previous_leader == "A");
+    CHECK(watch.consumers_in_doubt().empty());
+    stream().retention = "interest";
+    pass(1);
+    CHECK(watch.consumers_in_doubt() == std::set<std::string>{"APP/ORDERS/DUR"});
     delivers = true;
     pass(1);
     CHECK(news.back() == "consumer APP > ORDERS > DUR flows again");

@@ -16,11 +16,12 @@ namespace {
 
 using support::Release;
 
+// It is a downgrade, since a later release would report that it has read another config.
 e2e::TestbedOptions three_real_servers(bool jetstream) {
   e2e::TestbedOptions options;
   options.members = {"A", "B", "D"};
-  options.from = Release::real("2.10");
-  options.to = Release::real("newest");
+  options.from = Release::real("newest");
+  options.to = Release::real("2.10");
   options.jetstream = jetstream;
   options.gate_timeout = "2m";
   return options;
@@ -36,6 +37,7 @@ void plan_faulty_release(const e2e::Testbed& testbed, const Release& real, const
           R"(sed -f {} "$2" >"$2.faulty"; exec {} -c "$2.faulty")", script, real.binary.string()));
   testbed.change_plan(real.binary.string(), faulty);
   testbed.change_plan("use: always", "use: never");
+  testbed.change_plan("policy: {", "policy: { playbook: downgrade,");
 }
 
 void check_all_run(const e2e::Testbed& testbed, const e2e::TestbedOptions& options) {
@@ -100,7 +102,9 @@ TEST_SUITE("e2e: harm") {
 
   // Source: nats-server issue 7760.
   TEST_CASE("a consumer that stalls under another leader is reported, and gets its leader back") {
-    const e2e::Testbed testbed(three_real_servers(true));
+    auto options = three_real_servers(true);
+    options.from = options.to;
+    const e2e::Testbed testbed(options);
     testbed.up();
     const auto urls = base::split(testbed.urls(), ',');
     e2e::JetStreamClient client(urls);
@@ -129,5 +133,7 @@ TEST_SUITE("e2e: harm") {
     CAPTURE(result.text);
     CHECK(result.has("consumer $G > EV > W has delivered nothing"));
     CHECK(result.has("leader-returned"));
+    CHECK(result.has("messages-skipped"));
+    CHECK_FALSE(result.has("is complete"));
   }
 }

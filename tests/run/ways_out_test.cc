@@ -5,6 +5,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "run/control_request.h"
 #include "tests/run/runner_fixture.h"
 
 #include <algorithm>
