@@ -82,6 +82,7 @@ struct Verdict {
   upgrade::RunSummary run;
   findings::Findings findings = {};       // in addition to those of the run
   std::string verified = {};              // the result of comparing the streams, if they are intact
+  std::string damage = {};                // the first difference, if they are not
   std::vector<std::string> omitted = {};  // see omitted_parts()
 };
 
@@ -133,6 +134,7 @@ void compare_data(upgrade::Session& session, JetStreamLoad& load, Verdict& verdi
   if (passed) {
     verdict.verified = data->sentence();
   } else {
+    verdict.damage = data ? data->violations.front() : data.error().what;
     verdict.findings.push_back(
         kSandboxDataDamaged.at("JetStream", data ? data->sentence() : data.error().what));
   }
@@ -399,15 +401,16 @@ upgrade::RehearsalResult not_rehearsed(const std::string& cause) {
 upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review& review) {
   const auto state = run::fold(verdict.run.events);
   if (verdict.run.reason == run::Reason::succeeded) {
-    return {.has_passed = true,
-            .text = fmt::format(
-                "The rehearsal has passed: the copy runs {}.\n{}\nNot exercised: {}.",
-                base::join(upgrade::versions_of(review.path), ", then "),
-                verdict.verified.empty() ? "No message was lost." : verdict.verified + ".",
-                base::first_few(verdict.omitted, 2))};
+    return {
+        .has_passed = true,
+        .text = fmt::format("The rehearsal has passed: the copy runs {}.\n{}\nNot exercised: {}.",
+                            base::join(upgrade::versions_of(review.path), ", then "),
+                            verdict.verified.empty()
+                                ? "No message was lost."
+                                : "No confirmed message of its streams was lost or changed.",
+                            base::first_few(verdict.omitted, 2))};
   }
-  const bool has_run_failed = !state.succeeded() || verdict.findings.empty();
-  const auto cause = has_run_failed ? state.message : verdict.findings.front().what;
+  const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;
   if (verdict.run.exit_code() <= run::kPaused || verdict.run.reason == run::Reason::not_rehearsed)
     return not_rehearsed(cause.empty() ? "the upgrade of the copy did not begin" : cause);
   return {.text =

@@ -7,6 +7,7 @@
 #include "tests/support/ports.h"
 
 #include <algorithm>
+#include <array>
 #include <thread>
 
 #include <doctest/doctest.h>
@@ -75,7 +76,8 @@ TEST_SUITE("e2e: harm") {
   }
 
   TEST_CASE("a first server that rejects a leaf node returns to the old release") {
-    const auto options = three_real_servers(false);
+    auto options = three_real_servers(false);
+    options.members = {"A", "B"};
     const e2e::Testbed testbed(options);
     const auto port = support::free_port();
     testbed.file(
@@ -91,6 +93,11 @@ TEST_SUITE("e2e: harm") {
              "leafnodes {{ remotes: [{{ url: 'nats://edge:right@127.0.0.1:{}' }}] }}\n", port)});
     const auto has_leaf = [&] { return testbed.varz("A")["leafnodes"].integer() == 1; };
     support::eventually("the leaf node connects", has_leaf);
+    // A has fewer clients, and so comes first.
+    const net::ConnectSettings to_b{
+        .servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("B"))}};
+    const auto clients =
+        std::array{net::NatsConnection::open(to_b), net::NatsConnection::open(to_b)};
     plan_faulty_release(testbed, options.to, "s/password: right/password: wrong/\n");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);

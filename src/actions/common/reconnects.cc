@@ -303,19 +303,18 @@ Result<void> wait_for_reconnects(const Context& context) {
     wait.progress = "waiting for clients to reconnect: " + names;
     return awaited.empty();
   };
-  if (!TRY(context.wait_until(wait, are_back))) {
-    if (update.is_complete && sees_all_servers(context)) expected.note_lost_instances();
-    // A reason to pause says more.
-    if (findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
-      context.add_note(fmt::format("going on without {}, not back after {}",
-                                   names,
-                                   base::format_duration(kReconnectTimeout)));
-    }
-  }
+  const bool is_overdue = !TRY(context.wait_until(wait, are_back));
+  if (is_overdue && update.is_complete && sees_all_servers(context)) expected.note_lost_instances();
   std::erase_if(update.closed,
                 [&](const auto& client) { return !is_newly_rejected(context.before, client); });
   const auto locked_out = expected.find_locked_out(update.closed);
   const bool is_intended = policy.accepts_config_change("authorization");
+  // A reason to stop says more.
+  if (is_overdue && (locked_out.empty() || is_intended) &&
+      findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
+    context.add_note(fmt::format(
+        "going on without {}, not back after {}", names, base::format_duration(kReconnectTimeout)));
+  }
   expected.give_up(is_intended ? locked_out : Connections());
   try_to_save(context.run_directory, expected);
   if (locked_out.empty() || is_intended) return {};
