@@ -15,11 +15,11 @@ const findings::Kind kMessagesSkipped(
      .severity = findings::Severity::note,
      .why = "Publishers have got a confirmation for messages that this consumer may never receive.",
      .explanation = "The consumer of an interest stream received nothing for at least 15 seconds, "
-                    "while its clients waited "
-                    "and the stream confirmed messages. These were not pending for it. Either none "
-                    "matched its filter, or "
-                    "the server has dropped them, as in edited-filter. natsctl cannot tell, so it "
-                    "does not call the stream complete."});
+                    "although its clients "
+                    "waited. Another replica kept messages that were not pending on the server of "
+                    "the consumer. That server may have "
+                    "dropped them, as in edited-filter. natsctl cannot tell, so it does not call "
+                    "the stream complete."});
 
 namespace {
 
@@ -36,6 +36,19 @@ std::string in_whole_seconds(base::nanoseconds duration) {
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
 
+// Returns whether the leader of a consumer has no pending message, while another replica of its interest
+// stream has been keeping some for a consumer.
+bool skips_messages(const RaftGroupView& stream, const GroupReplica& leader) {
+  if (leader.stream->config.retention != "interest" || leader.consumer->num_pending > 0)
+    return false;
+  const auto& own = leader.stream->state;
+  return std::ranges::any_of(stream.replicas, [&](const GroupReplica& other) {
+    const auto& kept = other.stream->state;
+    return kept.messages > own.messages && kept.first_seq < own.first_seq &&
+           time_of_message(kept.first_ts) + kMinStall / 3 < other.sample->jsz.now;
+  });
+}
+
 struct Evidence {
   Stall::Cause cause;
   std::string clause;
@@ -43,13 +56,13 @@ struct Evidence {
 
 // Returns why a silent consumer should deliver; nothing if it need not.
 std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consumer,
-                                               bool has_stream_advanced) {
+                                               bool may_skip_messages) {
   const auto limit = consumer.config.max_ack_pending;
   if (consumer.paused || (limit > 0 && std::cmp_greater_equal(consumer.num_ack_pending, limit)))
     return std::nullopt;
   const bool is_awaited = consumer.num_waiting > 0 || consumer.push_bound;
-  if (is_awaited && (consumer.num_pending > 0 || has_stream_advanced))
-    return Evidence{Stall::Cause::unknown, ", although its clients wait"};
+  if (is_awaited && (consumer.num_pending > 0 || may_skip_messages))
+    return Evidence{Stall::Cause::no_deliveries, ", although its clients wait"};
   if (consumer.num_pending > 0 && consumer.num_ack_pending == 0)
     return Evidence{Stall::Cause::no_requests, ", because no client asks for its messages"};
   return std::nullopt;
@@ -105,18 +118,18 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
   const auto group = groups.find(key);
   const auto* leader = group == groups.end() ? nullptr : group->second.leader();
   std::optional<Evidence> evidence;
+  bool may_skip = false;
   if (!leader) {
     evidence = {Stall::Cause::no_leader, ", because it has no leader"};
   } else if (flow.is_steady() && !leader->consumer) {
-    evidence = {Stall::Cause::unknown, ""};
+    evidence = {Stall::Cause::no_messages, ", which is fine if its publishers have ended"};
   } else if (flow.is_steady()) {
-    const auto& stream = flows_.at(group->second.stream_key());
-    evidence = find_reason_to_deliver(*leader->consumer,
-                                      stream.last_advance > flow.last_advance + kMinStall / 2);
+    may_skip = skips_messages(groups.at(group->second.stream_key()), *leader);
+    evidence = find_reason_to_deliver(*leader->consumer, may_skip);
   }
   if (!evidence) return std::nullopt;
   const bool has_moved =
-      evidence->cause == Stall::Cause::unknown && flow.leader != flow.flowing_leader;
+      evidence->cause == Stall::Cause::no_deliveries && flow.leader != flow.flowing_leader;
   return Stall{.key = key,
                .what = fmt::format("{} has {} nothing for {}{}",
                                    flow.name,
@@ -126,9 +139,7 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
                .step = *flow.step,
                .cause = evidence->cause,
                .previous_leader = has_moved ? flow.flowing_leader : "",
-               .may_skip_messages = evidence->cause == Stall::Cause::unknown && leader->consumer &&
-                                    leader->consumer->num_pending == 0 &&
-                                    leader->stream->config.retention == "interest"};
+               .may_skip_messages = may_skip};
 }
 
 std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {

@@ -20,10 +20,11 @@
 // - It has lasted for kMinStall, and began during a step or within seconds of its end.
 // - The flow was steady: the silence is ten times as long as the mean time between two advances. A group
 //   without a leader needs only to have flowed.
-// - A consumer has a reason to deliver. It is not paused, and its clients are not busy with what they have.
+// - A consumer has a reason to deliver. It is not paused, its clients are not busy with what they have, and
+//   messages are pending. In an interest stream, those that only another replica keeps count, too.
 //
-// A stall is reported, and may move a leader back. It fails no step, since a publisher may have ended
-// just then (I23).
+// A stall is reported, and may move the leader of a consumer back. It fails no step, since an application
+// may have ended just then (I23).
 namespace cluster {
 
 extern const findings::Kind kMessagesSkipped;  // subject: one of consumers_in_doubt()
@@ -34,18 +35,19 @@ inline constexpr base::nanoseconds kMinStall = std::chrono::seconds(15);
 struct Stall {
   enum class Cause {
     no_leader,
-    no_requests,  // messages wait, and no client asks for them
-    unknown,
+    no_requests,    // messages wait, and no client asks for them
+    no_deliveries,  // clients of a consumer wait, and get nothing
+    no_messages,    // a stream stores none; its publishers may have ended
   };
 
   std::string key;  // in RaftGroups
   std::string
       what;  // "consumer APP > EV > W has delivered nothing for 16s, although its clients wait"
   std::string step;  // the ID of the step with which it began
-  Cause cause = Cause::unknown;
+  Cause cause = Cause::no_deliveries;
   // The node that led it while it flowed, if another one leads now and that may be the cause.
   std::string previous_leader = {};
-  // Its stream has gone on, and keeps a message only for a consumer that is interested in it.
+  // Another replica of its interest stream keeps messages that its own server lacks.
   bool may_skip_messages = false;
 };
 

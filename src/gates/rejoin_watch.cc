@@ -84,7 +84,7 @@ Lag RejoinWatch::observe(const GateContext& context) {
   const auto replicas = find_lagging_replicas(context);
   for (const auto& [name, before] : lagging_) {
     const auto now = replicas.find(name);
-    const bool has_advanced = now == replicas.end() || now->second.stored > before.stored ||
+    const bool has_advanced = now == replicas.end() || now->second.stored != before.stored ||
                               now->second.missing < before.missing;
     if (has_advanced && context.time - before.lags_since >= kMaxPeerSilence)
       last_progress_ = context.time;

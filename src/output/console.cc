@@ -70,7 +70,8 @@ bool can_ask() {
   return ::isatty(STDIN_FILENO) == 1;
 }
 
-int ask_to_confirm(const std::string& question, const std::function<int()>& rehearse) {
+int ask_to_confirm(std::string question,
+                   const std::function<int(std::string& question)>& rehearse) {
   if (!can_ask()) {
     print_error("cannot ask for confirmation without a terminal; pass --yes or --dry-run");
     return run::kUsageError;
@@ -81,7 +82,7 @@ int ask_to_confirm(const std::string& question, const std::function<int()>& rehe
   };
   auto reply = ask();
   while (rehearse && (reply == "r" || reply == "R")) {
-    if (const int exit_code = rehearse()) return exit_code;
+    if (const int exit_code = rehearse(question)) return exit_code;
     ::tcflush(STDIN_FILENO, TCIFLUSH);  // an answer must follow the result
     reply = ask();
   }

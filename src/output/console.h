@@ -30,8 +30,9 @@ bool has_printed();
 bool can_ask();
 
 // Prompts on the terminal. Returns 0 to continue, otherwise the exit code. With `rehearse`, the answer `r`
-// calls that, and the question is repeated unless it returns an exit code.
-int ask_to_confirm(const std::string& question, const std::function<int()>& rehearse = nullptr);
+// calls that. Unless it returns an exit code, the question is repeated, as `rehearse` has left it.
+int ask_to_confirm(std::string question,
+                   const std::function<int(std::string& question)>& rehearse = nullptr);
 
 // Prints the error and returns `exit_code`.
 int fail(const base::Error& error, int exit_code);

@@ -394,7 +394,8 @@ std::string first_line_of(const std::string& text) {
 
 upgrade::RehearsalResult not_rehearsed(const std::string& cause) {
   return {.text = fmt::format("Not rehearsed, which says nothing about the upgrade.\nCause: {}\n"
-                              "`natsctl rehearse` has options for that, and shows every step.",
+                              "`natsctl rehearse` shows every step. It takes --from-binary, and "
+                              "needs a private TMPDIR.",
                               first_line_of(cause))};
 }
 
@@ -402,7 +403,7 @@ upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review
   const auto state = run::fold(verdict.run.events);
   if (verdict.run.reason == run::Reason::succeeded) {
     return {
-        .has_passed = true,
+        .reason = run::Reason::succeeded,
         .text = fmt::format("The rehearsal has passed: the copy runs {}.\n{}\nNot exercised: {}.",
                             base::join(upgrade::versions_of(review.path), ", then "),
                             verdict.verified.empty()
@@ -413,8 +414,9 @@ upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review
   const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;
   if (verdict.run.exit_code() <= run::kPaused || verdict.run.reason == run::Reason::not_rehearsed)
     return not_rehearsed(cause.empty() ? "the upgrade of the copy did not begin" : cause);
-  return {.text =
-              fmt::format("The rehearsal has FAILED on the way to {}.\nCause: {}\n"
+  return {
+      .reason = run::Reason::rehearsal_failed,
+      .text = fmt::format("The rehearsal has FAILED on the way to {}.\nCause: {}\n"
                           "The cluster could suffer the same. `natsctl rehearse` shows every step.",
                           state.release,
                           first_line_of(cause))};

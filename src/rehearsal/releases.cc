@@ -148,6 +148,9 @@ Result<plan::Release> find_release(const plan::Plan& plan,
                       version),
           "Name a binary that you trust with --from-binary, or a mirror with release.mirror."));
     } else if (auto release = use(copy_binary(executor, *node, sources.directory))) {
+      if (const auto& report = sources.download.on_progress)
+        report(fmt::format("the download has failed, so the rehearsal uses the binary of {}",
+                           node->name));
       return release;
     }
   }

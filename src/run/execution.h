@@ -56,7 +56,7 @@ struct Execution {
   // Does `work` for the step, and repeats it after a disturbance that says nothing about the members:
   // - The network or a tunnel was away. natsctl waits for the network without a time limit.
   // - The temporary node has ended. It is started again.
-  // - A stream or consumer has stalled since its leader was moved, while the step only waits. The
+  // - A consumer has stalled since its leader was moved, while the step only waits. The
   //   leader is moved back.
   // The work is canceled as soon as that is noticed, and also if the run has lost its lease.
   base::Result<void> persist(const playbook::Step& step,

@@ -91,7 +91,8 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::not_ready,
      "not-ready",
      kRefused,
-     "A step failed before the run had changed a server."},
+     "A step failed before the run had changed a server, or the sandbox of --rehearse did not "
+     "start."},
     {Reason::locked,
      "locked",
      kRefused,
@@ -100,7 +101,7 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::rehearsal_failed,
      "rehearsal-failed",
      kRefused,
-     "The rehearsal of --rehearse has not passed, so the upgrade has not begun."},
+     "The rehearsal of --rehearse has failed, so nothing was changed."},
     {Reason::paused, "paused", kPaused, "The run was paused on request."},
     {Reason::deadline_exceeded,
      "deadline-exceeded",

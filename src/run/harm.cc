@@ -66,13 +66,12 @@ std::string way_out_of_stall(const RunState& state, const HarmEvidence& evidence
     return "Going on ends it.";
   const auto* step = state.find(stall.step);
   if (step != nullptr && step->type().restarts_member() && !keeps_release(state.steps))
-    return fmt::format("It began when {} got {}, so going back should end it, and going on not.",
-                       step->node,
-                       state.release);
+    return fmt::format(
+        "Going back should end it, since it began when {} got {}.", step->node, state.release);
   return fmt::format(
-      "It began with {}, which changes no release, so going back will not end it. Going on may, "
-      "since it moves the leader again.",
-      stall.step);
+      "Going back will not end it, since it began with {}, which changes no release. {} may.",
+      stall.step,
+      evidence.reason == Reason::succeeded ? "Another leader" : "Going on");
 }
 
 Lines describe_stalls(const RunState& state, const HarmEvidence& evidence) {
@@ -96,20 +95,24 @@ Lines describe_lag(const RunState& state, const gates::Lag& lag) {
                       : "Going on does not end it, and these releases have no way back."};
 }
 
-// Returns the harm for which the run has stopped.
-Lines describe_cause(const RunState& state, const HarmEvidence& evidence) {
+// Returns the harm for which the run has stopped, if that is certain.
+Lines describe_loss(const HarmEvidence& evidence) {
   if (const auto nodes = subjects_of(evidence, actions::kLoginRejected); !nodes.empty())
     return {"Applications that could log in before are rejected by " + nodes + ".",
             "Going back ends it. Going on would lock them out of every server."};
   if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
     return {"Applications have lost data of " + lost + ".",
             "Neither going on nor going back restores it. A backup does."};
-  if (const auto damaged = subjects_of(evidence, cluster::kStreamDamaged); !damaged.empty())
-    return {"Readers of " + damaged + " may miss messages, or get them twice.",
-            "Neither going on nor going back ends it. A repair does."};
   if (const auto gone = subjects_of(evidence, clients::kMissingClients); !gone.empty())
     return {"Applications are not connected: " + gone + ".",
             "Neither going on nor going back brings them back. Their restart does."};
+  return {};
+}
+
+Lines describe_danger(const RunState& state, const HarmEvidence& evidence) {
+  if (const auto damaged = subjects_of(evidence, cluster::kStreamDamaged); !damaged.empty())
+    return {"Readers of " + damaged + " may miss messages, or get them twice.",
+            "Neither going on nor going back ends it. A repair does."};
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
   if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
     return {"Subscribers may miss the messages of other servers.",
@@ -121,22 +124,31 @@ Lines describe_cause(const RunState& state, const HarmEvidence& evidence) {
 }  // namespace
 
 std::vector<std::string> describe_harm(const RunState& state, const HarmEvidence& evidence) {
-  if (!evidence.stalls.empty()) return describe_stalls(state, evidence);
-  const bool has_failed = evidence.reason == Reason::step_failed ||
-                          evidence.reason == Reason::recovery_failed ||
-                          evidence.reason == Reason::clients_missing;
-  if (evidence.reason == Reason::failed_and_rolled_back && evidence.silent_members.empty() &&
+  const auto reason = evidence.reason;
+  const bool has_failed = changed_the_cluster(state) &&
+                          (reason == Reason::step_failed || reason == Reason::recovery_failed ||
+                           reason == Reason::clients_missing);
+  if (auto lines = describe_loss(evidence); has_failed && !lines.empty()) return lines;
+  // A stream without new messages is the weakest evidence, since its publishers may have ended.
+  auto certain = evidence;
+  std::erase_if(certain.stalls, [](const auto& stall) {
+    return stall.cause == cluster::Stall::Cause::no_messages;
+  });
+  if (!certain.stalls.empty()) return describe_stalls(state, certain);
+  if (reason == Reason::failed_and_rolled_back && evidence.silent_members.empty() &&
       (evidence.risks.empty() || !subjects_of(evidence, actions::kLoginRejected).empty()))
     return {"natsctl has gone back to the old release, and sees no harm to applications now."};
-  if (!has_failed || !changed_the_cluster(state)) return {};
-  if (auto lines = describe_cause(state, evidence); !lines.empty()) return lines;
+  if (!has_failed) return {};
+  if (auto lines = describe_danger(state, evidence); !lines.empty()) return lines;
   // Every other risk of a stop says by itself what applications suffer.
   if (!evidence.risks.empty() || evidence.reason == Reason::clients_missing) return {};
+  if (evidence.silent_members.empty() && !evidence.stalls.empty())
+    return {"All servers respond, but " + evidence.stalls.front().what + "."};
   if (evidence.silent_members.empty())
     return {"natsctl sees no harm to applications: all servers respond, and no stream stalls."};
   const auto silent = base::first_few(evidence.silent_members, kMaxHarmed);
   return {"Applications have to do without " + silent + ".",
-          "Neither going on nor going back ends it. A start of " + silent + " does."};
+          "Neither going on nor going back ends it. Start " + silent + " first."};
 }
 
 findings::Findings note_split(const RunState& state, const gates::Lag& lag) {

@@ -31,11 +31,11 @@ const findings::Kind kLeaderReturned(
     {.id = "leader-returned",
      .severity = findings::Severity::note,
      .why = "It has stopped since a step of natsctl gave it another leader.",
-     .explanation =
-         "A stream or consumer that was flowing has been silent for 15 seconds, although "
-         "it has a leader. natsctl returns the leadership to the server under which it "
-         "flowed, once for each step. If that helps, the other server has a defect, which "
-         "its restart may end. A publisher that has just finished causes this note, too."});
+     .explanation = "A consumer that was flowing has delivered nothing for 15 seconds, although it "
+                    "has messages and its clients wait. "
+                    "natsctl returns the leadership to the server under which it flowed, once for "
+                    "each step. If that helps, the other server has a "
+                    "defect, which its restart may end."});
 
 // Limits `step_waiting` events: at most one per second, and one that differs from an earlier one
 // only in its numbers at most every ten seconds. Faster changes are visible in the live view only.

@@ -48,7 +48,7 @@ class StepRunner {
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
-  // Help (I29): returns the leadership of stalled streams and consumers to the server under which they
+  // Help (I29): returns the leadership of stalled consumers to the server under which they
   // flowed, since a step has moved it. `step` is the next one.
   base::Result<void> return_leaders(const playbook::Step& step,
                                     const std::vector<cluster::Stall>& stalls,

@@ -209,6 +209,32 @@ std::jthread start_view(const Session& session,
   });
 }
 
+// Likewise, but prints on stderr, and only each restart and what a long step waits for.
+std::jthread start_brief_view(const Session& session, const run::Journal& journal) {
+  constexpr auto kMaxSilence = std::chrono::seconds(15);
+  return std::jthread([reader = run::JournalReader(journal.path()),
+                       &clock = *session.clock,
+                       kMaxSilence](const std::stop_token& stop) mutable {
+    run::RunState state;
+    auto last_line = clock.now();
+    while (clock.wait(std::chrono::milliseconds(250), stop)) {
+      const auto events = reader.read();
+      if (!events) return;
+      for (const auto& event : *events) {
+        run::apply(state, event);
+        const auto* step = state.find(event.step);
+        const bool restarts =
+            event.is<run::StepStarted>() && step && step->type().restarts_member();
+        if (!restarts && (!event.is<run::StepWaiting>() || clock.now() - last_line < kMaxSilence))
+          continue;
+        output::print_error("rehearsal: " +
+                            (restarts ? "restarting the copy of " + event.node : event.text));
+        last_line = clock.now();
+      }
+    }
+  });
+}
+
 // The operator's commands are meant for the real nodes, whose names those of a sandbox share.
 void skip_commands(std::vector<actions::Action>& actions) {
   for (auto& action : actions) {
@@ -342,7 +368,8 @@ RunSummary run_steps(Session& session,
           : start_notifier(runner_settings.oversight, session.plan, journal.path());
   run::Runner runner(context, std::move(runner_settings), journal);
   if (options.site) show_on_site(*options.site, active_run.run);
-  auto view = options.is_quiet ? std::jthread() : start_view(session, journal, options);
+  auto view =
+      options.is_quiet ? start_brief_view(session, journal) : start_view(session, journal, options);
   const auto outcome = [&] {
     const run::ClusterSampler sampler(
         journal,

@@ -38,8 +38,8 @@ struct RunOptions {
   bool take_over = false;   // take over the node leases of a natsctl that no longer runs
   bool is_checked = false;  // the checks have just passed, so the step `preflight` is skipped
   bool keeps_run = true;    // keep the run in the state directory after natsctl exits
-  bool is_quiet = false;    // the caller reports the result
-  std::string html;         // additional path of the HTML report; empty: only next to the journal
+  bool is_quiet = false;  // of a rehearsal: few lines on stderr, and the caller reports the result
+  std::string html;       // additional path of the HTML report; empty: only next to the journal
   // See run::Oversight. Empty: the default, or for an existing run what it has.
   std::string approve;
   std::string hold_while;

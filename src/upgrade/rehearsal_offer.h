@@ -11,11 +11,6 @@
 // implements it, on top of this directory.
 namespace upgrade {
 
-struct RehearsalResult {
-  bool has_passed = false;
-  std::string text;  // three lines: the verdict, its evidence or cause, and what follows from it
-};
-
 // Rehearses every hop of the review. It changes nothing in the cluster, and prints its progress on stderr.
 using Rehearse =
     std::function<RehearsalResult(const Session&, const playbook::Playbook&, const Review&)>;

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "base/without_repeats.h"
 #include "checks/check_table.h"
 #include "checks/gate_preview.h"
 #include "checks/version_facts.h"
@@ -145,6 +146,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
                {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
                .empty();
   };
+  const base::ProgressScope progress(base::without_repeats(output::print_error));
   // However the wait ends, the checks report what the last poll shows.
   static_cast<void>(base::wait_until(
       {"waiting for an election, or for a busy server", kMaxElectionTime, kTimeBetweenSamples},
@@ -236,6 +238,38 @@ void omit_temp_node_that_cannot_run(Review& review,
   review.preview.steps.temp_node = temp->node.name + " is not used: it cannot run";
   for (const auto& error : errors)
     review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
+}
+
+// These return 0 to go on, otherwise the exit code.
+int show_rehearsal(const Settings& settings, const RehearsalResult& result) {
+  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (settings.output == output::Output::text)
+    output::print(output::wrap(result.text, settings.terminal().width));
+  return run::kSuccess;
+}
+
+int require_rehearsal(const Settings& settings, const RehearsalResult& result) {
+  if (const int exit_code = show_rehearsal(settings, result)) return exit_code;
+  if (result.reason == run::Reason::succeeded) return run::kSuccess;
+  const bool is_shown = settings.output == output::Output::text;
+  return output::fail(
+      settings.output, result.reason, is_shown ? "nothing was changed" : result.text);
+}
+
+int ask_question(const Settings& settings, const Confirmation& confirmation, std::size_t risks) {
+  const auto action =
+      confirmation.action + (risks == 0 ? "" : " and accept " + base::count_of(risks, "risk"));
+  const auto& time = confirmation.time_of_rehearsal;
+  if (!time || settings.output != output::Output::text || !output::can_ask())
+    return output::ask_to_confirm(action + "?");
+  output::print_line("r rehearses this on a local copy first, which takes about " +
+                     playbook::about(*time) + ".");
+  return output::ask_to_confirm(action + "?", [&](std::string& question) {
+    const auto result = confirmation.rehearse();
+    const bool has_failed = result.reason == run::Reason::rehearsal_failed;
+    question = action + (has_failed ? ", although the rehearsal has failed?" : "?");
+    return show_rehearsal(settings, result);
+  });
 }
 
 // Reviews the cluster of a plan, prints the overview if the output is text, and calls `finish`.
@@ -345,19 +379,15 @@ int confirm(Session& session, const Confirmation& confirmation) {
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
     return print_verdict(settings, found, accepted);
   if (is_text) output::print(findings_screen(settings, found, accepted));
-  const auto& offered_time = confirmation.time_of_rehearsal;
-  if (confirmation.rehearse && !offered_time) {
-    if (const int exit_code = confirmation.rehearse()) return exit_code;
+  // Without a terminal, the question would fail after the rehearsal.
+  if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
+      (confirmation.is_confirmed || output::can_ask())) {
+    if (const int exit_code = require_rehearsal(settings, confirmation.rehearse()))
+      return exit_code;
   }
   if (!confirmation.is_confirmed) {
-    const bool offers = can_accept && offered_time;
-    if (offers)
-      output::print_line("r rehearses this on a local copy first, which takes about " +
-                         playbook::about(*offered_time) + ".");
-    const auto risks = ids_with(findings::Severity::risk, open).size();
-    const auto acceptance = risks == 0 ? "" : " and accept " + base::count_of(risks, "risk");
-    if (const int exit_code = output::ask_to_confirm(confirmation.action + acceptance + "?",
-                                                     offers ? confirmation.rehearse : nullptr))
+    if (const int exit_code =
+            ask_question(settings, confirmation, ids_with(findings::Severity::risk, open).size()))
       return exit_code;
   }
   for (const auto& risk : open)

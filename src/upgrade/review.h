@@ -53,6 +53,11 @@ int print_verdict(const Settings& settings,
 // Returns the lines with the command `natsctl repair` for the cluster of the present command.
 std::string repair_hint(const Settings& settings);
 
+struct RehearsalResult {
+  run::Reason reason = run::Reason::not_ready;  // or succeeded, or rehearsal_failed
+  std::string text;  // three lines: the verdict, its evidence or cause, and what follows from it
+};
+
 // Prints `overview` and the findings, and asks the operator unless `is_confirmed`. `action` begins
 // the question: "Upgrade". A yes adds the risks that were shown to the session's plan. Returns 0 to
 // go on, otherwise the exit code.
@@ -61,9 +66,8 @@ struct Confirmation {
   findings::Findings findings;
   std::string action;
   bool is_confirmed = false;  // as by --yes, which accepts no risk
-  // Runs a rehearsal and prints its result. Returns 0 to go on, otherwise the exit code.
-  std::function<int()> rehearse = nullptr;
-  // With a value, the question offers the rehearsal. Otherwise it precedes the question.
+  std::function<RehearsalResult()> rehearse = nullptr;
+  // With a value, the question offers the rehearsal. Otherwise it comes first, and has to pass.
   std::optional<base::nanoseconds> time_of_rehearsal = {};
 };
 

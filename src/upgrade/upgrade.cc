@@ -131,17 +131,6 @@ struct Consent {
   bool must_rehearse = false;
 };
 
-// Prints the result. Returns the exit code if that ends the command.
-int show_rehearsal(const Settings& settings, const RehearsalResult& result, bool must_pass) {
-  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
-  const bool is_text = settings.output == output::Output::text;
-  if (is_text) output::print(output::wrap(result.text, settings.terminal().width));
-  if (result.has_passed || !must_pass) return run::kSuccess;
-  return output::fail(settings.output,
-                      run::Reason::rehearsal_failed,
-                      is_text ? "the upgrade has not begun" : result.text);
-}
-
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to go on.
 int ask(Session& session,
         const playbook::Playbook& playbook,
@@ -157,12 +146,8 @@ int ask(Session& session,
                             .is_confirmed = consent.yes || !needs_answer};
   if (changes && consent.rehearse && !consent.must_rehearse)
     confirmation.time_of_rehearsal = time_of_useful_rehearsal(review);
-  if ((changes && consent.must_rehearse) || confirmation.time_of_rehearsal) {
-    confirmation.rehearse = [&] {
-      return show_rehearsal(
-          session.settings, consent.rehearse(session, playbook, review), consent.must_rehearse);
-    };
-  }
+  if ((changes && consent.must_rehearse) || confirmation.time_of_rehearsal)
+    confirmation.rehearse = [&] { return consent.rehearse(session, playbook, review); };
   return confirm(session, confirmation);
 }
 

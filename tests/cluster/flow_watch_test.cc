@@ -17,10 +17,13 @@ struct Flowing {
   support::FakeJetStream jetstream{.streams = {{.consumers = {{.delivered = 5, .ack_floor = 5}}}}};
   support::FakeClock clock;
   cluster::FlowWatch watch;
-  std::function<void(nats::ConsumerDetail&)> adjust = [](auto& one) { one.num_waiting = 1; };
+  std::function<void(nats::ConsumerDetail&)> adjust = [](auto& one) {
+    one.num_waiting = one.num_pending = 1;
+  };
   std::vector<std::string> news;
   bool publishes = true;
   bool delivers = true;
+  bool is_kept_only_by_a = false;
 
   Flowing() { pass(5); }
 
@@ -31,10 +34,13 @@ struct Flowing {
   void pass(int seconds) {
     for (int i = 0; i < seconds; ++i) {
       clock.advance(1s);
+      jetstream.now += 1s;
       if (publishes) stream().messages = ++stream().last;
       if (delivers) consumer().ack_floor = ++consumer().delivered;
-      jetstream.show(servers, [&](const std::string&, nats::Jsz& jsz) {
+      jetstream.show(servers, [&](const std::string& node, nats::Jsz& jsz) {
         for (auto& detail : jsz.account_details[0].stream_detail) {
+          if (is_kept_only_by_a && node != "A")
+            detail.state = {.first_seq = stream().last + 1, .last_seq = stream().last};
           for (auto& one : detail.consumer_detail)
             adjust(one);
         }
@@ -69,6 +75,8 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls()[0].previous_leader == "A");
     CHECK(watch.consumers_in_doubt().empty());
     stream().retention = "interest";
+    adjust = [](auto& one) { one.num_waiting = 1; };
+    is_kept_only_by_a = true;
     pass(1);
     CHECK(watch.consumers_in_doubt() == std::set<std::string>{"APP/ORDERS/DUR"});
     delivers = true;
@@ -120,9 +128,17 @@ TEST_SUITE("cluster: flow watch") {
         one.config.max_ack_pending = 1;
       };
     }
+    SUBCASE("a filter that no new message matches") {
+      stream().retention = "interest";
+      delivers = false;
+      adjust = [](auto& one) { one.num_waiting = 1; };
+    }
     SUBCASE("a paused consumer") {
       delivers = false;
-      adjust = [](auto& one) { one.paused = one.push_bound = true; };
+      adjust = [](auto& one) {
+        one.paused = one.push_bound = true;
+        one.num_pending = 1;
+      };
     }
     SUBCASE("a deleted consumer") {
       delivers = false;

@@ -192,7 +192,8 @@ TEST_SUITE("e2e: rehearse") {
     const auto ids = testbed.server_ids();
     const auto result = testbed.natsctl(command);
     CAPTURE(result.text);
-    CHECK(support::ended_with(result, run::Reason::rehearsal_failed));
+    CHECK(support::ended_with(result,
+                              temporary ? run::Reason::not_ready : run::Reason::rehearsal_failed));
     CHECK(result.has(verdict));
     CHECK(testbed.server_ids() == ids);
   }

@@ -45,9 +45,11 @@ TEST_SUITE("run: harm") {
   TEST_CASE_FIXTURE(HalfUpgraded, "a stall is named at every stop, with the step that began it") {
     evidence.reason = run::Reason::succeeded;
     evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/move-clients"}};
-    CHECK(says("EV is silent", "It began with A/move-clients"));
+    CHECK(says("EV is silent", "Going back will not end it, since it began with A/move-clients"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_requests;
     CHECK(says("EV is silent", "Neither"));
+    evidence.stalls[0].cause = cluster::Stall::Cause::no_messages;  // a publisher may end
+    CHECK(describe_harm(state, evidence).empty());
   }
 
   TEST_CASE_FIXTURE(HalfUpgraded, "going on ends a lag only if the server catches up") {
@@ -61,8 +63,10 @@ TEST_SUITE("run: harm") {
     evidence.risks = {"login-rejected:A"};
     CHECK(says("rejected by A", "Going back ends it"));
     evidence.risks = {"data-lost:APP/ORDERS"};
+    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent"}};
     CHECK(says("lost data of APP/ORDERS", "Neither"));
     evidence.risks.clear();
+    evidence.stalls.clear();
     evidence.silent_members = {"B"};
     CHECK(says("do without B", "Neither"));
   }

@@ -336,12 +336,19 @@ Result<void> refuse_if_release_rejects_logins(const Context& context, bool are_m
       !TRY(load_expected_clients(context.run_directory)).auth_callouts().empty())
     return {};
   const auto now = are_missing ? context.poller.poll_now() : context.poller.latest();
+  const auto runs_old_release = [&](const auto& node) {
+    const auto* sample = now.find(node.first);
+    return sample && sample->varz && sample->varz->version == node.second.version;
+  };
+  // Without such a server, credentials that have just expired look the same.
+  const bool can_compare = std::ranges::any_of(context.before, runs_old_release);
   findings::Findings found;
   for (const auto& [node, before] : context.before) {
     const auto* sample = now.find(node);
     if (!sample || !sample->varz || sample->varz->version == before.version) continue;
     const auto locked_out = gates::find_locked_out(context.before, now, node);
-    if (!locked_out.is_significant() && (!are_missing || locked_out.instances.empty())) continue;
+    if (are_missing ? locked_out.instances.empty() : !can_compare || !locked_out.is_significant())
+      continue;
     found.push_back(
         kLoginRejected.at(node,
                           fmt::format("With {}, it rejects the login of {}.",
