@@ -14,12 +14,11 @@ const findings::Kind kMessagesSkipped(
     {.id = "messages-skipped",
      .severity = findings::Severity::note,
      .why = "Publishers have got a confirmation for messages that this consumer may never receive.",
-     .explanation = "The consumer of an interest stream received nothing for at least 15 seconds, "
-                    "although its clients "
-                    "waited. Another replica kept messages that were not pending on the server of "
-                    "the consumer. That server may have "
-                    "dropped them, as in edited-filter. natsctl cannot tell, so it does not call "
-                    "the stream complete."});
+     .explanation =
+         "The consumer of an interest stream received nothing for at least 15 seconds, although "
+         "its clients waited. Another replica kept messages that were not pending on the server of "
+         "the consumer. That server may have dropped them, as in edited-filter. natsctl cannot "
+         "tell, so it does not call the stream complete."});
 
 namespace {
 
@@ -170,7 +169,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     if (auto stall = find_stall(key, *groups)) {
       if (!known.contains(key)) news.push_back(stall->what + "; that began with " + stall->step);
       if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
-      stalled_prefix = key + " > ";
+      if (stall->cause == Stall::Cause::no_leader) stalled_prefix = key + " > ";
       stalls_.push_back(*std::move(stall));
     } else if (known.contains(key) && flow.seen - flow.last_advance < kMinStall) {
       news.push_back(flow.name + " flows again");

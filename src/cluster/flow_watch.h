@@ -61,7 +61,7 @@ class FlowWatch {
   // Call it with every sample. Returns a sentence for each stall that has begun or ended.
   std::vector<std::string> observe(const Snapshot& now, base::Time time);
 
-  // Returns those of the last observation. It omits the consumers of a stream that has stalled.
+  // Returns those of the last observation. It omits the consumers of a stream without a leader.
   std::vector<Stall> stalls() const;
 
   // Returns the consumers that have had a stall with `may_skip_messages`, as RaftGroupView::path().

@@ -32,10 +32,9 @@ const findings::Kind kLeaderReturned(
      .severity = findings::Severity::note,
      .why = "It has stopped since a step of natsctl gave it another leader.",
      .explanation = "A consumer that was flowing has delivered nothing for 15 seconds, although it "
-                    "has messages and its clients wait. "
-                    "natsctl returns the leadership to the server under which it flowed, once for "
-                    "each step. If that helps, the other server has a "
-                    "defect, which its restart may end."});
+                    "has messages and its clients wait. natsctl returns the leadership to the "
+                    "server under which it flowed, once for each step. If that helps, the other "
+                    "server has a defect, which its restart may end."});
 
 // Limits `step_waiting` events: at most one per second, and one that differs from an earlier one
 // only in its numbers at most every ten seconds. Faster changes are visible in the live view only.
@@ -65,6 +64,17 @@ StepWaiting waiting_for(const std::vector<gates::ConditionResult>& results) {
                                   .expected = result.expected});
   }
   return waiting;
+}
+
+// Returns the member that was changed last; empty while another one is being changed, or a rollback runs. Its
+// own gate may have passed on the last contact before its restart.
+std::string last_restarted(const RunState& state) {
+  if (state.request) return {};
+  if (auto node = state.node_in_progress(); !node.empty())
+    return is_changed(state.phase_of(node)) ? node : "";
+  auto members = playbook::members_of(state.steps);
+  std::erase_if(members, [&](const auto& node) { return !is_changed(state.phase_of(node)); });
+  return members.empty() ? "" : members.back();
 }
 
 // Replaces numbers, as in "4 clients" and "2.5s", but not the digits in names like "n4".
@@ -195,14 +205,15 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   auto plan = context_.plan;
   plan.policy.accept.add_all(risks_of_split(state));
   lag_ = {};
-  const bool is_rejoining = state.phase_of(step.node) == NodePhase::verifying && !step.is_undo();
+  const playbook::Step rejoining{
+      .id = step.id, .action = step.action, .node = last_restarted(state)};
   gates::RejoinWatch rejoin;
   const auto cache = std::make_shared<cluster::RaftGroupCache>();
   const auto on_results = [&](const std::vector<gates::ConditionResult>& results) {
     report_conditions(step, results);
-    if (!is_rejoining) return;
+    if (rejoining.node.empty()) return;
     const auto now = context_.poller.latest();
-    lag_ = rejoin.observe({plan, step, now, state.before, context_.clock.now(), false, cache});
+    lag_ = rejoin.observe({plan, rejoining, now, state.before, context_.clock.now(), false, cache});
     if (gates::all_met(results) || goes_on_through_split(plan)) lag_ = {};
   };
   const auto find_any_failure = [&, started = context_.clock.now()] {

@@ -22,7 +22,7 @@ namespace run {
 // The intent is synced to disk before the effect. A skipped step still waits for its gate, which
 // verifies the effect after a crash. If a server exits while the gate of its start is waiting, it
 // is started once more; after a second exit the step fails at once, with the server's last log
-// lines. A gate after the restart fails if the server makes no progress in rejoining its groups.
+// lines. Every gate up to the next restart fails if that server makes no progress in rejoining its groups.
 class StepRunner {
  public:
   struct Guard {

@@ -106,6 +106,15 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls()[0].cause == Cause::no_leader);
   }
 
+  TEST_CASE_FIXTURE(Flowing, "a publisher that ends does not hide a consumer that stalls") {
+    step("A/step-down");
+    publishes = delivers = false;
+    pass(20);
+    REQUIRE(watch.stalls().size() == 2);
+    CHECK(watch.stalls()[0].cause == Cause::no_messages);
+    CHECK(watch.stalls()[1].cause == Cause::no_deliveries);
+  }
+
   TEST_CASE_FIXTURE(Flowing, "what applications do by themselves is no stall") {
     step("A/step-down");
     SUBCASE("a pause of ten seconds") {
