@@ -63,10 +63,11 @@ class RestartComparison {
     if (losses.empty()) return losses;
     if (has_answered_request()) return find_losses_of_node(std::move(losses));
     if (!held_.has_clients && !cluster::has_clients(jetstream_.samples)) return losses;
-    const auto certain = std::ranges::stable_partition(
-        losses, [&](const auto& loss) { return !was_led_elsewhere(loss.key); });
-    auto found = find_losses_of_node({losses.begin(), certain.begin()});
-    found.insert(found.end(), certain.begin(), certain.end());
+    const auto certain = std::stable_partition(losses.begin(), losses.end(), [&](const auto& loss) {
+      return !was_led_elsewhere(loss.key);
+    });
+    auto found = find_losses_of_node({losses.begin(), certain});
+    found.insert(found.end(), certain, losses.end());
     return found;
   }
 

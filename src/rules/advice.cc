@@ -36,8 +36,9 @@ std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
     if (series.is_supported && series_number(series.last) >= series_number(*running.rbegin()))
       supported.push_back(series.last);
   }
-  std::ranges::stable_partition(
-      supported, [&](const nats::Version& release) { return !is_exposed(rules, facts, release); });
+  std::stable_partition(supported.begin(), supported.end(), [&](const nats::Version& release) {
+    return !is_exposed(rules, facts, release);
+  });
   if (!supported.empty() && supported.front() > advice.running)
     advice.recommended = supported.front();
   return advice;
