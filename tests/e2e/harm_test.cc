@@ -94,8 +94,8 @@ TEST_SUITE("e2e: harm") {
     const auto has_leaf = [&] { return testbed.varz("A")["leafnodes"].integer() == 1; };
     support::eventually("the leaf node connects", has_leaf);
     // A has fewer clients, and so comes first.
-    const net::ConnectSettings to_b{
-        .servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("B"))}};
+    net::ConnectSettings to_b;
+    to_b.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("B"))};
     const auto clients =
         std::array{net::NatsConnection::open(to_b), net::NatsConnection::open(to_b)};
     plan_faulty_release(testbed, options.to, "s/password: right/password: wrong/\n");
@@ -119,8 +119,10 @@ TEST_SUITE("e2e: harm") {
     client.make_consumer("EV", "W", R"({"filter_subjects":["EV.a","EV.b"]})");
     client.make_consumer("EV", "W", R"({"filter_subjects":["EV.a","EV.b","EV.c"]})");
     const auto leader = client.api("CONSUMER.INFO.EV.W")["cluster"]["leader"].text();
-    const auto opened = net::NatsConnection::open(
-        {.servers = urls, .reconnect = net::ConnectSettings::Reconnect::forever});
+    net::ConnectSettings settings;
+    settings.servers = urls;
+    settings.reconnect = net::ConnectSettings::Reconnect::forever;
+    const auto opened = net::NatsConnection::open(settings);
     REQUIRE(opened);
     auto& connection = **opened;
     REQUIRE(connection.subscribe("jobs", "", [&](const net::Message& job) {

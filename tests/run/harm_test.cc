@@ -63,7 +63,7 @@ TEST_SUITE("run: harm") {
     evidence.risks = {"login-rejected:A"};
     CHECK(says("rejected by A", "Going back ends it"));
     evidence.risks = {"data-lost:APP/ORDERS"};
-    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent"}};
+    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/restart-node"}};
     CHECK(says("lost data of APP/ORDERS", "Neither"));
     evidence.risks.clear();
     evidence.stalls.clear();
