@@ -136,7 +136,8 @@ TEST_SUITE("e2e: harm") {
         std::this_thread::sleep_for(std::chrono::milliseconds(100));  // its rate
       }
     });
-    testbed.change_plan("stable_for: 500ms", "stable_for: 4s");  // natsctl sees it flow
+    // natsctl sees it flow at the first gate, and the run lasts long enough for a stall.
+    testbed.change_plan("stable_for: 500ms", "stable_for: 20s");
     const auto result = testbed.natsctl(
         {"restart", "--yes", "--only", leader, "--accept", "edited-filter", testbed.plan()});
     CAPTURE(result.text);
