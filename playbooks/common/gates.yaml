@@ -3,8 +3,10 @@
 # JetStream conditions are true, and say so, in a cluster without JetStream.
 access-joined:
   all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
+  stable_for: 500ms   # the gate before the first stop holds for longer
 access-removed:
   all: [temp-node-removed, full-mesh]
+  stable_for: 500ms
 safe-to-stop:
   all: [other-nodes-healthy, capacity-for-clients,
         meta-quorum-without-node, raft-quorum-without-node, offline-accepted, loss-accepted]

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action.h"
 
+#include "platform/one_look.h"
+
+#include <utility>
+
 namespace actions {
 
 base::Result<bool> Context::wait_until(const base::Wait& wait,
@@ -8,9 +12,11 @@ base::Result<bool> Context::wait_until(const base::Wait& wait,
   auto context = base::wait_context();
   context.clock = &clock;
   context.stop = stop;
+  bool has_waited = false;
   const auto is_done_in_time = [&]() -> base::Result<bool> {
     if (deadline && clock.now() >= *deadline)
       return base::Error(base::ErrorCode::canceled, "the deadline has passed");
+    if (std::exchange(has_waited, true)) platform::look_again();
     return is_done();
   };
   return base::wait_until(wait, is_done_in_time, context);

@@ -51,6 +51,7 @@ struct Context {
   std::function<void(const findings::Findings&)> record_findings = [](const findings::Findings&) {};
   // State of the host of the step's node at the start of the step; see facts_of() in server.h.
   std::optional<platform::Facts> facts = {};
+  std::optional<base::ProcessId> started = {};  // the server that the step has started
   // Waits until the cluster can do without the step's server, by current data. It must be called
   // directly before the stop: since the last gate, another server may have failed, or a stream may
   // have been created on this one. After an error the server must keep running.
@@ -71,6 +72,7 @@ struct Context {
   std::optional<base::Time> deadline = {};
 
   // base::wait_until() with the clock and the stop token of this step. The deadline cancels it, too.
+  // After each pause, hosts are asked anew (platform/one_look.h).
   base::Result<bool> wait_until(const base::Wait& wait,
                                 const std::function<base::Result<bool>()>& is_done) const;
 

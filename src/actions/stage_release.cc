@@ -4,9 +4,12 @@
 #include "actions/common/server.h"
 #include "base/contains.h"
 #include "base/text.h"
+#include "base/workers.h"
 #include "config/config_files.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "playbook/playbook.h"
+#include "release/binary_version.h"
 #include "release/complete_releases.h"
 
 #include <mutex>
@@ -68,8 +71,27 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
                      node.name + ": " + release.version + " rejects its config: " + *rejection);
 }
 
+// Returns the temporary node if a later step starts it with a binary that is known now.
+const plan::Node* temp_node_to_stage(const Context& context) {
+  const auto& temp = context.plan.temp_node;
+  if (!temp || !context.steps || !context.step.node.empty() || context.temp_node_expected ||
+      !playbook::has_effect(*context.steps, playbook::Effect::adds_server) ||
+      platform::traits_of(temp->node.executor).uses_images)
+    return nullptr;
+  return &temp->node;
+}
+
+// That step repeats this, and reports a failure.
+void stage_ahead(const Context& context, const plan::Node& temp) {
+  const auto release = release::release_of_temp(context.plan);
+  if (release && release::is_complete(*release, temp))
+    static_cast<void>(context.executors.at(temp.name)->stage(*release));
+}
+
 base::Result<void> apply(Context& context) {
   const auto nodes = nodes_of(context.plan, context.step);
+  const auto* temp = temp_node_to_stage(context);
+  const base::Workers beside(temp ? 1 : 0, 1, [&](std::size_t) { stage_ahead(context, *temp); });
   std::mutex mutex;
   std::vector<std::string> errors;
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <stop_token>
@@ -53,6 +54,7 @@ struct NodePoller {
   bool has_been_healthy = false;
   Instant finished{};  // end of the last poll
   std::optional<Sample> latest;
+  std::deque<Sample> earlier;   // oldest first
   std::uint64_t requested = 0;  // number of polls requested
   std::uint64_t completed = 0;  // last request covered by a poll that started after it
 };
@@ -87,6 +89,7 @@ struct Poller::State {
   std::condition_variable leader_wakeup;    // the leader's next node may have changed, or shutdown
   std::condition_variable_any polled;       // a node was polled or removed
   std::stop_source cancel_requests;         // at shutdown
+  base::nanoseconds kept_for{};
   bool is_stopping = false;
   bool has_leader = false;
   std::map<std::string, NodePollerPtr> pollers;
@@ -199,6 +202,11 @@ struct Poller::State {
     const bool is_healthy = sample.healthz && sample.healthz->ok();
     if (is_healthy && !std::exchange(poller.has_been_healthy, true) && poller.latest)
       renew_jetstream();
+    auto& earlier = poller.earlier;
+    if (poller.latest && kept_for > base::nanoseconds())
+      earlier.push_back(*std::move(poller.latest));
+    while (earlier.size() > 1 && sample.taken - earlier[1].taken > kept_for)
+      earlier.pop_front();
     poller.latest = std::move(sample);
     poller.completed = requested;
     poller.finished = std::chrono::steady_clock::now();
@@ -251,6 +259,26 @@ Snapshot Poller::latest() const {
     if (poller->latest) snapshot.nodes[node] = *poller->latest;
   }
   return snapshot;
+}
+
+Snapshot Poller::latest_at(base::Time time) const {
+  const std::lock_guard lock(state_->mutex);
+  Snapshot snapshot;
+  for (const auto& [node, poller] : state_->pollers) {
+    const auto& earlier = poller->earlier;
+    const auto later = std::ranges::upper_bound(earlier, time, {}, &Sample::taken);
+    if (poller->latest && poller->latest->taken <= time) {
+      snapshot.nodes[node] = *poller->latest;
+    } else if (later != earlier.begin()) {
+      snapshot.nodes[node] = *std::prev(later);
+    }
+  }
+  return snapshot;
+}
+
+void Poller::keep_samples_for(base::nanoseconds duration) {
+  const std::lock_guard lock(state_->mutex);
+  state_->kept_for = duration;
 }
 
 Snapshot Poller::poll_now(const std::string& only) {

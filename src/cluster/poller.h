@@ -41,6 +41,10 @@ class Poller {
   // Returns the latest samples. The caller checks their age (policy.gates.max_sample_age).
   Snapshot latest() const;
 
+  // Returns what latest() was at that time, without the nodes for which that is no longer known.
+  Snapshot latest_at(base::Time time) const;
+  void keep_samples_for(base::nanoseconds duration);  // for latest_at(); the default is zero
+
   // Polls every node now; blocks until each has responded or failed. If the WaitContext of the thread
   // is canceled, returns the latest samples at once.
   // With `only`, polls just that node and returns the latest samples of the others.

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/process.h"
 #include "config/read_config.h"
+#include "platform/one_look.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -14,6 +15,11 @@ namespace config {
 namespace {
 
 constexpr int kCannotExecuteStatus = 126;  // of a shell
+
+// Its answer is the digest that the last test of any binary has printed.
+platform::Question digest_question(const plan::Node& node) {
+  return {"config-digest", node.config.string()};
+}
 
 base::Command test_command(const plan::Node& node, const plan::fs::path& binary) {
   return {.argv = {binary.string(), "-t", "-c", node.config.string()},
@@ -66,7 +72,10 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::fs::path& binary) {
   if (node.config.empty()) return std::string();
   const auto outcome = TRY(test_config(executor, node, binary));
-  if (outcome.ok()) return std::string();
+  if (outcome.ok()) {
+    platform::remember(node.executor, digest_question(node), digest_in(outcome.output));
+    return std::string();
+  }
   const auto reason = redact_variables(outcome.output);
   return reason.empty() ? "exit status " + std::to_string(outcome.status) : reason;
 }
@@ -81,6 +90,8 @@ std::string digest_in(const std::string& output) {
 std::optional<bool> has_same_digest(const ServerOnHost& server) {
   const auto loaded = server.varz.config_digest.value_or("");
   if (loaded.empty() || server.node.config.empty()) return std::nullopt;
+  // Another digest proves nothing, since another release may compute it differently.
+  if (platform::recall(server.node.executor, digest_question(server.node)) == loaded) return true;
   if (platform::traits_of(server.node.executor).uses_images) {
     const auto text = server.executor.read_file(server.node.config);
     if (!text || may_use_environment(*text)) return std::nullopt;

@@ -38,13 +38,25 @@ base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   return with_risks(base::Error(code, sentence(gate)), results);
 }
 
-// Returns since when the gate's conditions have been met according to the previous wait.
-std::optional<base::Time> GateWaiter::stable_since(const GateRequest& request) {
-  const auto period = next_.find(request.step.id);
-  const bool is_recent = period != next_.end() && clock_.now() - period->second.until <=
-                                                      request.plan.policy.gates.max_sample_age;
-  const auto since = is_recent ? std::optional(period->second.since) : std::nullopt;
-  if (!is_recent) next_.clear();
+// Goes back from `now`, when the conditions are met, for as long as they were met before.
+base::Time GateWaiter::met_since(const GateRequest& request, base::Time now) const {
+  const auto& gate = *request.step.gate;
+  auto since = now;
+  while (recall_ && now - since < gate.stable_for) {
+    const auto time = since - kPollInterval;
+    if (request.last_change && time < *request.last_change) break;
+    const auto then = recall_(time);
+    if (!all_met(evaluate(gate.conditions,
+                          {request.plan,
+                           request.step,
+                           then,
+                           request.before,
+                           time,
+                           request.temp_node_expected,
+                           cache_})))
+      break;
+    since = time;
+  }
   return since;
 }
 
@@ -52,9 +64,8 @@ GateResult GateWaiter::wait(const GateRequest& request) {
   using End = GateResult::End;
   const auto& gate = *request.step.gate;
   const auto started = clock_.now();
-  const auto earlier = stable_since(request);
-  bool is_met = earlier.has_value();
-  auto since = earlier.value_or(started);
+  bool is_met = false;
+  auto since = started;
   auto lasting_since = started;
   GateResult result;
   base::Wait wait;
@@ -65,21 +76,17 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     if (!result.failure.empty()) return true;
     const auto now = poll_();
     const auto time = clock_.now();
-    const auto evaluate = [&](const playbook::Step& step) {
-      return gates::evaluate(
-          step.gate->conditions,
-          {request.plan, step, now, request.before, time, request.temp_node_expected, cache_});
-    };
-    result.results = evaluate(request.step);
-    std::map<std::string, StablePeriod> next;
-    for (const auto* step : request.next) {
-      if (!all_met(evaluate(*step))) continue;
-      const auto before = next_.find(step->id);
-      next[step->id] = {before == next_.end() ? time : before->second.since, time};
-    }
-    next_ = std::move(next);
+    const bool is_first = result.results.empty();
+    result.results = evaluate(gate.conditions,
+                              {request.plan,
+                               request.step,
+                               now,
+                               request.before,
+                               time,
+                               request.temp_node_expected,
+                               cache_});
     const bool was_met = std::exchange(is_met, all_met(result.results));
-    if (!was_met) since = time;
+    if (!was_met) since = is_met && is_first ? met_since(request, time) : time;
     result.took = time - started;
     if (request.on_results) request.on_results(result.results);
 
@@ -92,8 +99,8 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     if (!damage.empty()) return true;
 
     result.end = is_met ? End::passed : End::timed_out;
-    const auto interval = next_.size() == request.next.size() ? kStablePollInterval : kPollInterval;
-    wait.interval = is_met ? std::min(interval, gate.stable_for - (time - since)) : kPollInterval;
+    wait.interval =
+        is_met ? std::min(kStablePollInterval, gate.stable_for - (time - since)) : kPollInterval;
     // A stable period may outlast the timeout, so the wait itself has none.
     return is_met ? time - since >= gate.stable_for : result.took >= gate.timeout;
   };

@@ -6,7 +6,6 @@
 #include "gates/conditions.h"
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -26,8 +25,8 @@ struct GateRequest {
   std::function<void(const std::vector<ConditionResult>&)> on_results = nullptr;
   // Called before every poll. Returns the reason why the gate can no longer pass; empty if it can.
   std::function<std::string()> find_failure = nullptr;
-  // The steps whose gates follow without a change in between.
-  std::vector<const playbook::Step*> next = {};
+  // The end of natsctl's last change, whose effects may show late. Earlier samples do not count.
+  std::optional<base::Time> last_change = {};
 };
 
 // The outcome of a wait.
@@ -47,9 +46,9 @@ struct GateResult {
 };
 
 // Waits until all conditions of a gate have been met at every poll for `stable_for`; a poll at
-// which one is not met restarts that period. The gates of `next` are evaluated at the same polls,
-// and that time counts for them if they are waited for within `max_sample_age`. The wait ends when
-// the gate's timeout has passed, or at once when a condition reports damage or `find_failure`
+// which one is not met restarts that period. Polls before the wait count, too, so a gate passes at
+// once if its conditions have held meanwhile. The wait ends when the gate's timeout has passed, or at
+// once when a condition reports damage or `find_failure`
 // returns a reason. A stable period in progress at the timeout may still complete.
 //
 // Not thread-safe.
@@ -58,22 +57,20 @@ class GateWaiter {
   // Polls every node (cluster::Poller::poll_now); tests replace it.
   using Poll = std::function<cluster::Snapshot()>;
 
-  GateWaiter(base::Clock& clock, Poll poll) : clock_(clock), poll_(std::move(poll)) {}
+  // Returns the samples that were the latest at that time (cluster::Poller::latest_at).
+  using Recall = std::function<cluster::Snapshot(base::Time)>;
+
+  GateWaiter(base::Clock& clock, Poll poll, Recall recall = nullptr)
+      : clock_(clock), poll_(std::move(poll)), recall_(std::move(recall)) {}
 
   GateResult wait(const GateRequest& request);
 
  private:
-  // A period during which a gate's conditions were met at every poll.
-  struct StablePeriod {
-    base::Time since;
-    base::Time until;
-  };
-
-  std::optional<base::Time> stable_since(const GateRequest& request);
+  base::Time met_since(const GateRequest& request, base::Time now) const;
 
   base::Clock& clock_;
   Poll poll_;
-  std::map<std::string, StablePeriod> next_;  // by step ID
+  Recall recall_;
   std::shared_ptr<cluster::RaftGroupCache> cache_ = std::make_shared<cluster::RaftGroupCache>();
 };
 

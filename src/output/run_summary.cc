@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/run_summary.h"
 
+#include "base/first_few.h"
 #include "base/text.h"
 #include "output/console.h"
 #include "output/data_verdict.h"
@@ -69,12 +70,12 @@ std::string verified_streams(const run::RunState& state, const run::Ending& endi
                      base::count_of(data->consumers, "consumer"));
 }
 
-std::string returned_applications(const run::ApplicationCount& count) {
+std::string returned_applications(const run::ApplicationCount& count, bool is_any_stalled) {
   const auto part_of = [](std::int64_t part, std::int64_t all, const char* noun) {
     return fmt::format("{} of {}", part, base::count_of(static_cast<std::size_t>(all), noun));
   };
   auto text = part_of(count.back, count.expected, "application") +
-              (count.back == 1 ? " is back" : " are back");
+              (count.back == 1 ? " is " : " are ") + (is_any_stalled ? "connected" : "back");
   if (count.instances == 0) return text;
   return text + ", with " + part_of(count.instances_back, count.instances, "instance");
 }
@@ -98,9 +99,26 @@ std::string cause_of_stop(const run::RunState& state,
 
 std::string what_was_verified(const run::RunState& state, const run::Ending& ending) {
   std::vector<std::string> parts;
-  if (ending.applications.expected > 0) parts.push_back(returned_applications(ending.applications));
+  if (ending.applications.expected > 0)
+    parts.push_back(returned_applications(ending.applications, !ending.readers.stalled.empty()));
   if (auto streams = verified_streams(state, ending); !streams.empty())
     parts.push_back(std::move(streams));
+  return base::join(parts, "; ");
+}
+
+std::string what_readers_noticed(const run::ReaderReport& readers) {
+  constexpr std::size_t kMaxStalled = 2;
+  std::vector<std::string> parts;
+  if (!readers.stalled.empty())
+    parts.push_back(
+        fmt::format("still stalled: {}", base::first_few(readers.stalled, kMaxStalled)));
+  if (readers.longest_pause >= std::chrono::seconds(1))
+    parts.push_back(fmt::format("longest pause of a reader: {} ({})",
+                                rounded(readers.longest_pause),
+                                readers.paused_consumer));
+  if (readers.reconnects > 0)
+    parts.push_back(base::count_of(static_cast<std::size_t>(readers.reconnects), "stall") +
+                    " ended by a reconnect");
   return base::join(parts, "; ");
 }
 
@@ -118,6 +136,7 @@ std::string summary_text(const ProgressState& progress,
   if (state.succeeded()) {
     add(terminal.paint(Color::green, state.message) + ", " + rounded(state.ended - state.started));
     add(what_was_verified(state, ending));
+    add(what_readers_noticed(ending.readers));
     add(state.balance);
   } else {
     text += cause_of_stop(state, ending.reason, terminal);

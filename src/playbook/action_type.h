@@ -80,6 +80,17 @@ struct ActionType {
            effect == Effect::moves_replicas || effect == Effect::retires_server;
   }
 
+  // Whether no running server and no client notices the step.
+  bool changes_only_files() const {
+    return effect == Effect::stages_release || effect == Effect::selects_release;
+  }
+
+  // Whether what the step does on a host is beyond the knowledge of the executor.
+  bool is_opaque() const {
+    return maintains_host || effect == Effect::runs_command || effect == Effect::reloads_config ||
+           effect == Effect::retires_server || effect == Effect::reinstates_server;
+  }
+
   bool stops_server() const {
     return effect == Effect::restarts_server || effect == Effect::removes_server;
   }

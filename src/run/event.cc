@@ -145,6 +145,13 @@ void map_fields(ApplicationCount& data, auto&& field) {
   field("instances_back", data.instances_back);
 }
 
+void map_fields(ReaderReport& data, auto&& field) {
+  field("paused_consumer", data.paused_consumer);
+  field("longest_pause", data.longest_pause);
+  field("reconnects", data.reconnects);
+  field("stalled", data.stalled);
+}
+
 void map_fields(Ending& data, auto&& field) {
   field("reason", data.reason);
   std::int64_t exit_code = exit_code_of(data.reason);  // for scripts; natsctl reads only the reason
@@ -155,6 +162,7 @@ void map_fields(Ending& data, auto&& field) {
   field("risks", data.risks);
   field("left", data.left);
   field("harm", data.harm);
+  field("readers", data.readers);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

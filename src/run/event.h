@@ -199,6 +199,15 @@ struct ApplicationCount {
   std::int64_t instances_back = 0;
 };
 
+// What the readers of streams have noticed, as far as natsctl has seen it.
+struct ReaderReport {
+  std::string paused_consumer = {};  // "APP/ORDERS/DUR"; empty: none has paused
+  base::milliseconds longest_pause{};
+  std::int64_t reconnects = 0;  // of stalled clients, caused by natsctl
+  std::vector<std::string> stalled =
+      {};  // the consumers that still get no request or deliver nothing
+};
+
 // Why a natsctl process stopped executing the run, and what it had measured by then.
 struct Ending {
   Reason reason = Reason::internal_error;
@@ -208,6 +217,7 @@ struct Ending {
   std::vector<std::string> risks = {};  // accepting these entries lets the run continue
   std::vector<std::string> left = {};   // what the run leaves to the operator, one sentence each
   std::vector<std::string> harm = {};   // see describe_harm()
+  ReaderReport readers = {};
 };
 
 // `natsctl resume` continues the run.

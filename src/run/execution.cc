@@ -2,6 +2,7 @@
 #include "run/execution.h"
 
 #include "actions/common/reconnects.h"
+#include "actions/common/replicas.h"
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/wait.h"
@@ -9,6 +10,9 @@
 #include "gates/conditions.h"
 #include "net/dialer.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/one_look.h"
+#include "playbook/playbook.h"
+#include "run/reader_help.h"
 
 #include <algorithm>
 #include <mutex>
@@ -148,16 +152,51 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
   const auto now = context.poller.latest();
   if (const auto* sample = now.find(add->node); sample != nullptr && sample->varz) return nullptr;
   const base::ProgressScope silent([](const std::string&) {});
+  platform::look_again();
   const auto facts = context.executors.at(add->node)->facts();
   return facts && !facts->running ? &*add : nullptr;
 }
 
 // A server that is about to stop would lose the leadership again.
-std::vector<cluster::Stall> Execution::find_stalls_to_undo(const Step& step) const {
+bool Execution::may_move_leaders(const Step& step) const {
   const auto phase = state().phase_of(state().node_in_progress());
-  if (step.type().effect != playbook::Effect::none ||
-      (phase != NodePhase::pending && !is_changed(phase)))
-    return {};
+  return step.type().effect == playbook::Effect::none &&
+         (phase == NodePhase::pending || is_changed(phase));
+}
+
+actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
+  if (!has_restarted_ || !may_move_leaders(step)) return {};
+  auto streams = actions::find_silent_copies(state().before, context.poller.latest());
+  std::erase_if(streams, [&](const auto& key) { return resumed_copies_.contains(key); });
+  return streams;
+}
+
+Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop) {
+  if (const auto stalls = find_stalls_to_undo(step); !stalls.empty()) {
+    for (const auto& stall : stalls)
+      undone_stalls_.emplace(stall.key, stall.step);
+    TRY(steps.return_leaders(step, stalls, stop));
+  }
+  const auto streams = find_copies_to_resume(step);
+  resumed_copies_.insert(streams.begin(), streams.end());
+  return streams.empty() ? Result<void>() : steps.resume_copies(step, streams, stop);
+}
+
+Result<void> Execution::wait_for_readers(const Step& step, const std::stop_token& stop) {
+  if (context.readers == nullptr) return {};
+  const base::ProgressScope scope([&](const auto& text) { steps.report_progress(step, text); });
+  auto surroundings = base::wait_context();
+  surroundings.stop = stop;
+  // The limit matters only if leaders keep changing.
+  TRY(base::wait_until(
+      {"waiting for the readers of consumers with a new leader", std::chrono::seconds(10)},
+      [&] { return context.readers->is_settled(); },
+      surroundings));
+  return {};
+}
+
+std::vector<cluster::Stall> Execution::find_stalls_to_undo(const Step& step) const {
+  if (!may_move_leaders(step)) return {};
   auto stalls = context.flows->stalls();
   std::erase_if(stalls, [&](const cluster::Stall& stall) {
     return stall.previous_leader.empty() || undone_stalls_.contains({stall.key, stall.step});
@@ -174,7 +213,8 @@ void Execution::watch(const Step& step) {
   const bool are_all_silent =
       std::ranges::none_of(now.nodes, [](const auto& at) { return at.second.varz.has_value(); });
   if (leases.conflict() || (are_all_silent && !find_outage().empty()) ||
-      find_lost_temp_node(step) != nullptr || (step.gate && !find_stalls_to_undo(step).empty()))
+      find_lost_temp_node(step) != nullptr ||
+      (step.gate && (!find_stalls_to_undo(step).empty() || !find_copies_to_resume(step).empty())))
     disturbance_.request_stop();
   watched_at_ = context.clock.now();
 }
@@ -216,11 +256,7 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
       if (is_restarting) add.gate.reset();
       done = steps.execute(add, stop);
     }
-    if (const auto stalls = find_stalls_to_undo(step); done && !stalls.empty()) {
-      for (const auto& stall : stalls)
-        undone_stalls_.emplace(stall.key, stall.step);
-      done = steps.return_leaders(step, stalls, stop);
-    }
+    if (done) done = end_stalls(step, stop);
     const bool may_repeat = done && attempt < kMaxDisturbances;
     std::stop_source source;
     if (done || is_restarting) {
@@ -236,17 +272,24 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
         (has_reconnected && attempt < kMaxDisturbances) ||
         (may_repeat && (source.stop_requested() || find_lost_temp_node(step) != nullptr));
     if (!was_disturbed) return done;
+    platform::look_again();
   }
 }
 
 Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
   return persist(step, stop, [&](const std::stop_token& token) -> Result<void> {
     if (!leases.is_held() && (step.type().needs_leases() || state().predecessor)) TRY(hold_lease());
-    const auto effect = step.type().effect;
-    if (effect == playbook::Effect::none || effect == playbook::Effect::stages_release ||
-        effect == playbook::Effect::selects_release)
+    // Their help needs the access that the temporary node gives.
+    if (step.type().removes_temp_node() || step.action == playbook::kVerify)
+      TRY(wait_for_readers(step, token));
+    if (step.type().effect == playbook::Effect::none || step.type().changes_only_files())
       return steps.execute(step, token);
     context.flows->begin_step(step.id);
+    if (context.readers != nullptr) context.readers->begin_step();
+    if (step.type().restarts_member()) {
+      has_restarted_ = true;
+      resumed_copies_.clear();
+    }
     auto done = steps.execute(step, token);
     context.flows->end_step(context.clock.now());
     return done;
@@ -357,8 +400,9 @@ Result<Outcome> Execution::finish_unless_clients_missing(Reason reason, const st
 
 Result<void> Execution::remove_temp_node_files() {
   const auto& list = state().steps.list;
+  const bool is_staged = state().ever_touched.contains(playbook::step_id({}, "stage-release"));
   const auto step = std::ranges::find_if(list, [&](const playbook::Step& one) {
-    return one.type().concerns_temp_node() && state().ever_touched.contains(one.id);
+    return one.type().concerns_temp_node() && (is_staged || state().ever_touched.contains(one.id));
   });
   const auto& temp = context.plan.temp_node;
   const auto node = step != list.end()            ? step->node

@@ -58,6 +58,7 @@ struct Execution {
   // - The temporary node has ended. It is started again.
   // - A consumer has stalled since its leader was moved, while the step only waits. The
   //   leader is moved back.
+  // - A mirror or source has lost its consumer, likewise. Its stream gets another leader.
   // The work is canceled as soon as that is noticed, and also if the run has lost its lease.
   base::Result<void> persist(const playbook::Step& step,
                              const std::stop_token& stop,
@@ -65,6 +66,9 @@ struct Execution {
 
   // Executes the step in this way.
   base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
+
+  // Waits a few seconds for the readers that the last steps have disturbed.
+  base::Result<void> wait_for_readers(const playbook::Step& step, const std::stop_token& stop);
 
   // Gets or renews the lease, and updates the record at the cluster. Errors: see Leases::hold().
   base::Result<void> hold_lease();
@@ -113,7 +117,10 @@ struct Execution {
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
   std::string find_outage();
+  bool may_move_leaders(const playbook::Step& step) const;
   std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;
+  actions::GroupKeys find_copies_to_resume(const playbook::Step& step) const;
+  base::Result<void> end_stalls(const playbook::Step& step, const std::stop_token& stop);
   const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
@@ -122,6 +129,8 @@ struct Execution {
   std::stop_source disturbance_{std::nostopstate};  // of the current work
   base::Time watched_at_{};
   std::set<std::pair<std::string, std::string>> undone_stalls_;  // key and step
+  actions::GroupKeys resumed_copies_;                            // since the last restart
+  bool has_restarted_ = false;
 };
 
 }  // namespace run

@@ -16,6 +16,7 @@
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/one_look.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
@@ -23,6 +24,7 @@
 #include "playbook/reorder_nodes.h"
 #include "run/go_ahead.h"
 #include "run/harm.h"
+#include "run/reader_help.h"
 #include "run/recovery.h"
 #include "run/ways_out.h"
 
@@ -38,6 +40,22 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 using playbook::Step;
+
+namespace {
+
+ReaderReport report_readers(const RunnerContext& context) {
+  auto report = context.readers != nullptr ? context.readers->report() : ReaderReport();
+  for (const auto& stall : context.flows->stalls()) {
+    const auto consumer = cluster::path_of(stall.key);
+    const bool is_of_reader = stall.cause == cluster::Stall::Cause::no_requests ||
+                              stall.cause == cluster::Stall::Cause::no_deliveries;
+    if (is_of_reader && !base::contains(report.stalled, consumer))
+      report.stalled.push_back(consumer);
+  }
+  return report;
+}
+
+}  // namespace
 
 Result<Outcome> Runner::begin(RunStarted started, findings::Findings found) {
   started.oversight = run_.options.oversight;
@@ -67,6 +85,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
                                .stop = run_.options.immediate,
                                .stop_cleanup = base::wait_context().stop_cleanup,
                                .keep_alive = [this] { run_.leases.keep(); }});
+  platform::look_again();
   auto outcome = work();
   // The clean-up is a change, too.
   if (run_.leases.is_held() && outcome && outcome->is_final) static_cast<void>(run_.hold_lease());
@@ -95,6 +114,7 @@ Result<Outcome> Runner::execute_steps() {
     for (const auto& node : run_.context.plan.excluded_nodes) {
       if (run_.context.executors.contains(node.name)) members.push_back(node.name);
     }
+    const platform::OneLook look;
     TRY(run_.record_baseline(run_.context.poller.poll_now(), members));
   }
   for (;;) {
@@ -158,6 +178,12 @@ Result<EarlyOutcome> Runner::stop_if_requested() {
 }
 
 Result<void> Runner::execute(const Step& step) {
+  std::optional<platform::OneLook> look;
+  if (step.type().is_opaque()) {
+    platform::look_again();
+  } else {
+    look.emplace();
+  }
   const bool changes_member = step.type().changes() && step.is_of_member();
   const auto phase = state().phase_of(step.node);
   if (changes_member && phase == NodePhase::pending) {
@@ -410,6 +436,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
                          .back = applications.back,
                          .instances = applications.instances,
                          .instances_back = applications.instances_back};
+  ending.readers = report_readers(run_.context);
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {

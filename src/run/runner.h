@@ -46,6 +46,8 @@ class Runner {
 
   const RunState& state() const { return run_.state(); }
 
+  bool holds_lease() const { return run_.leases.is_held(); }  // for any thread
+
  private:
   base::Result<Outcome> run_to_end(const std::function<base::Result<Outcome>()>& work);
   base::Result<Outcome> execute_steps();

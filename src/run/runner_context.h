@@ -20,6 +20,8 @@
 // Dependencies and options of the runner.
 namespace run {
 
+class ReaderHelp;
+
 // Waits until the gate passes. Returns an error if it times out or cannot pass.
 using WaitAtGate = std::function<base::Result<void>(const gates::GateRequest&)>;
 
@@ -38,6 +40,7 @@ struct RunnerContext {
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
   // A ClusterSampler shows it the samples.
   std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
+  ReaderHelp* readers = nullptr;  // optional
 };
 
 // Which messages count as lost: those proven lost so far, or at the end of the traffic also all

@@ -10,6 +10,7 @@
 #include "cluster/data_loss.h"
 #include "net/dialer.h"
 #include "platform/last_output.h"
+#include "platform/one_look.h"
 #include "playbook/playbook.h"
 #include "run/harm.h"
 
@@ -168,6 +169,7 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
   } else {
     TRY(action->apply(context));
     attempt_.verdict = std::move(context.verdict);
+    attempt_.started = context.started;
   }
   return {};
 }
@@ -178,13 +180,11 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
   const auto at = context_.executors.find(step.node);
   if (!step.type().starts_server() || at == context_.executors.end()) return nullptr;
   auto* executor = at->second.get();
-  return [this,
-          executor,
-          running = std::optional<base::ProcessId>(),
-          checked = context_.clock.now()]() mutable {
+  return [this, executor, running = attempt_.started, checked = context_.clock.now()]() mutable {
     if (context_.clock.now() - checked < kServerCheckInterval) return std::string();
     checked = context_.clock.now();
     if (!running) {
+      platform::look_again();
       const auto facts = executor->facts();
       if (!facts) return std::string();
       if (facts->running) running = facts->running->id;
@@ -232,7 +232,8 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                        .stop = stop,
                                        .on_results = on_results,
                                        .find_failure = find_any_failure,
-                                       .next = following_gates(step)});
+                                       .last_change = last_change_});
+  platform::look_again();
   if (passed || passed.error().code != ErrorCode::timeout || !lag_.is_stuck()) return passed;
   return Error(ErrorCode::timeout, lag_.describe());
 }
@@ -268,16 +269,15 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
                              }});
 }
 
-// Returns the following steps with gates, up to the next step that changes anything.
-std::vector<const playbook::Step*> StepRunner::following_gates(const playbook::Step& step) const {
-  std::vector<const playbook::Step*> result;
-  bool follows = false;
-  for (const auto* remaining : recorder_.state().remaining_steps()) {
-    if (follows && remaining->type().needs_leases()) break;
-    if (follows && remaining->gate) result.push_back(remaining);
-    follows = follows || remaining->id == step.id;
-  }
-  return result;
+Result<void> StepRunner::resume_copies(const playbook::Step& step,
+                                       const actions::GroupKeys& streams,
+                                       const std::stop_token& stop) {
+  auto context = action_context(step, stop);
+  const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
+  context.add_note = [&](const std::string& note) { report_progress(step, note); };
+  return actions::give_help(context, {.failure = "it has not resumed its copy", .give = [&] {
+                                        return actions::ensure_flow(context, streams);
+                                      }});
 }
 
 Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
@@ -372,6 +372,9 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   }
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
+  if (step.type().needs_leases() && !step.type().changes_only_files())
+    last_change_ = context_.clock.now();
+  if (!applied) platform::look_again();
   // Executors report a process that they could not run as an I/O error.
   attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
   TRY(applied);

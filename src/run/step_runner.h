@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "actions/common/help.h"
 #include "gates/rejoin_watch.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
@@ -54,6 +55,11 @@ class StepRunner {
                                     const std::vector<cluster::Stall>& stalls,
                                     const std::stop_token& stop);
 
+  // Help (I29): gives another leader to mirrors and sources that have lost their consumer.
+  base::Result<void> resume_copies(const playbook::Step& step,
+                                   const actions::GroupKeys& streams,
+                                   const std::stop_token& stop);
+
   // Returns what the restarted server had not rejoined at the end of the last gate.
   const gates::Lag& lag() const { return lag_; }
 
@@ -68,8 +74,9 @@ class StepRunner {
   struct Attempt {
     std::vector<std::string> notes;
     std::optional<actions::ReconnectVerdict> verdict;
-    bool start_failed = false;  // the server could not be run, or has exited
-    Event last_wait = {};       // for conditions; it has no text if all were met
+    std::optional<base::ProcessId> started;  // as in actions::Context
+    bool start_failed = false;               // the server could not be run, or has exited
+    Event last_wait = {};                    // for conditions; it has no text if all were met
   };
 
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
@@ -85,13 +92,13 @@ class StepRunner {
                                             const std::stop_token& stop);
   base::Result<void> record_data_at_stop(const std::string& node);
   std::function<std::string()> exit_of_started_server(const playbook::Step& step);
-  std::vector<const playbook::Step*> following_gates(const playbook::Step& step) const;
 
   RunnerContext& context_;
   Recorder& recorder_;
   const Guard guard_;
   Attempt attempt_;
   gates::Lag lag_;
+  std::optional<base::Time> last_change_;  // see gates::GateRequest
   std::mutex progress_mutex_;  // the threads of a parallel step report their progress, too
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;

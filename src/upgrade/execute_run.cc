@@ -22,6 +22,7 @@
 #include "platform/platform.h"
 #include "run/cluster_sampler.h"
 #include "run/control_request.h"
+#include "run/reader_help.h"
 #include "run/rollback_checks.h"
 #include "run/runner.h"
 #include "upgrade/oversight.h"
@@ -343,7 +344,10 @@ RunSummary run_steps(Session& session,
   };
   const StopConditions stops(session.settings, *session.clock, time_limit_of(options), has_request);
 
-  gates::GateWaiter waiter(*session.clock, [&] { return session.poller->poll_now(); });
+  gates::GateWaiter waiter(
+      *session.clock,
+      [&] { return session.poller->poll_now(); },
+      [&](base::Time time) { return session.poller->latest_at(time); });
   const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);
   run::RunnerContext context{.plan = session.plan,
@@ -377,6 +381,9 @@ RunSummary run_steps(Session& session,
         *context.flows,
         [&] { return session.poller->latest(); },
         [&] { return traffic.take_gaps(); });
+    run::ReaderHelp readers(
+        session.plan, *session.poller, *session.clock, [&] { return runner.holds_lease(); });
+    context.readers = &readers;
     return execution.start(runner);
   }();
   const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();

@@ -14,6 +14,7 @@
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "plan/temp_node.h"
+#include "platform/one_look.h"
 #include "platform/required_programs.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
@@ -257,6 +258,7 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   const auto release = release_named_by(source, {});
   if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
   const base::ProgressScope progress(base::without_repeats(output::print_error));
+  const platform::OneLook look;
   auto discovered = discover::discover_cluster({.urls = source.locations,
                                                 .search = source.search,
                                                 .auth = settings.auth,

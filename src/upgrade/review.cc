@@ -16,6 +16,7 @@
 #include "output/findings_text.h"
 #include "output/overview.h"
 #include "plan/temp_node.h"
+#include "platform/one_look.h"
 #include "playbook/render.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
@@ -33,6 +34,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 namespace upgrade {
 
@@ -276,6 +278,7 @@ int ask_question(const Settings& settings, const Confirmation& confirmation, std
 int with_review(const Settings& settings,
                 const PlanSource& source,
                 const std::function<int(const Review&)>& finish) {
+  announce_review(settings);
   const auto [session, failure] = open_session(settings, source);
   if (!session) return failure;
   const auto playbook = load_playbook(*session);
@@ -290,6 +293,11 @@ int with_review(const Settings& settings,
 }
 
 }  // namespace
+
+void announce_review(const Settings& settings) {
+  if (settings.output == output::Output::text && ::isatty(STDERR_FILENO) == 1)
+    output::print_error("checking the cluster, which changes nothing");
+}
 
 std::string repair_hint(const Settings& settings) {
   const auto arguments = run::arguments_of_repair(settings.arguments);
@@ -312,6 +320,8 @@ Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished) {
   const auto now = poll_between_elections(session);
+  platform::look_again();
+  const platform::OneLook look;
   const auto path = path_of(session, playbook, now);
   const bool has_hops = path.releases.size() > 1;
   const auto succession = succession_of(unfinished.record, playbook);

@@ -80,4 +80,7 @@ int check_plan(const Settings& settings, const PlanSource& source);
 // error changes, and no risk.
 int show_plan(const Settings& settings, const PlanSource& source);
 
+// Tells a person at a terminal what natsctl does until the first screen, which may take a while.
+void announce_review(const Settings& settings);
+
 }  // namespace upgrade

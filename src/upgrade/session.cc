@@ -47,6 +47,8 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
   plan.policy.accept.add_all(settings.accept.entries);
   const auto& tls = plan.auth.empty() && plan.system_auth ? *plan.system_auth : plan.auth;
   poller = std::make_shared<cluster::Poller>(*clock, cluster::system_settings(plan), tls);
+  poller->keep_samples_for(
+      std::min<base::nanoseconds>(plan.policy.gates.stable_for, std::chrono::minutes(1)));
   for (const auto& node : plan.nodes) {
     executors[node.name] = platform::make_executor(node);
     poller->add(node);

@@ -262,6 +262,7 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   if (!deadline.empty() && !duration_option("--deadline", deadline)) return run::kUsageError;
   const auto run_options = with_site(settings, options.run_options);
   if (!run_options) return run::kUsageError;
+  announce_review(settings);
   auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
   auto hop =

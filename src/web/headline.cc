@@ -85,7 +85,9 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
       return {"natsctl was killed, or it was still running when this report was written.",
               run::describe_servers(state)};
     case Status::succeeded:
-      return {sentence(state.message), sentence(output::what_was_verified(state, page.ending))};
+      return {sentence(state.message),
+              sentence(output::what_was_verified(state, page.ending)),
+              sentence(output::what_readers_noticed(page.ending.readers))};
     case Status::failed:
       return {
           describe_failure(page), run::describe_servers(state), describe_urgency(*state.reason)};

@@ -99,6 +99,11 @@ class Elections {
     return history.requested;
   }
 
+  bool has_requested(const cluster::RaftGroupView& group) {
+    const std::lock_guard lock(mutex_);
+    return by_key_.at(group.key()).count > 0;
+  }
+
   // ErrorCode::invalid: the group has had enough.
   Result<void> request(const Round& round,
                        const cluster::RaftGroupView& group,
@@ -184,11 +189,10 @@ Result<void> run_round(Context& context,
 }
 
 // Returns the mirror and the sources of the stream that worked at the start of the run.
-std::vector<const nats::SourceInfo*> followed_origins(const Context& context,
+std::vector<const nats::SourceInfo*> followed_origins(const cluster::Baseline& before,
                                                       const cluster::RaftGroupView& group) {
-  const auto first = context.before.find(cluster::kWholeCluster);
-  if (first == context.before.end() || !first->second.jetstream || !group.consumer.empty())
-    return {};
+  const auto first = before.find(cluster::kWholeCluster);
+  if (first == before.end() || !first->second.jetstream || !group.consumer.empty()) return {};
   const auto& stream = *group.leader()->stream;
   std::vector<const nats::SourceInfo*> origins;
   if (stream.mirror) origins.push_back(&*stream.mirror);
@@ -398,6 +402,31 @@ Result<Failures> transfer_leaders(Context& context,
   return retry_for_groups(context, "moving leaders", keys_of(node_by_key), patience, transfer);
 }
 
+GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now) {
+  GroupKeys keys;
+  const auto first = before.find(cluster::kWholeCluster);
+  if (first == before.end() || !first->second.jetstream ||
+      first->second.jetstream->followed.empty())
+    return keys;
+  const auto groups = cluster::raft_groups(now);
+  std::set<std::string> with_leader;
+  for (const auto& [key, group] : groups) {
+    if (group.consumer.empty() && group.leader()) with_leader.insert(group.stream);
+  }
+  for (const auto& [key, group] : groups) {
+    if (!group.consumer.empty() || !group.leader() || group.expected_replicas() == 1) continue;
+    const auto& config = group.leader()->stream->config;
+    if (!config.subjects.empty() || config.retention != "limits") continue;
+    const auto is_lost = [&](const nats::SourceInfo* origin) {
+      return cluster::is_silent(*origin) && with_leader.contains(origin->name);
+    };
+    if (std::ranges::any_of(followed_origins(before, group), is_lost) &&
+        !cluster::judge(now, groups, group).damage)
+      keys.insert(key);
+  }
+  return keys;
+}
+
 Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
   constexpr int kMaxElections = 3;
   constexpr auto kMaxSilence = std::chrono::seconds(4);  // a heartbeat comes every second
@@ -409,13 +438,18 @@ Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
     if (!group.leader()) return Error(ErrorCode::timeout, "no leader");
     const auto& sample = *group.leader()->sample;
     std::string silence;
-    for (const auto* origin : followed_origins(context, group)) {
+    bool is_first_overdue = false;
+    for (const auto* origin : followed_origins(context.before, group)) {
       if (!contacts.is_repeated(
               cluster::source_name(group.key(), *origin), *origin, sample.jsz.now))
         silence = "it receives nothing from " + origin->name;
+      is_first_overdue = is_first_overdue ||
+                         (cluster::is_silent(*origin) && origin->active > base::nanoseconds() &&
+                          !elections.has_requested(group));
     }
     if (silence.empty()) return {};
-    if (sample.requested - since >= kMaxSilence && group.expected_replicas() > 1) {
+    if ((is_first_overdue || sample.requested - since >= kMaxSilence) &&
+        group.expected_replicas() > 1) {
       if (auto asked = elections.request(round, group, ""); !asked)
         return std::move(asked).error().in(silence);
     }

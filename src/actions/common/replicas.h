@@ -71,6 +71,11 @@ base::Result<Failures> transfer_leaders(Context& context,
 // 2.10.29 and 2.15.1. With 2.10.29, a later election can stall it, too.
 base::Result<Failures> ensure_flow(Context& context, const GroupKeys& keys);
 
+// Returns the streams for which that is worth an election: they have no publishers of their own, and
+// have heard nothing for seconds from an origin that has a leader. Their consumer there has probably
+// ended with its server, which they notice after 10 to 20 s. Pure.
+GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now);
+
 // Gives the replicas of these consumers, and of those of these streams, the acknowledgments that only
 // their leader has. The next leader would deliver those messages again.
 //

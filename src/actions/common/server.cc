@@ -161,6 +161,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   const auto& temp = context.plan.temp_node;
   if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
   const auto id = TRY(executor->start(spec));
+  if (node.name == context.step.node) context.started = id;
   base::report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
   context.poller.add(node);
   const auto started = context.clock.now();
@@ -181,7 +182,12 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
         ErrorCode::refused,
         fmt::format("{}: its running config differs from {}", node.name, node.config.string()));
   };
-  TRY(context.wait_until(wait, responds));  // after the timeout, the gate of the step decides
+  // What start() has learned of the process holds as long as that runs, so this needs no new look.
+  auto surroundings = base::wait_context();
+  surroundings.clock = &context.clock;
+  surroundings.stop = context.stop;
+  TRY(base::wait_until(
+      wait, responds, surroundings));  // after the timeout, the gate of the step decides
   return {};
 }
 

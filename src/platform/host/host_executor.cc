@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/host/host_executor.h"
 
+#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -14,6 +15,8 @@
 #include "platform/last_output.h"
 #include "platform/sudo.h"
 #include "platform/version_line.h"
+
+#include <array>
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -99,22 +102,31 @@ std::uint64_t parse_number(const std::string& text) {
   return parsed ? static_cast<std::uint64_t>(*parsed) : 0;
 }
 
-}  // namespace
+// The verbs whose answers a OneLook keeps. Those of the second list are polled. All others may change the node.
+constexpr std::array kRememberedVerbs = {"facts",
+                                         "context",
+                                         "found-context",
+                                         "directory",
+                                         "supervisor",
+                                         "try",
+                                         "unit",
+                                         "program",
+                                         "offer",
+                                         "digest",
+                                         "size",
+                                         "read",
+                                         "run"};
+constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "server-id"};
 
-Result<void> check_release_name(const std::string& version) {
-  const bool is_valid = !version.empty() && version.front() != '.' &&
-                        std::all_of(version.begin(), version.end(), [](char c) {
-                          return std::isalnum(static_cast<unsigned char>(c)) ||
-                                 std::string_view("._-+").find(c) != std::string_view::npos;
-                        });
-  if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
-  return {};
+Question with_text(Question verb, const std::string& input) {
+  if (!input.empty()) verb.push_back(input);
+  return verb;
 }
 
-Result<HostResponse> run_host_script(net::Transport& transport,
-                                     const plan::ExecutorSpec& spec,
-                                     const std::vector<std::string>& arguments,
-                                     base::Command command_options) {
+Result<HostResponse> send_script(net::Transport& transport,
+                                 const plan::ExecutorSpec& spec,
+                                 const std::vector<std::string>& arguments,
+                                 base::Command command_options) {
   std::string privileges = spec.sudo ? "sudo" : "own";
   std::string password;
   if (spec.sudo) password = TRY(sudo_password(transport));
@@ -132,6 +144,52 @@ Result<HostResponse> run_host_script(net::Transport& transport,
   auto response = HostResponse::read(result.output);
   if (!response) return std::move(response).error().in(transport.host());
   return response;
+}
+
+Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
+                                             const plan::ExecutorSpec& spec,
+                                             const std::vector<Question>& verbs,
+                                             const base::Command& command_options) {
+  const auto& first = verbs.front();
+  if (const auto known = recall(spec, with_text(first, command_options.input));
+      known && verbs.size() == 1)
+    return std::vector{HostResponse(*known)};
+  std::vector<std::string> arguments = {"all"};
+  for (const auto& verb : verbs) {
+    arguments.push_back(std::to_string(verb.size()));
+    arguments.insert(arguments.end(), verb.begin(), verb.end());
+  }
+  const auto response =
+      send_script(transport, spec, verbs.size() == 1 ? first : arguments, command_options);
+  auto parts = response ? response->split(verbs.size()) : response.error();
+  for (std::size_t i = 0; i < verbs.size(); ++i) {
+    const auto& name = verbs[i].front();
+    if (!base::contains(kRememberedVerbs, name)) {
+      if (!base::contains(kPolledVerbs, name)) look_again(spec);
+    } else if (parts) {
+      remember(spec, with_text(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
+    }
+  }
+  return parts;
+}
+
+}  // namespace
+
+Result<void> check_release_name(const std::string& version) {
+  const bool is_valid = !version.empty() && version.front() != '.' &&
+                        std::all_of(version.begin(), version.end(), [](char c) {
+                          return std::isalnum(static_cast<unsigned char>(c)) ||
+                                 std::string_view("._-+").find(c) != std::string_view::npos;
+                        });
+  if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
+  return {};
+}
+
+Result<HostResponse> run_host_script(net::Transport& transport,
+                                     const plan::ExecutorSpec& spec,
+                                     const std::vector<std::string>& arguments,
+                                     const base::Command& command_options) {
+  return TRY(send_verbs(transport, spec, {arguments}, command_options)).front();
 }
 
 Result<std::string> ask_host_for_server_id(const plan::Node& node) {
@@ -170,26 +228,37 @@ Error HostExecutor::error(ErrorCode code, const std::string& what) const {
   return {code, node_.executor.is_remote() ? transport_->host() + ": " + what : what};
 }
 
-Result<HostResponse> HostExecutor::run_script_once(const std::vector<std::string>& arguments,
-                                                   const base::Command& command_options) {
-  auto response = run_host_script(*transport_, node_.executor, arguments, command_options);
-  was_reachable_ = was_reachable_ || response || response.error().code != ErrorCode::timeout;
-  return response;
+Result<std::vector<HostResponse>> HostExecutor::run_verbs_once(
+    const Verbs& verbs, const base::Command& command_options) {
+  auto responses = send_verbs(*transport_, node_.executor, verbs, command_options);
+  was_reachable_ = was_reachable_ || responses || responses.error().code != ErrorCode::timeout;
+  return responses;
 }
 
-Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& arguments,
-                                              const base::Command& command_options) {
-  Result<HostResponse> response = HostResponse();
+Result<std::vector<HostResponse>> HostExecutor::run_verbs(const Verbs& verbs,
+                                                          const base::Command& command_options) {
+  Result<std::vector<HostResponse>> responses = std::vector<HostResponse>();
   const auto is_final = [&] {
-    response = run_script_once(arguments, command_options);
-    return response || response.error().code != ErrorCode::timeout || !was_reachable_ ||
+    responses = run_verbs_once(verbs, command_options);
+    return responses || responses.error().code != ErrorCode::timeout || !was_reachable_ ||
            net::tunnel_status(std::vector{node_}).is_lost();
   };
   TRY(base::wait_until({"waiting for the connection to " + transport_->host(),
                         kReconnectTimeout,
                         kReconnectInterval},
                        is_final));
-  return response;
+  return responses;
+}
+
+Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& arguments,
+                                              const base::Command& command_options) {
+  return TRY(run_verbs({arguments}, command_options)).front();
+}
+
+// Each change of a node is followed by a probe or a further change, which needs the new facts.
+HostExecutor::Verbs HostExecutor::then_facts(Verbs verbs) const {
+  if (is_looking() && node_.executor.container.empty()) verbs.push_back(job_arguments("facts"));
+  return verbs;
 }
 
 Result<void> HostExecutor::execute_script(const std::vector<std::string>& arguments,
@@ -198,21 +267,21 @@ Result<void> HostExecutor::execute_script(const std::vector<std::string>& argume
   return {};
 }
 
-Result<HostResponse> HostExecutor::run_with_dpkg(std::vector<std::string> arguments) {
+Result<HostResponse> HostExecutor::run_with_dpkg(Verbs verbs) {
   base::Command command_options;
   command_options.timeout = kPackageTimeout;
   HostResponse response;
-  arguments.emplace_back("wait");
+  verbs.front().emplace_back("wait");
   const auto is_done = [&]() -> Result<bool> {
-    response = TRY(run_script(arguments, command_options));
+    response = TRY(run_verbs(verbs, command_options)).front();
     return !response.is_set("locked");
   };
   const base::Wait wait{"waiting for another program to release dpkg on " + transport_->host(),
                         kDpkgLockTimeout,
                         std::chrono::seconds(1)};
   if (TRY(base::wait_until(wait, is_done))) return response;
-  arguments.back() = "now";
-  return run_script(arguments, command_options);
+  verbs.front().back() = "now";
+  return TRY(run_verbs(verbs, command_options)).front();
 }
 
 plan::fs::path HostExecutor::program_file(const std::string& version) const {
@@ -248,8 +317,18 @@ std::vector<std::string> HostExecutor::job_arguments(const std::string& verb,
 }
 
 Result<Facts> HostExecutor::facts() {
-  const auto response = TRY(run_script(job_arguments("facts")));
+  Verbs verbs = {job_arguments("facts")};
+  if (is_looking() && node_.executor.container.empty() && !recall(node_.executor, verbs.front())) {
+    if (!staged_version_.empty()) {
+      verbs.push_back({"digest", program_file(staged_version_).string()});
+      verbs.push_back({"size", program_file(staged_version_).string()});
+    }
+    if (!recorded_process_ || recorded_process_ != seen_process_)
+      verbs.push_back({"found-context"});
+  }
+  const auto response = TRY(run_verbs(verbs)).front();
   login_ = response.value("login");
+  has_partial_upload_ = response.is_set("partial");
   remember_identity(response);
   seen_process_ = response.process();
   return read_facts(response, dir_);
@@ -283,6 +362,13 @@ Result<ServerContext> HostExecutor::start_command_context(ServerContext server) 
 }
 
 Result<ServerContext> HostExecutor::context_of(const base::ProcessId& id) {
+  if (is_looking() && recorded_process_ == id) return recorded_context_;
+  constexpr std::string_view kTrailer = "\nwhole";
+  const auto header = fmt::format("{} {}\n", id.pid, id.start_ticks);
+  if (const auto found = recall(node_.executor, {"found-context"});
+      found && found->starts_with(header) && found->ends_with(kTrailer))
+    return ServerContext::read(
+        found->substr(header.size(), found->size() - header.size() - kTrailer.size()));
   const auto response =
       TRY(run_script({"context", std::to_string(id.pid), std::to_string(id.start_ticks)}));
   return ServerContext::read(response.text());
@@ -303,6 +389,7 @@ Result<ServerContext> HostExecutor::new_context() {
 }
 
 Result<ServerContext> HostExecutor::next_context() {
+  if (is_looking() && recorded_process_) return recorded_context_;
   const auto recorded = read_file(dir_ / "context");
   if (recorded) return ServerContext::read(*recorded);
   return recorded.error().code == ErrorCode::not_found ? new_context()
@@ -321,21 +408,32 @@ Result<ServerContext> HostExecutor::context() {
   return running;
 }
 
-Result<void> HostExecutor::write_context(const ServerContext& context) {
-  return execute_script({"write", (dir_ / "context").string(), "600", "0"},
-                        with_input(context.text()));
+Question HostExecutor::context_writer() const {
+  return {"write", (dir_ / "context").string(), "600", "0"};
 }
 
-// Records the context of a process. Once per process is enough, because it does not change.
-Result<void> HostExecutor::record_context(const base::ProcessId& id) {
-  if (recorded_process_ == id) return {};
+Result<void> HostExecutor::write_context(const ServerContext& context) {
+  recorded_process_.reset();
+  return execute_script(context_writer(), with_input(context.text()));
+}
+
+// Once per process is enough, because its context does not change.
+Result<std::optional<ServerContext>> HostExecutor::context_to_record(const base::ProcessId& id) {
+  if (recorded_process_ == id) return std::optional<ServerContext>();
   const auto context = TRY(context_of(id));
   // Any process can pose as a start script, and must not get the user of another record that way.
   const auto user = context.attribute("user");
   if (is_starting(context) && (user == "0" || user == TRY(next_context()).attribute("user")))
-    return {};
-  TRY(write_context(context));
+    return std::optional<ServerContext>();
+  return std::optional(context);
+}
+
+Result<void> HostExecutor::record_context(const base::ProcessId& id) {
+  const auto context = TRY(context_to_record(id));
+  if (!context) return {};
+  TRY(write_context(*context));
   recorded_process_ = id;
+  recorded_context_ = *context;
   return {};
 }
 
@@ -374,12 +472,16 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
 }
 
 Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
-  auto found = TRY(audit_directory());
-  if (!node_.executor.service.empty()) {
-    findings::append(found, TRY(audit_unit_and_directory()));
-  } else if (const auto current = TRY(facts()); current.running) {
-    findings::append(found, TRY(audit_server(current.running->id)));
+  const auto& unit = node_.executor.service;
+  const auto server = unit.empty() ? TRY(facts()).running : std::nullopt;
+  if (is_looking() && (server || !unit.empty())) {
+    TRY(run_verbs({server_search_arguments("directory"),
+                   server ? Question{"supervisor", std::to_string(server->id.pid)}
+                          : Question{"unit", unit}}));
   }
+  auto found = TRY(audit_directory());
+  if (!unit.empty()) findings::append(found, TRY(audit_unit_and_directory()));
+  if (server) findings::append(found, TRY(audit_server(server->id)));
   return found;
 }
 
@@ -475,21 +577,27 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   const auto& unit = node_.executor.service;
   const auto pid = std::to_string(id.pid);
   const auto start = std::to_string(id.start_ticks);
-  TRY(execute_script(
-      {"keep", pid, start, program_file(running_version).string(), dir_.string(), unit}));
-  TRY(record_context(id));
-  // The last command marks the server as managed.
-  TRY(execute_script({"select", dir_.string(), unit, running_version}));
-  if (!unit.empty()) return {};
-  return execute_script({"record", dir_.string(), pid, start, running_version});
+  Verbs verbs = {{"keep", pid, start, program_file(running_version).string(), dir_.string(), unit}};
+  const auto context = TRY(context_to_record(id));
+  if (context) verbs.push_back(context_writer());
+  // The last of these marks the server as managed.
+  verbs.push_back({"select", dir_.string(), unit, running_version});
+  if (unit.empty()) verbs.push_back({"record", dir_.string(), pid, start, running_version});
+  if (context) recorded_process_.reset();
+  TRY(run_verbs(then_facts(verbs), with_input(context ? context->text() : "")));
+  if (!context) return {};
+  recorded_process_ = id;
+  recorded_context_ = *context;
+  return {};
 }
 
 Result<void> HostExecutor::activate(const std::string& version) {
   TRY(check_release_name(version));
   has_job_ = false;
+  staged_version_.clear();
   if (const auto& install = node_.executor.install; !install.empty())
     return execute_script({"install", dir_.string(), version, install});
-  TRY(run_with_dpkg({"activate", dir_.string(), node_.executor.service, version}));
+  TRY(run_with_dpkg(then_facts({{"activate", dir_.string(), node_.executor.service, version}})));
   return {};
 }
 
@@ -538,10 +646,19 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   return response;
 }
 
+// A unit or a command may start a wrapper, whose facts are not yet those of the server.
+HostExecutor::Verbs HostExecutor::start_report() const {
+  Verbs verbs = {job_arguments("started")};
+  if (!node_.executor.service.empty() || !node_.executor.start.empty()) return verbs;
+  verbs = then_facts(verbs);
+  if (verbs.size() > 1) verbs.push_back({"found-context"});
+  return verbs;
+}
+
 // The job has time limits of its own.
 Result<HostResponse> HostExecutor::wait_for_job(HostResponse response) {
   const auto has_ended = [&]() -> Result<bool> {
-    if (response.is_set("restarting")) response = TRY(run_script(job_arguments("started")));
+    if (response.is_set("restarting")) response = TRY(run_verbs(start_report())).front();
     return !response.is_set("restarting");
   };
   TRY(base::wait_until({.progress = node_.name + ": waiting for its host to start the server",
@@ -556,7 +673,7 @@ Result<void> HostExecutor::restart(const RestartSpec& spec) {
 }
 
 Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
-  auto response = TRY(run_script(job_arguments("started")));
+  auto response = TRY(run_verbs(start_report())).front();
   response = TRY(wait_for_job(response));
   const auto job_failure = [&] {
     return has_job_ ? base::join(response.values("failure"), "\n") : "";
@@ -630,11 +747,16 @@ Result<void> HostExecutor::forget() {
                  "the server is still running, " + to_string(current.running->id));
   }
   if (current.is_restarting) return error(ErrorCode::refused, "the server is being restarted");
+  recorded_process_.reset();
+  staged_version_.clear();
   return execute_script({"forget", dir_.string()});
 }
 
 Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
-  // Without a change of the user, a local file needs no shell.
+  // Without a change of the user, a local file needs no shell. The facts name that user.
+  if (is_looking() && identity_.empty() && !node_.executor.is_remote() && ::geteuid() == 0 &&
+      node_.executor.container.empty() && !dir_.empty() && !base::is_below(file, dir_))
+    static_cast<void>(facts());
   const bool has_same_rights = ::geteuid() == 0
                                    ? identity_.starts_with("0:") && !base::is_below(file, dir_)
                                    : !node_.executor.sudo;
@@ -717,17 +839,20 @@ Result<void> HostExecutor::stage(const plan::Release& release) {
     TRY(execute_script({"select", dir_.string(), unit, running}));
   TRY(release.package.empty() ? stage_binary(release, before) : stage_package(release, running));
   staged_digest_ = release.sha256;
-  constexpr const char* kOlderReleases = "3";  // kept besides the active and the previous one
-  return execute_script({"sweep", dir_.string(), kOlderReleases, release.version, running});
+  staged_version_ = release.sha256.empty() ? "" : release.version;
+  constexpr std::size_t kOlderReleases = 3;  // kept besides the active and the previous one
+  if (before.releases.size() <= kOlderReleases && !has_partial_upload_) return {};
+  return execute_script(
+      {"sweep", dir_.string(), std::to_string(kOlderReleases), release.version, running});
 }
 
 Result<void> HostExecutor::stage_package(const plan::Release& release, const std::string& running) {
-  const auto response = TRY(run_with_dpkg({"stage-package",
-                                           dir_.string(),
-                                           node_.executor.service,
-                                           release.version,
-                                           release.package,
-                                           running}));
+  const auto response = TRY(run_with_dpkg({{"stage-package",
+                                            dir_.string(),
+                                            node_.executor.service,
+                                            release.version,
+                                            release.package,
+                                            running}}));
   if (version_in(response.value("version")) == release.version) return {};
   TRY(remove_file(program_file(release.version)));
   return error(ErrorCode::invalid,
@@ -744,7 +869,9 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
                              release.version));
   }
   const auto target = program_file(release.version);
-  const auto staged = TRY(run_script({"digest", target.string()}));
+  const auto staged = base::contains(before.releases, release.version)
+                          ? TRY(run_script({"digest", target.string()}))
+                          : HostResponse();
   // Once the release is staged, its original file is no longer needed.
   const bool is_staged = !release.sha256.empty() && staged.value("sha256") == release.sha256;
   const auto expected = is_staged ? release.sha256 : TRY(base::sha256_of_file(release.binary));
@@ -775,37 +902,34 @@ Result<void> HostExecutor::upload(const plan::Release& release, const std::strin
   const auto to = program_file(release.version);
   const auto part =
       to.parent_path() / fmt::format("upload-{}.part", sha256.substr(0, kDigestPrefixLength));
+  std::error_code failed;
+  const auto size = std::to_string(plan::fs::file_size(release.binary, failed));
+  base::Command command_options;
+  command_options.input_file = release.binary;
+  command_options.timeout = kUploadTimeout;
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    if (!TRY(send(release.binary, part))) continue;
-    const auto response = TRY(run_script({"commit", part.string(), to.string(), sha256}));
-    if (!response.is_set("differs")) return {};
+    if (attempt > 0 || has_partial_upload_)
+      command_options.input_at =
+          parse_number(TRY(run_script({"size", part.string()})).value("bytes"));
+    const auto sent =
+        run_verbs_once({{"append", part.string(), std::to_string(command_options.input_at), size},
+                        {"commit", part.string(), to.string(), sha256},
+                        {"size", to.string()}},
+                       command_options);
+    if (sent && !(*sent)[1].is_set("differs")) return {};
+    if (sent || sent.error().code == ErrorCode::timeout)
+      continue;  // some of the data may have arrived
+    if (sent.error().what.find("No space left") != std::string::npos) {
+      const base::CleanupScope cleanup;
+      static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
+    }
+    return sent.error();
   }
   return error(ErrorCode::io,
                fmt::format("{} could not be uploaded to {} in {} attempts",
                            release.binary.string(),
                            to.string(),
                            kMaxAttempts));
-}
-
-// Returns false if the connection was lost; some of the data may have arrived.
-Result<bool> HostExecutor::send(const plan::fs::path& from, const plan::fs::path& part) {
-  std::error_code failed;
-  const auto size = plan::fs::file_size(from, failed);
-  const auto uploaded = parse_number(TRY(run_script({"size", part.string()})).value("bytes"));
-  if (uploaded >= size) return true;
-  base::Command command_options;
-  command_options.input_file = from;
-  command_options.input_at = uploaded;
-  command_options.timeout = kUploadTimeout;
-  const auto sent =
-      run_script_once({"append", part.string(), std::to_string(uploaded)}, command_options);
-  if (sent) return true;
-  if (sent.error().code == ErrorCode::timeout) return false;
-  if (sent.error().what.find("No space left") != std::string::npos) {
-    const base::CleanupScope cleanup;
-    static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
-  }
-  return sent.error();
 }
 
 }  // namespace platform

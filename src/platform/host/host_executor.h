@@ -6,6 +6,7 @@
 #include "platform/host/host_response.h"
 #include "platform/host/systemd_unit.h"
 #include "platform/host/unit_program.h"
+#include "platform/one_look.h"
 #include "platform/record_store.h"
 
 #include <map>
@@ -32,6 +33,9 @@
 //
 // Files outside DIR are read as the server's user, and Command::as_server runs as that user (I30). If
 // such a command has an `input_file`, natsctl opens that file and the user runs it as the program.
+//
+// Verbs that belong together travel in one command. Within a OneLook, a command also brings the answers
+// that are needed next.
 //
 // If the connection is lost during an operation, reconnects for a limited time and checks the state
 // of the host. Each operation is idempotent or can detect whether it has taken effect.
@@ -76,21 +80,27 @@ class HostExecutor final : public Executor {
   base::Result<findings::Findings> audit_server(const base::ProcessId& id);
 
  private:
-  // Runs a command of the script with arguments and stdin.
+  using Verbs = std::vector<Question>;  // of the script, each with its words
+
+  // Run verbs of the script in one command. Its stdin belongs to the verb that reads it.
+  base::Result<std::vector<HostResponse>> run_verbs(const Verbs& verbs,
+                                                    const base::Command& command_options = {});
+  base::Result<std::vector<HostResponse>> run_verbs_once(const Verbs& verbs,
+                                                         const base::Command& command_options);
   base::Result<HostResponse> run_script(const std::vector<std::string>& arguments,
                                         const base::Command& command_options = {});
-  base::Result<HostResponse> run_script_once(const std::vector<std::string>& arguments,
-                                             const base::Command& command_options);
   base::Result<void> execute_script(const std::vector<std::string>& arguments,
                                     const base::Command& command_options = {});
-  // For verbs that may need dpkg's lock. Waits for that for a limited time.
-  base::Result<HostResponse> run_with_dpkg(std::vector<std::string> arguments);
+  // For a first verb that may need dpkg's lock. Waits for that for a limited time.
+  base::Result<HostResponse> run_with_dpkg(Verbs verbs);
 
   base::Error error(base::ErrorCode code, const std::string& what) const;
   plan::fs::path program_file(const std::string& version) const;
   std::vector<std::string> server_search_arguments(const std::string& verb) const;
   std::vector<std::string> job_arguments(const std::string& verb,
                                          const base::ProcessId& server = {}) const;
+  Verbs then_facts(Verbs verbs) const;
+  Verbs start_report() const;
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);
   base::Result<UnitProgram> unit_program(const std::string& planned_version = {});
@@ -103,22 +113,26 @@ class HostExecutor final : public Executor {
   base::Result<ServerContext> new_context();  // of a server without a predecessor
   base::Result<ServerContext> next_context();
   base::Result<ServerContext> start_command_context(ServerContext server);
+  base::Result<std::optional<ServerContext>> context_to_record(const base::ProcessId& id);
   base::Result<void> record_context(const base::ProcessId& id);
+  Question context_writer() const;
   base::Result<void> write_context(const ServerContext& context);
   base::Result<void> stage_package(const plan::Release& release, const std::string& running);
   base::Result<void> stage_binary(const plan::Release& release, const Facts& before);
   base::Result<void> upload(const plan::Release& release, const std::string& sha256);
-  base::Result<bool> send(const plan::fs::path& from, const plan::fs::path& part);
 
   plan::Node node_;
   plan::fs::path dir_;
   std::unique_ptr<RecordStore> records_;
   std::unique_ptr<net::Transport> transport_;
   std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
+  ServerContext recorded_context_;                   // of that process
   std::optional<base::ProcessId> seen_process_;      // by the last facts()
-  std::string staged_digest_;   // of the binary that stage() has completed last
-  std::string login_;           // the ID of natsctl's user on the host; empty until facts()
-  std::string identity_;        // of the server when it was last seen, see rights.sh
+  std::string staged_digest_;        // of the binary that stage() has completed last
+  std::string staged_version_;       // of that binary, until activate()
+  bool has_partial_upload_ = false;  // by the last facts()
+  std::string login_;                // the ID of natsctl's user on the host; empty until facts()
+  std::string identity_;             // of the server when it was last seen, see rights.sh
   bool has_job_ = false;        // start() has not reported the result of this object's last job yet
   bool was_reachable_ = false;  // the host was reachable before, so retries are worthwhile
   std::map<std::string, std::string> packages_;  // results of find_package(), by version
@@ -136,7 +150,7 @@ base::Result<void> check_release_name(const std::string& version);
 base::Result<HostResponse> run_host_script(net::Transport& transport,
                                            const plan::ExecutorSpec& spec,
                                            const std::vector<std::string>& arguments,
-                                           base::Command command_options = {});
+                                           const base::Command& command_options = {});
 
 // Does ServerControl::ask_server_id() for a process or a container of the node's host.
 base::Result<std::string> ask_host_for_server_id(const plan::Node& node);

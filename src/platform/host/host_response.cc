@@ -72,14 +72,30 @@ base::Result<HostResponse> HostResponse::read(const std::string& output) {
         base::ErrorCode::protocol,
         "expected the response of a POSIX shell, received: " + output.substr(0, 200));
   }
-  HostResponse response;
-  response.text_ = output.substr(begin + kResponseMarker.size());
-  for (const auto& line : base::split(response.text_, '\n')) {
+  return HostResponse(output.substr(begin + kResponseMarker.size()));
+}
+
+HostResponse::HostResponse(std::string text) : text_(std::move(text)) {
+  for (const auto& line : base::split(text_, '\n')) {
     const auto space = line.find(' ');
     if (space != std::string::npos)
-      response.lines_.emplace_back(line.substr(0, space), decode_field(line.substr(space + 1)));
+      lines_.emplace_back(line.substr(0, space), decode_field(line.substr(space + 1)));
   }
-  return response;
+}
+
+base::Result<std::vector<HostResponse>> HostResponse::split(std::size_t count) const {
+  constexpr std::string_view kSeparator = "\nnatsctl-next\n";
+  std::vector<HostResponse> parts;
+  std::size_t begin = 0;
+  while (parts.size() + 1 < count) {
+    const auto end = text_.find(kSeparator, begin);
+    if (end == std::string::npos)
+      return base::Error(base::ErrorCode::protocol, "the response of the host is incomplete");
+    parts.emplace_back(text_.substr(begin, end - begin));
+    begin = end + kSeparator.size();
+  }
+  parts.emplace_back(text_.substr(begin));
+  return parts;
 }
 
 std::string HostResponse::value(std::string_view name) const {

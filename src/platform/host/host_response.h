@@ -20,6 +20,12 @@ class HostResponse {
   // Returns ErrorCode::protocol if that line is missing, which means that the script did not run.
   static base::Result<HostResponse> read(const std::string& output);
 
+  // Parses the text after that line.
+  explicit HostResponse(std::string text = {});
+
+  // Returns the responses to the `count` verbs of the verb `all`. Only the last one may have free text.
+  base::Result<std::vector<HostResponse>> split(std::size_t count) const;
+
   // The unparsed text after that line.
   const std::string& text() const { return text_; }
 

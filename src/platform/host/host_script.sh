@@ -7,6 +7,9 @@
 # RIGHTS is "own", "sudo", which runs privileged commands with sudo, or "sudo-password", for which stdin begins with a line that has the
 # password. The suffix ",user" selects the units of the user's own service manager (systemctl --user). DIR is the node's directory, or empty.
 #
+# The verb `all` performs several others in one call: its words are "COUNT VERB WORD..." for each of them, where COUNT includes the
+# verb. It stops at the first failure. The line "natsctl-next" separates their responses.
+#
 # The response consists of lines "name value" after the line "natsctl-host"; earlier output comes from the login shell. Within a value,
 # the byte 037 stands for a line end. Every verb can be repeated after an interruption at any point. Exit status: 0; with an error
 # message on stderr: 1 (failed), 2 (not found), 3 (refused) or 4 (needs root).
@@ -50,7 +53,7 @@ fail() { echo "$*" >&2; exit 1; }
 gone() { echo "process $1 is no longer running" >&2; exit 2; }
 needs_root() { echo "$*" >&2; exit 4; }
 is_root() { [ -n "$root" ] || [ "$own_user" = 0 ]; }
-check_sudo() { said=$($root true 2>&1) || needs_root "${said:-sudo fails without a message}"; }
+check_sudo() { [ -z "$root" ] || said=$($root true 2>&1) || needs_root "${said:-sudo fails without a message}"; }
 not_inspectable() { # PID
   [ -n "$(start_ticks "$1")" ] && ! is_root && needs_root "the server runs as another user, or with other privileges"
   fail "process $1 cannot be inspected"
@@ -258,10 +261,13 @@ find_server() {
   owner "$inode" "$@" || owner "$inode" /proc/[0-9]*/fd || :
 }
 
-is_writable() { # PATH, or its nearest parent that exists
-  until [ -e "$1" ]; do set -- "$(dirname "$1")"; done
-  [ -w "$1" ]
+find_existing() { # PATH: sets `at` to it, or to its nearest parent that exists
+  at=$1
+  until [ -e "$at" ]; do
+    case $at in ?*/*) at=${at%/*} ;; /*) at=/ ;; *) at=. ;; esac
+  done
 }
+is_writable() { find_existing "$1" && [ -w "$at" ]; } # PATH
 
 make_directory() { # PREFIX DIRECTORY; sudo may have a umask of its own
   [ -d "$2" ] || $1 install -d -m 755 "$2" && check_directory
@@ -269,7 +275,7 @@ make_directory() { # PREFIX DIRECTORY; sudo may have a umask of its own
 
 # PREFIX FILE MODE [OWNER]: replaces the file with stdin, atomically and durably. PREFIX is sudo or empty. Only root sets OWNER.
 put() {
-  make_directory "$1" "$(dirname "$2")" || exit 1
+  make_directory "$1" "${2%/*}/" || exit 1
   [ -n "$1" ] || [ "$own_user" = 0 ] || set -- "$1" "$2" "$3"
   $1 sh -c 'umask 077; part=$1.$$.part
     cat >"$part" && chmod "$2" "$part" && { [ -z "$3" ] || chown "$3" "$part"; } && sync "$part" && mv -f "$part" "$1" ||
@@ -309,6 +315,9 @@ drop_in() { # UNIT: stdin is the new drop-in, or empty to remove it; true if sys
   echo "$text" | $admin install -D -m 0644 /dev/stdin "$at" || exit 1
 }
 
+perform() { # VERB WORD...
+verb=$1
+shift
 check_directory
 case $verb in
   facts) # DIR PORT HOST PIDFILE UNIT MONITOR_PORT
@@ -316,18 +325,18 @@ case $verb in
     printf '%s\n' "os ${at% *}" "arch ${at#* }" "login $own_user"
     check_sudo
     [ -z "$5" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its program"
-    at=$1
-    while [ ! -e "$at" ]; do at=$(dirname "$at"); done
+    find_existing "$1"
     $root test -w "$at" || echo "locked yes"
     at=$(stat -fc '%a * %S' "$at") && echo "free $((${at:-0} / 1024))"
     if [ -z "$5" ]; then
-      at=$(readlink "$1/current") && echo "active ${at##*/}"
+      [ -L "$1/current" ] && at=$(readlink "$1/current") && echo "active ${at##*/}"
     elif [ -L "$1/current" ] && [ ! -e "$1/activating" ]; then
       at=$(program_of "$1" "$5") && at=$(staged_as "$1" "$at") && echo "active $at"
     fi
     for at in "$1"/releases/*/nats-server; do
       [ -x "$at" ] && { at=${at%/nats-server}; echo "release ${at##*/}"; }
     done
+    for at in "$1"/releases/*/upload-*.part; do [ ! -e "$at" ] || echo "partial yes"; done
     listening 'listener '
     observe "$@" && echo "restarting yes"
     find_identity "$1" "$pid" "$5"
@@ -336,7 +345,7 @@ case $verb in
     [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
     if [ -n "$start" ]; then
       # A process that is exiting has lost its program.
-      at=$(program "$pid") || { [ -n "$(words_of "$pid" '')" ] || exit 0; not_inspectable "$pid"; }
+      at=$(program "$pid") || { [ -n "$(words_of "$pid" '')" ] || return 0; not_inspectable "$pid"; }
       echo "pid $pid"
       echo "start $start"
       if [ -z "$5" ]; then
@@ -388,8 +397,7 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
       { read -r pid start _ <"$1/server"; } 2>/dev/null && alive "$pid" "$start" && other=$pid
       [ -z "$other" ] || [ "$other" = "$(find_server "$@")" ] || echo "other $other"
     fi
-    at=$1
-    until [ -e "$at" ]; do at=$(dirname "$at"); done
+    find_existing "$1"
     at=$(findmnt -no OPTIONS,TARGET -T "$at" 2>/dev/null | tail -n 1)
     case ,${at%% *}, in *,noexec,*) field mount "/${at#* /}" ;; esac ;;
   server-id) # PORT HOST REQUEST -> the ID in what the listener of this host responds
@@ -436,10 +444,11 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     [ -e "$1" ] && echo "sha256 $(digest_of "$1")"
     [ -e "${1%/*}/package.deb" ] && echo "packaged yes"
     : ;;
-  append) # FILE AT: appends stdin if the size of FILE is AT
+  append) # FILE AT SIZE: appends stdin if the size of FILE is AT. Fails if it is shorter than SIZE then, as after a lost connection.
     make_directory "$root" "${1%/*}" || exit 1
     [ "$(stat -c %s "$1" 2>/dev/null || echo 0)" -eq "$2" ] || fail "$1: modified concurrently"
-    $root sh -c 'cat >>"$1"' sh "$1" ;;
+    $root sh -c 'cat >>"$1"' sh "$1" || exit 1
+    [ "$(stat -c %s "$1")" -ge "$3" ] || fail "$1: the upload is incomplete" ;;
   commit) # PART FILE SHA256: verifies a complete upload and moves it to FILE
     [ -e "$1" ] || { [ -e "$2" ] && [ "$(digest_of "$2")" = "$3" ] && exit 0; fail "$1: file not found"; }
     if [ "$(digest_of "$1")" != "$3" ]; then
@@ -479,6 +488,9 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     echo environment
     cat "/proc/$1/environ" 2>/dev/null || $root cat "/proc/$1/environ" || exit 1
     alive "$1" "$2" || gone "$1" ;;
+  found-context) # after facts: "PID START", the same for that server, and the line "whole" unless that has failed
+    echo "$pid $start"
+    if [ -n "$start" ] && (perform context "$pid" "$start") 2>/dev/null; then printf '\nwhole'; else printf '\nbroken'; fi ;;
   run) # IDENTITY FILE: runs the script on stdin, with the file as descriptor 4; responds with its output and exit status
     as_server "$1" sh -s 2>&1 4<"${2:-/dev/null}"
     printf '\nstatus %s\n' $? ;;
@@ -604,7 +616,7 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     esac ;;
   write) # FILE MODE OWNER: uses sudo where it must. OWNER is a user ID then, or empty for natsctl's user.
     by=$root
-    ! is_writable "$(dirname "$1")" || [ -n "$3" ] || by=
+    ! is_writable "${1%/*}/" || [ -n "$3" ] || by=
     put "$by" "$1" "$2" "${3:-$own_user}" ;;
   prepare) # DIR DATA USER GROUP: for a server of that user, which is natsctl's own if it is empty
     if [ -z "$root" ] && [ "${3:-$own_user}" = "$own_user" ]; then
@@ -648,3 +660,19 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     : ;;
   *) fail "unknown verb '$verb'" ;;
 esac
+}
+
+[ "$verb" = all ] || { perform "$verb" "$@"; exit; }
+check_directory
+while [ $# -gt 0 ]; do
+  length=$1 call=perform word=0
+  shift
+  while [ $((word += 1)) -le "$length" ]; do call="$call \"\${$word}\""; done
+  case $1 in
+    facts) eval "$call" </dev/null ;; # found-context needs its variables
+    write | append) (eval "$call") ;;
+    *) (eval "$call") </dev/null ;;
+  esac || exit
+  shift "$length"
+  [ $# = 0 ] || printf '\nnatsctl-next\n'
+done

@@ -13,7 +13,7 @@ export LC_ALL=C
 umask 007
 script=$1
 shift
-self=$(id -u)
+while read -r key _ self _ && [ "$key" != Uid: ]; do :; done <"/proc/$$/status"
 user='' group='' socket=''
 
 fail() { echo "$*" >&2; exit 1; }
@@ -69,7 +69,7 @@ enter() { # DIRECTORY: makes it the working directory, and locks it
   command -v flock >/dev/null || fail "flock not found; install util-linux"
   exec 9<.
   flock 9 || exit 1
-  [ "$(stat -c %i .)" = "$(stat -c %i "$1" 2>/dev/null)" ] || exit 6
+  [ . -ef "$1" ] && [ ! -L "$1" ] || exit 6
 }
 
 access() { # DIRECTORY
@@ -114,7 +114,7 @@ esac
 user=${user:-0}
 
 # Root keeps a directory for itself only while it cannot tell the server's user. What that user has written before is out of date.
-directory=$(directories -user 0 | head -n 1)
+for directory in $(directories -user 0) ''; do break; done
 if [ "$self" = 0 ] && [ "$user" != 0 ] && [ -n "$directory" ]; then
   [ "$revision" != read ] || { user=0; access "$directory"; exit; }
   # shellcheck disable=SC2046

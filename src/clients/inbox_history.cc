@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "clients/inbox_history.h"
+
+#include "base/contains.h"
+#include "cluster/client_library.h"
+
+#include <algorithm>
+#include <set>
+
+namespace clients {
+
+namespace {
+
+constexpr auto kTimeOfHistory = 2 * cluster::Deliveries::kWindow;
+// The workers of a shared consumer have each got a message within this time before its stall.
+constexpr auto kTimeOfSharing = std::chrono::seconds(5);
+
+// An inbox also gets status messages, such as heartbeats, and may miss a message when its client reconnects.
+bool is_between(std::int64_t count, std::int64_t least, std::int64_t most) {
+  const auto slack = 2 + count / 20;
+  return count >= least - slack && count <= most + slack;
+}
+
+struct Subscriber {
+  const std::string* node;
+  const nats::ConnInfo* client;
+  std::int64_t messages;
+};
+
+// Returns the subscribers by account and subject.
+auto subscribers_in(const Census& census) {
+  std::map<std::pair<std::string, std::string>, std::vector<Subscriber>> found;
+  for (const auto& [node, clients] : census.clients) {
+    for (const auto& client : clients) {
+      if (cluster::is_natsctl_client(client) || cluster::is_leaf_node(client)) continue;
+      for (const auto& subscription : client.subscriptions_list_detail) {
+        if (!subscription.qgroup.empty() ||
+            (census.misses_clients && !subscription.subject.starts_with("_INBOX")))
+          continue;
+        found[{client.account.empty() ? "$G" : client.account, subscription.subject}].push_back(
+            {&node, &client, subscription.msgs});
+      }
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+const InboxHistory::Count* InboxHistory::Inbox::at(std::size_t census) const {
+  const auto later = std::ranges::upper_bound(counts, census, {}, &Count::census);
+  return later == counts.begin() || std::prev(later)->connection.first.empty() ? nullptr
+                                                                               : &*std::prev(later);
+}
+
+void InboxHistory::add(const Census& census) {
+  const auto number = end();
+  times_.emplace_back(census.requested, census.taken);
+  for (; census.taken - times_.front().second > kTimeOfHistory; ++first_)
+    times_.pop_front();
+  std::set<const Inbox*> present;
+  for (const auto& [place, subscribers] : subscribers_in(census)) {
+    if (subscribers.size() > 1) continue;
+    const auto& one = subscribers.front();
+    auto& inbox = inboxes_[place.first][place.second];
+    inbox.subject = place.second;
+    const Connection connection(*one.node, one.client->cid);
+    const auto* last = inbox.at(number);
+    if (!last || last->connection != connection) inbox.client = cluster::instance_name(*one.client);
+    if (!last || last->connection != connection || last->messages != one.messages)
+      inbox.counts.push_back({number, connection, one.messages});
+    present.insert(&inbox);
+  }
+  for (auto& [account, inboxes] : inboxes_) {
+    for (auto& [subject, inbox] : inboxes) {
+      if (!present.contains(&inbox) && inbox.at(number)) inbox.counts.push_back({number, {}, 0});
+      while (inbox.counts.size() > 1 && inbox.counts[1].census <= first_)
+        inbox.counts.pop_front();
+    }
+    std::erase_if(inboxes, [&](const auto& one) {
+      return !one.second.at(number) && one.second.counts.back().census <= first_;
+    });
+  }
+}
+
+// Returns those that have got nothing on their connection since the request was found to be lost.
+InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost) const {
+  Inboxes silent;
+  const auto inboxes = inboxes_.find(lost.account);
+  // The notice of a new leader may be on its way while the first sample is taken.
+  const auto since = lost.since + cluster::ReaderWatch::kTimeToAsk / 4;
+  const auto first =
+      std::ranges::find_if(times_, [&](const auto& time) { return time.first >= since; });
+  if (inboxes == inboxes_.end() || first == times_.end() || first + 1 == times_.end())
+    return silent;
+  const auto census = first_ + static_cast<std::size_t>(first - times_.begin());
+  for (const auto& [subject, inbox] : inboxes->second) {
+    if (inbox.counts.size() > 1 && inbox.counts.back().census <= census && inbox.at(census))
+      silent.push_back(&inbox);
+  }
+  return silent;
+}
+
+// Goes back in time. `anchor` is the last census of a period in which no inbox has changed its connection.
+bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliveries) const {
+  struct Point {
+    std::vector<Connection> connections = {};
+    std::int64_t messages = 0;
+    std::int64_t least = 0;  // deliveries
+    std::int64_t most = 0;
+  };
+
+  Point anchor;
+  std::int64_t compared = 0;
+  std::int64_t in_period = 0;
+  for (auto census = end(); census-- > first_;) {
+    const auto least = deliveries.at_least(times_[census - first_].first);
+    const auto most = deliveries.at_most(times_[census - first_].second);
+    if (!least || !most) continue;
+    Point point{.least = static_cast<std::int64_t>(*least),
+                .most = static_cast<std::int64_t>(*most)};
+    for (const auto* inbox : inboxes) {
+      const auto* count = inbox->at(census);
+      if (!count) break;
+      point.connections.push_back(count->connection);
+      point.messages += count->messages;
+    }
+    if (point.connections.size() < inboxes.size()) continue;
+    if (point.connections != anchor.connections) {
+      anchor = std::move(point);
+      compared += std::exchange(in_period, 0);
+      continue;
+    }
+    in_period = anchor.messages - point.messages;
+    if (!is_between(in_period, anchor.least - point.most, anchor.most - point.least)) return false;
+  }
+  return std::cmp_greater_equal(compared + in_period, cluster::ReaderWatch::kMinDeliveries);
+}
+
+InboxHistory::Inboxes InboxHistory::find_sharing(const cluster::LostPull& lost,
+                                                 const std::vector<Inboxes>& taken) const {
+  auto inboxes = silent_inboxes(lost);
+  std::erase_if(inboxes, [&](const Inbox* inbox) {
+    const auto last = inbox->counts.back().census;
+    return last < first_ || times_[last - first_].second < lost.since - kTimeOfSharing ||
+           std::ranges::any_of(taken,
+                               [&](const Inboxes& some) { return base::contains(some, inbox); });
+  });
+  return inboxes.size() > 1 && fits(inboxes, lost.deliveries) ? inboxes : Inboxes();
+}
+
+std::vector<StalledClient> InboxHistory::identify(
+    const std::vector<cluster::LostPull>& lost) const {
+  std::vector<Inboxes> fitting;
+  for (const auto& pull : lost) {
+    fitting.push_back(silent_inboxes(pull));
+    std::erase_if(fitting.back(),
+                  [&](const Inbox* inbox) { return !fits({inbox}, pull.deliveries); });
+  }
+  std::vector<StalledClient> stalled;
+  for (std::size_t i = 0; i < lost.size(); ++i) {
+    if (times_.empty() || times_.back().first - lost[i].since < cluster::ReaderWatch::kTimeToAsk)
+      continue;
+    std::set<Connection> connections;
+    for (const auto* inbox : fitting[i])
+      connections.insert(inbox->counts.back().connection);
+    const auto consumers = std::ranges::count_if(fitting, [&](const Inboxes& other) {
+      return std::ranges::find_first_of(other, fitting[i]) != other.end();
+    });
+    if (std::ssize(connections) > consumers) continue;
+    for (const auto* inbox : fitting[i].empty() ? find_sharing(lost[i], fitting) : fitting[i]) {
+      const auto& connection = inbox->counts.back().connection;
+      stalled.push_back(
+          {connection.first, connection.second, inbox->client, inbox->subject, lost[i].consumer});
+    }
+  }
+  return stalled;
+}
+
+}  // namespace clients

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/reader_help.h"
+
+#include "actions/common/ask_servers.h"
+#include "base/log.h"
+#include "base/wait.h"
+
+#include <algorithm>
+
+namespace run {
+
+namespace {
+
+constexpr base::milliseconds kReaderInterval{200};
+constexpr base::nanoseconds kCensusInterval = std::chrono::seconds(1);
+constexpr int kCensusIdleFactor =
+    10;  // times its duration, for many subscriptions or a slow network
+constexpr int kMaxClientsInCensus = 1024;
+
+bool fits_census(const cluster::Sample& sample) {
+  return !sample.varz || (sample.clients && sample.clients->total <= kMaxClientsInCensus &&
+                          sample.varz->subscriptions <= cluster::kMaxSubscriptions);
+}
+
+}  // namespace
+
+ReaderHelp::ReaderHelp(const plan::Plan& plan,
+                       cluster::Poller& poller,
+                       base::Clock& clock,
+                       std::function<bool()> may_act)
+    : plan_(plan),
+      poller_(poller),
+      clock_(clock),
+      may_act_(std::move(may_act)),
+      thread_([this](const std::stop_token& stop) { work(stop); }) {}
+
+void ReaderHelp::work(const std::stop_token& stop) {
+  const base::WaitScope scope({.clock = &clock_, .stop = stop});
+  const bool may_get_access = cluster::system_settings(plan_).has_value();
+  auto due = clock_.now();
+  do {
+    const bool is_urgent = watch_.is_unsettled(clock_.now());
+    const auto now = is_urgent ? poller_.poll_now() : poller_.latest();
+    const auto time = clock_.now();
+    watch_.observe(now, time);
+    if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
+    if (take_census(now)) disconnect_stalled_clients(now);
+    due = time +
+          std::max<base::nanoseconds>(kCensusInterval, kCensusIdleFactor * (clock_.now() - time));
+  } while (clock_.wait(kReaderInterval, stop));
+}
+
+// Returns false if the clients of a running server are unknown.
+bool ReaderHelp::take_census(const cluster::Snapshot& now) {
+  clients::Census census{.requested = clock_.now(),
+                         .taken = {},
+                         .clients = {},
+                         .misses_clients = plan_.has_unmonitored_servers()};
+  for (const auto& [node, sample] : now.nodes) {
+    if (!fits_census(sample)) return false;
+    census.misses_clients = census.misses_clients || cluster::has_leafs(sample) ||
+                            (!sample.varz && !sample.refused && plan_.is_member(node));
+  }
+  const auto options = base::Json::object(
+      {{"auth", true}, {"subscriptions_detail", true}, {"limit", kMaxClientsInCensus}});
+  const auto servers = actions::responsive_servers(now);
+  auto lists =
+      actions::ask_servers(servers, [&](const std::string& node) -> base::Result<nats::Connz> {
+        return nats::Connz::from_json(
+            TRY(poller_.request(node, cluster::MonitoringEndpoint::connz, options)));
+      });
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (!lists[i]) return false;
+    census.clients[servers[i]] = std::move(lists[i]->connections);
+  }
+  census.taken = clock_.now();
+  inboxes_.add(census);
+  return true;
+}
+
+void ReaderHelp::disconnect_stalled_clients(const cluster::Snapshot& now) {
+  auto* system = poller_.system();
+  std::set<std::pair<std::string, std::uint64_t>> connections;
+  for (const auto& client : inboxes_.identify(watch_.lost_pulls())) {
+    if (!system || !may_act_()) return;
+    const auto is_first = [&] {
+      const std::lock_guard lock(mutex_);
+      return disconnected_.insert(client.inbox).second;
+    };
+    if (!is_first() || !connections.emplace(client.node, client.cid).second) continue;
+    const auto kicked = system->request_server(
+        now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
+    base::log::debug("{} has lost its pull request; disconnecting {} from {}: {}",
+                    client.consumer,
+                    client.name,
+                    client.node,
+                    kicked ? "done" : kicked.error().what);
+    const std::lock_guard lock(mutex_);
+    if (kicked) ++reconnects_;
+  }
+}
+
+void ReaderHelp::begin_step() {
+  const std::lock_guard lock(mutex_);
+  disconnected_.clear();
+}
+
+bool ReaderHelp::is_settled() {
+  if (!watch_.has_active_pulls(clock_.now())) return true;
+  poller_.renew_jetstream();
+  const auto now = poller_.poll_now();
+  watch_.observe(now, clock_.now());
+  return !watch_.is_unsettled(clock_.now());
+}
+
+ReaderReport ReaderHelp::report() const {
+  const auto pause = watch_.longest_pause();
+  ReaderReport report{
+      .paused_consumer = pause.consumer,
+      .longest_pause = std::chrono::duration_cast<base::milliseconds>(pause.duration)};
+  for (const auto& lost : watch_.lost_pulls()) {
+    if (clock_.now() - lost.since >= cluster::ReaderWatch::kTimeToAsk)
+      report.stalled.push_back(lost.consumer);
+  }
+  const std::lock_guard lock(mutex_);
+  report.reconnects = reconnects_;
+  return report;
+}
+
+}  // namespace run
