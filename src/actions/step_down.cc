@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
-#include "actions/common/for_each_group.h"
 #include "actions/common/meta_leader.h"
 #include "actions/common/replicas.h"
 #include "actions/common/server.h"
 #include "base/contains.h"
 #include "cluster/leader_moves.h"
-#include "cluster/reader_watch.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
@@ -20,7 +18,6 @@
 //
 // Moves the leaders of every account if the temporary node gives access to them, otherwise those of
 // natsctl's own account (`auth`). The meta group is last and uses the system account (meta_leader.h).
-// Ordered consumers in memory, which would end with the server, are recreated on other servers.
 // Only leaders change, not servers, so a failure requires no recovery.
 namespace actions {
 
@@ -74,60 +71,6 @@ Result<Failures> move_leaders(Context& context) {
   return failures;
 }
 
-// Returns the ordered consumers in memory for which a client waits, by cluster::reader_key().
-std::map<std::string, const cluster::RaftGroupView*> ordered_consumers(
-    const cluster::RaftGroups& groups) {
-  std::map<std::string, const cluster::RaftGroupView*> found;
-  for (const auto& [key, group] : groups) {
-    if (cluster::is_ordered_in_memory(group) && group.replicas.front().consumer->num_waiting > 0)
-      found[cluster::reader_key(group)] = &group;
-  }
-  return found;
-}
-
-// The client would miss its consumer only after 10 to 30 s. If it is deleted, the client creates the next
-// one at once, on any server of the stream. Scaling it to move it fails (seen with 2.12.15).
-Result<Failures> recreate_ordered_consumers(Context& context) {
-  constexpr int kMaxRounds = 8;
-  const base::Wait wait{
-      "waiting for ordered consumers", std::chrono::seconds(1), std::chrono::milliseconds(50)};
-  cluster::StreamAccess access(context.plan, context.poller);
-  auto now = context.poller.latest();
-  for (int round = 0; round < kMaxRounds; ++round) {
-    const auto groups = cluster::raft_groups(now);
-    Groups deleted;
-    for (const auto& [key, group] : ordered_consumers(groups)) {
-      if (group->replica_on(context.step.node) &&
-          groups.at(group->stream_key()).replicas.size() > 1 && access.check(*group))
-        deleted.push_back(group);
-    }
-    if (deleted.empty()) break;
-    TRY(for_each_group(
-        context,
-        "moving ordered consumers",
-        deleted,
-        Concurrency::requests,
-        [&](const auto& group) -> Result<void> {
-          static_cast<void>(
-              TRY(access.api(group))->request(group, "DELETE"));  // its client may have done that
-          return {};
-        }));
-    cluster::Snapshot later;
-    TRY(context.wait_until(wait, [&] {
-      context.poller.renew_jetstream();
-      later = context.poller.poll_now();
-      const auto later_groups = cluster::raft_groups(later);
-      const auto successors = ordered_consumers(later_groups);
-      return std::ranges::all_of(deleted, [&](const auto* group) {
-        return !later_groups.contains(group->key()) &&
-               successors.contains(cluster::reader_key(*group));
-      });
-    }));
-    now = std::move(later);
-  }
-  return Failures();
-}
-
 // The gates have let these pass, because applications created or scaled them during the run.
 void note_unprotected_streams(const Context& context, const std::string& node) {
   findings::Findings notes;
@@ -145,9 +88,6 @@ Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   context.poller.poll_now();  // the steps since the gate may have taken long
   note_unprotected_streams(context, node->name);
-  TRY(give_help(context, {.failure = "ordered consumers end with the server", .give = [&] {
-                            return recreate_ordered_consumers(context);
-                          }}));
   TRY(give_help(context,
                 {.failure = "the remaining leaders are transferred by lame duck mode",
                  .give = [&] { return move_leaders(context); }}));

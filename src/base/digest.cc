@@ -4,11 +4,15 @@
 #include "base/files.h"
 
 #include <array>
+#include <ctime>
+#include <map>
+#include <mutex>
 
 #include <fmt/format.h>
 #define OPENSSL_SUPPRESS_DEPRECATED  // see sha256()
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <sys/stat.h>
 
 namespace base {
 
@@ -23,8 +27,28 @@ std::string sha256(std::string_view bytes) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
+// A binary is verified before each use, and that takes a tenth of a second. The kernel sets the time of
+// the last change, with a resolution of milliseconds. So a file that has rested for longer is read only once.
 Result<std::string> sha256_of_file(const std::filesystem::path& file) {
-  return sha256(TRY(read_file(file)));
+  const auto stamp_of_file = [&] {
+    struct stat status {};
+    if (::stat(file.c_str(), &status) != 0 || status.st_ctim.tv_sec + 2 > std::time(nullptr))
+      return std::string();
+    return fmt::format("{} {} {} {}.{}",
+                       status.st_dev,
+                       status.st_ino,
+                       status.st_size,
+                       status.st_ctim.tv_sec,
+                       status.st_ctim.tv_nsec);
+  };
+  static std::mutex mutex;
+  static std::map<std::string, std::string> digests;  // by stamp
+  const std::lock_guard lock(mutex);
+  const auto stamp = stamp_of_file();
+  if (const auto known = digests.find(stamp); known != digests.end()) return known->second;
+  auto digest = sha256(TRY(read_file(file)));
+  if (!stamp.empty() && stamp == stamp_of_file()) digests[stamp] = digest;
+  return digest;
 }
 
 std::string sha512_256(std::string_view bytes) {

@@ -36,6 +36,7 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
                                                const playbook::Steps& steps,
                                                const cluster::Snapshot& now,
                                                const cluster::Baseline& before) {
+  if (cluster::raft_groups(now).empty()) return {};
   auto facts = version_facts(plan, now, config::read_server_configs(plan));
   if (!facts.assets) return {};  // the verification reports that
   const auto baseline = before.find(cluster::kWholeCluster);

@@ -38,8 +38,10 @@ bool has_request(const nats::ConsumerDetail& consumer) {
 
 }  // namespace
 
-bool is_ordered_in_memory(const RaftGroupView& group) {
-  return is_ordered(group) && group.replicas.front().consumer->config.mem_storage;
+bool is_recreated_at_once(const RaftGroupView& group) {
+  if (!is_ordered(group)) return false;
+  const auto& config = group.replicas.front().consumer->config;
+  return config.mem_storage && config.max_deliver != 1;
 }
 
 std::string reader_key(const RaftGroupView& group) {

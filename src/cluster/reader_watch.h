@@ -61,9 +61,10 @@ struct ReaderPause {
   base::nanoseconds duration{};
 };
 
-// Returns whether this is the ordered consumer of nats.go or a library like it. It has one replica in memory,
-// and its client creates the next one as soon as it is deleted. Source: nats.go jetstream/ordered.go.
-bool is_ordered_in_memory(const RaftGroupView& group);
+// Returns whether this is an ordered consumer of nats.go, whose client creates the next one as soon as it is
+// deleted. That of nats.js waits for missed heartbeats then, and differs by `max_deliver: 1`.
+// Source: nats.go 1.54, jetstream/ordered.go; nats.js 3.4, consumer.js.
+bool is_recreated_at_once(const RaftGroupView& group);
 
 // Returns the key of the group without the serial number by which ordered consumers of one client differ.
 std::string reader_key(const RaftGroupView& group);

@@ -116,9 +116,8 @@ std::string what_readers_noticed(const run::ReaderReport& readers) {
     parts.push_back(fmt::format("longest pause of a reader: {} ({})",
                                 rounded(readers.longest_pause),
                                 readers.paused_consumer));
-  if (readers.reconnects > 0)
-    parts.push_back(base::count_of(static_cast<std::size_t>(readers.reconnects), "stall") +
-                    " ended by a reconnect");
+  if (!readers.disconnected.empty())
+    parts.push_back(base::count_of(readers.disconnected.size(), "stalled client") + " reconnected");
   return base::join(parts, "; ");
 }
 

@@ -21,7 +21,7 @@ std::string summary_text(const ProgressState& progress,
 // Returns the last line of that example; empty if the run had neither applications nor streams.
 std::string what_was_verified(const run::RunState& state, const run::Ending& ending);
 
-// Returns "longest pause of a reader: 3s (APP/ORDERS/DUR); 2 stalls ended by a reconnect". Readers that are
+// Returns "longest pause of a reader: 3s (APP/ORDERS/DUR); 2 stalled clients reconnected". Readers that are
 // still stalled come first. Empty if no reader has paused for a second.
 std::string what_readers_noticed(const run::ReaderReport& readers);
 

@@ -148,7 +148,7 @@ void map_fields(ApplicationCount& data, auto&& field) {
 void map_fields(ReaderReport& data, auto&& field) {
   field("paused_consumer", data.paused_consumer);
   field("longest_pause", data.longest_pause);
-  field("reconnects", data.reconnects);
+  field("disconnected", data.disconnected);
   field("stalled", data.stalled);
 }
 

@@ -203,7 +203,8 @@ struct ApplicationCount {
 struct ReaderReport {
   std::string paused_consumer = {};  // "APP/ORDERS/DUR"; empty: none has paused
   base::milliseconds longest_pause{};
-  std::int64_t reconnects = 0;  // of stalled clients, caused by natsctl
+  std::vector<std::string> disconnected =
+      {};  // the client of each stall that natsctl has tried to end
   std::vector<std::string> stalled =
       {};  // the consumers that still get no request or deliver nothing
 };

@@ -81,28 +81,35 @@ bool ReaderHelp::take_census(const cluster::Snapshot& now) {
 void ReaderHelp::disconnect_stalled_clients(const cluster::Snapshot& now) {
   auto* system = poller_.system();
   std::set<std::pair<std::string, std::uint64_t>> connections;
-  for (const auto& client : inboxes_.identify(watch_.lost_pulls())) {
+  const auto lost = watch_.lost_pulls();
+  const auto stalled = inboxes_.identify(lost);
+  if (!lost.empty())
+    base::log::debug("{} lost pull requests, as of {}; {} clients are identified",
+                     lost.size(),
+                     lost.front().consumer,
+                     stalled.size());
+  for (const auto& client : stalled) {
     if (!system || !may_act_()) return;
     const auto is_first = [&] {
       const std::lock_guard lock(mutex_);
-      return disconnected_.insert(client.inbox).second;
+      return helped_.insert(client.inbox).second;
     };
     if (!is_first() || !connections.emplace(client.node, client.cid).second) continue;
     const auto kicked = system->request_server(
         now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
     base::log::debug("{} has lost its pull request; disconnecting {} from {}: {}",
-                    client.consumer,
-                    client.name,
-                    client.node,
-                    kicked ? "done" : kicked.error().what);
+                     client.consumer,
+                     client.name,
+                     client.node,
+                     kicked ? "done" : kicked.error().what);
     const std::lock_guard lock(mutex_);
-    if (kicked) ++reconnects_;
+    if (kicked) disconnected_.push_back(client.name);
   }
 }
 
 void ReaderHelp::begin_step() {
   const std::lock_guard lock(mutex_);
-  disconnected_.clear();
+  helped_.clear();
 }
 
 bool ReaderHelp::is_settled() {
@@ -123,7 +130,7 @@ ReaderReport ReaderHelp::report() const {
       report.stalled.push_back(lost.consumer);
   }
   const std::lock_guard lock(mutex_);
-  report.reconnects = reconnects_;
+  report.disconnected = disconnected_;
   return report;
 }
 

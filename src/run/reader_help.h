@@ -53,9 +53,9 @@ class ReaderHelp {
   clients::InboxHistory inboxes_;  // belongs to the thread
 
   mutable std::mutex mutex_;
-  std::set<std::string> disconnected_;  // the inboxes of these clients, since the last step began
-  std::int64_t reconnects_ = 0;
-  std::jthread thread_;  // last, so that it ends first
+  std::set<std::string> helped_;  // the inboxes of these clients, since the last step began
+  std::vector<std::string> disconnected_;  // as in ReaderReport
+  std::jthread thread_;                    // last, so that it ends first
 };
 
 }  // namespace run

@@ -154,10 +154,7 @@ TEST_SUITE("e2e: rehearse") {
     upgrade.expect("accept 1 risk? [y/N/r] ");
     const auto asked = upgrade.output().size();
     upgrade.type("r\n");
-    support::eventually(
-        "it asks again",
-        [&] { return upgrade.output().find("[y/N/r]", asked) != std::string::npos; },
-        std::chrono::minutes(4));
+    upgrade.expect("[y/N/r]", asked);
     upgrade.type("n\n");
     CHECK(upgrade.wait() == 3);
     CHECK_MESSAGE(upgrade.output().find("The rehearsal has passed: the copy runs " +

@@ -22,6 +22,7 @@ struct Gate {
   playbook::Step step;
   cluster::Baseline before;
   std::stop_source stop;
+  std::optional<base::Time> last_change;
   std::vector<std::string> reported;
   std::function<std::string()> find_failure;
   std::function<bool(base::nanoseconds)> healthy = [](auto) { return true; };
@@ -32,12 +33,17 @@ struct Gate {
     step.gate = playbook::Gate{"node-healthy", {"healthz-ok"}, hold, within};
   }
 
-  gates::GateResult wait() {
-    gates::GateWaiter waiter(clock, [this] {
-      const bool good = healthy(clock.now() - started);
-      cluster.change("A", [&](auto& a) { a.healthy = good; });
-      return cluster.snapshot(clock.now());
-    });
+  gates::GateResult wait(bool has_earlier_samples = false) {
+    const auto samples_at = [this](base::Time time) {
+      cluster.change("A", [&](auto& a) { a.healthy = healthy(time - started); });
+      return cluster.snapshot(time);
+    };
+    gates::GateWaiter waiter(
+        clock,
+        [&] { return samples_at(clock.now()); },
+        [&](base::Time time) {
+          return has_earlier_samples ? samples_at(time) : cluster::Snapshot();
+        });
     return waiter.wait({.plan = plan,
                         .step = step,
                         .before = before,
@@ -48,7 +54,8 @@ struct Gate {
                               if (reported.empty() || reported.back() != now)
                                 reported.emplace_back(now);
                             },
-                        .find_failure = find_failure});
+                        .find_failure = find_failure,
+                        .last_change = last_change});
   }
 };
 
@@ -108,36 +115,23 @@ TEST_SUITE("gates: waiter") {
     CHECK(gate.wait().end == End::timed_out);
   }
 
-  TEST_CASE("samples taken at the previous gate count toward the stable period") {
-    support::FakeCluster cluster{{"A", "B"}};
-    support::FakeClock clock{support::FakeClock::Waits::jump};
-    const auto plan = cluster.plan();
-    const auto step = [](const std::string& id) {
-      playbook::Step made;
-      made.id = id;
-      made.node = id.substr(0, 1);
-      made.gate = playbook::Gate{"healthy", {"healthz-ok"}, 10s, 1min};
-      return made;
-    };
-    const auto first = step("A/restart-node");
-    const auto second = step("A/wait");
-    bool good = true;
-    gates::GateWaiter waiter(clock, [&] {
-      cluster.change("A", [&](auto& a) { a.healthy = good; });
-      return cluster.snapshot(clock.now());
-    });
-    const auto wait = [&](const playbook::Step& at, std::vector<const playbook::Step*> next) {
-      return waiter.wait({.plan = plan, .step = at, .before = {}, .next = std::move(next)}).took;
-    };
-    CHECK(wait(first, {&second}) == 10s);
-    CHECK(wait(second, {}) == 0s);
-    CHECK(wait(first, {&second}) == 10s);
-    clock.advance(plan.policy.gates.max_sample_age + 1ms);  // no samples in the meantime
-    CHECK(wait(second, {}) == 10s);
-    CHECK(wait(first, {&second}) == 10s);
-    good = false;
-    clock.advance(1s);
-    CHECK(wait(second, {}) == 1min);  // earlier samples do not count
+  TEST_CASE("samples from before the gate count toward its stable period") {
+    Gate gate(10s, 1min);
+    SUBCASE("all of them are good") {
+      CHECK(gate.wait(true).took == 0s);
+    }
+    SUBCASE("back to a bad one") {
+      gate.healthy = [](auto passed) { return passed != -4250ms; };
+      CHECK(gate.wait(true).took == 6s);
+    }
+    SUBCASE("back to the last change") {
+      gate.last_change = gate.started - 3s;
+      CHECK(gate.wait(true).took == 7s);
+    }
+    SUBCASE("not if the present one is bad") {
+      gate.healthy = [](auto passed) { return passed != 0s; };
+      CHECK(gate.wait(true).took == 10250ms);
+    }
   }
 
   TEST_CASE("a stop request ends the wait immediately") {

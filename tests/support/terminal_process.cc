@@ -56,13 +56,22 @@ const std::string& TerminalProcess::output() {
   return output_;
 }
 
-void TerminalProcess::expect(const std::string& text) {
-  const auto is_shown = [&] { return output().find(text) != std::string::npos; };
-  eventually(
-      "the terminal shows " + text,
-      [&] { return has_exited() || is_shown(); },
-      std::chrono::seconds(60));
-  if (!is_shown()) throw std::runtime_error("exited without '" + text + "':\n" + output_);
+void TerminalProcess::expect(const std::string& text, std::size_t from) {
+  constexpr auto kMaxSilence = std::chrono::minutes(3);
+  const auto is_shown = [&] { return output().find(text, from) != std::string::npos; };
+  const auto fail = [&](const std::string& cause) {
+    return std::runtime_error(cause + " without '" + text + "':\n" + output_);
+  };
+  while (!has_exited() && !is_shown()) {
+    const auto size = output_.size();
+    try {
+      eventually(
+          "it prints more", [&] { return has_exited() || output().size() > size; }, kMaxSilence);
+    } catch (const std::runtime_error&) {
+      throw fail("silent");
+    }
+  }
+  if (!is_shown()) throw fail("exited");
 }
 
 int TerminalProcess::wait() {

@@ -27,8 +27,9 @@ class TerminalProcess {
   // Returns all that the program has printed, without carriage returns.
   const std::string& output();
 
-  // Waits until the output contains the text. Throws if the program exits before that.
-  void expect(const std::string& text);
+  // Waits until the output contains the text, at `from` or later. Throws with the output if the program
+  // exits before that, or prints nothing for three minutes.
+  void expect(const std::string& text, std::size_t from = 0);
 
   // Waits for the exit code; 128 + the signal's number if the program was killed.
   int wait();

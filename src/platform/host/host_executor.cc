@@ -319,10 +319,7 @@ std::vector<std::string> HostExecutor::job_arguments(const std::string& verb,
 Result<Facts> HostExecutor::facts() {
   Verbs verbs = {job_arguments("facts")};
   if (is_looking() && node_.executor.container.empty() && !recall(node_.executor, verbs.front())) {
-    if (!staged_version_.empty()) {
-      verbs.push_back({"digest", program_file(staged_version_).string()});
-      verbs.push_back({"size", program_file(staged_version_).string()});
-    }
+    if (!staged_version_.empty()) verbs.push_back({"size", program_file(staged_version_).string()});
     if (!recorded_process_ || recorded_process_ != seen_process_)
       verbs.push_back({"found-context"});
   }
@@ -828,9 +825,14 @@ Error host_error(const std::string& host,
 
 Result<void> HostExecutor::stage(const plan::Release& release) {
   TRY(check_release_name(release.version));
-  if (!release.sha256.empty() && release.sha256 == staged_digest_ &&
-      TRY(run_script({"digest", program_file(release.version)})).value("sha256") == release.sha256)
-    return {};
+  if (!release.sha256.empty() && release.sha256 == staged_digest_) {
+    const auto file = program_file(release.version).string();
+    if ((!staged_stamp_.empty() &&
+         TRY(run_script({"size", file})).value("stamp") == staged_stamp_) ||
+        TRY(run_script({"digest", file})).value("sha256") == release.sha256)
+      return {};
+  }
+  staged_stamp_.clear();
   const auto before = TRY(facts());
   const auto running = before.running ? before.running->release : std::string();
   // The owner may have changed the unit's program to a staged release since the last run.
@@ -916,7 +918,10 @@ Result<void> HostExecutor::upload(const plan::Release& release, const std::strin
                         {"commit", part.string(), to.string(), sha256},
                         {"size", to.string()}},
                        command_options);
-    if (sent && !(*sent)[1].is_set("differs")) return {};
+    if (sent && !(*sent)[1].is_set("differs")) {
+      staged_stamp_ = sent->back().value("stamp");
+      return {};
+    }
     if (sent || sent.error().code == ErrorCode::timeout)
       continue;  // some of the data may have arrived
     if (sent.error().what.find("No space left") != std::string::npos) {

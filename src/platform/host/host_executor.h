@@ -129,6 +129,7 @@ class HostExecutor final : public Executor {
   ServerContext recorded_context_;                   // of that process
   std::optional<base::ProcessId> seen_process_;      // by the last facts()
   std::string staged_digest_;        // of the binary that stage() has completed last
+  std::string staged_stamp_;         // of its file, if this object has uploaded it
   std::string staged_version_;       // of that binary, until activate()
   bool has_partial_upload_ = false;  // by the last facts()
   std::string login_;                // the ID of natsctl's user on the host; empty until facts()

@@ -14,6 +14,7 @@
 # the byte 037 stands for a line end. Every verb can be repeated after an interruption at any point. Exit status: 0; with an error
 # message on stderr: 1 (failed), 2 (not found), 3 (refused) or 4 (needs root).
 set -u
+label=
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 LC_ALL=C
 export PATH LC_ALL
@@ -74,11 +75,11 @@ alive() { [ -n "$1" ] && [ -n "$2" ] && start_ticks "$1" >/dev/null && [ "$ticks
 # DIRECTORY... -> "PID INODE" for the sockets in these /proc/PID/fd. The name of an open file can imitate one, but has a slash.
 sockets_in() {
   # If a descriptor is closed concurrently, ls fails but still lists the others. With a second operand, it prints headings.
-  $root env QUOTING_STYLE=escape ls -ln /dev/null "$@" 2>/dev/null | awk '
+  $root env QUOTING_STYLE=escape ls -ln /dev/null "$@" 2>/dev/null | awk -v label="$label" '
     /^\/proc\/[0-9]+\/fd:$/ { split($0, at, "/") }
-    !/\// && $NF ~ /^socket:/ { gsub(/[^0-9]/, "", $NF); print at[3], $NF }'
+    !/\// && $NF ~ /^socket:/ { gsub(/[^0-9]/, "", $NF); print (label ? label : at[3]), $NF }'
 }
-sockets() { sockets_in "/proc/$1/fd" | sed "s/^[0-9]*/$2/"; } # PID NAME -> a line of the response for each
+sockets() { label=$2; sockets_in "/proc/$1/fd"; label=; } # PID NAME -> a line of the response for each
 target() { readlink "$1" 2>/dev/null || $root readlink "$1"; } # LINK
 program() { target "/proc/$1/exe"; }
 # [PREFIX]. The kernel lists the listeners first, and takes long for the connections, even if there are none.
@@ -438,8 +439,8 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     at=$1/releases/$3
     [ "$5" = "$3" ] || { [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; } || stage_package "$at" "$2" "$4"
     echo "version $(version_line "$1/releases/$3/nats-server")" ;;
-  size) # FILE -> its present size, to resume an upload
-    echo "bytes $(stat -c %s "$1" 2>/dev/null || echo 0)" ;;
+  size) # FILE -> its present size, to resume an upload, and a stamp that changes with the file
+    stat -c "bytes %s${newline}stamp %d:%i:%s:%z" "$1" 2>/dev/null || echo "bytes 0" ;;
   digest) # FILE
     [ -e "$1" ] && echo "sha256 $(digest_of "$1")"
     [ -e "${1%/*}/package.deb" ] && echo "packaged yes"

@@ -65,7 +65,7 @@ enter() { # DIRECTORY: makes it the working directory, and locks it
     exit 4
   fi
   # The directory may have been removed since it was found, and then anybody can use its name.
-  [ "$PWD" = "$(cd -P /var/tmp && pwd)/${1##*/}" ] && [ -n "$(trusted . -maxdepth 0)" ] || exit 6
+  [ "${PWD##*/}" = "${1##*/}" ] && [ .. -ef /var/tmp ] && [ -n "$(trusted . -maxdepth 0)" ] || exit 6
   command -v flock >/dev/null || fail "flock not found; install util-linux"
   exec 9<.
   flock 9 || exit 1

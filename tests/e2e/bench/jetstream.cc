@@ -34,7 +34,16 @@ constexpr auto kFailed = [](const Run& run) { return run.load.failed_publishes; 
 constexpr auto kUnacknowledged = [](const Run& run) { return run.load.unacknowledged; };
 constexpr auto kLibnatsPause = [](const Run& run) { return run.load.libnats_pause; };
 constexpr auto kJsPause = [](const Run& run) { return run.load.js_pause; };
-constexpr auto kPause = [](const Run& run) { return std::max(kLibnatsPause(run), kJsPause(run)); };
+constexpr auto kOrderedPause = [](const Run& run) { return run.load.ordered_pause; };
+constexpr auto kWatcherPause = [](const Run& run) { return run.load.watcher_pause; };
+constexpr auto kMirrorPause = [](const Run& run) { return run.load.mirror_pause; };
+constexpr auto kPause = [](const Run& run) {
+  return std::max({kLibnatsPause(run),
+                   kJsPause(run),
+                   kOrderedPause(run),
+                   kWatcherPause(run),
+                   kMirrorPause(run)});
+};
 constexpr auto kCpu = [](const Run& run) { return run.cpu.total; };
 constexpr auto kMonitoring = [](const Run& run) {
   return run.cpu.monitoring / (run.cpu.total - run.cpu.monitoring);
@@ -70,24 +79,28 @@ std::string table_of(const Method& manual, const Method& natsctl) {
   std::string text =
       "| method | seconds | in each run | forecast | failed publishes | seconds without "
       "acknowledgments | in each run "
-      "| longest pause, libnats | longest pause, nats.js | CPU seconds of the servers | added by "
+      "| longest pause, libnats | longest pause, nats.js | ordered | KV watcher | mirror | CPU "
+      "seconds of the servers | added by "
       "monitoring |\n"
-      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
+      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
   for (const auto* method : {&manual, &natsctl}) {
     const bool is_manual = method == &manual;
-    text +=
-        fmt::format("| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} |\n",
-                    method->name,
-                    method->with_ratio(kSeconds, manual),
-                    fmt::join(method->sorted(kSeconds), ", "),
-                    is_manual ? "" : fmt::format("{:.0f}", method->median(kForecast)),
-                    method->median(kFailed),
-                    method->with_ratio(kUnacknowledged, manual, 1),
-                    fmt::join(method->sorted(kUnacknowledged), ", "),
-                    method->with_ratio(kLibnatsPause, manual, 1),
-                    method->with_ratio(kJsPause, manual, 1),
-                    method->with_ratio(kCpu, manual, 1),
-                    is_manual ? "" : fmt::format("{:.1f} %", 100 * method->median(kMonitoring)));
+    text += fmt::format(
+        "| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} | {} | {} | {} |\n",
+        method->name,
+        method->with_ratio(kSeconds, manual),
+        fmt::join(method->sorted(kSeconds), ", "),
+        is_manual ? "" : fmt::format("{:.0f}", method->median(kForecast)),
+        method->median(kFailed),
+        method->with_ratio(kUnacknowledged, manual, 1),
+        fmt::join(method->sorted(kUnacknowledged), ", "),
+        method->with_ratio(kLibnatsPause, manual, 1),
+        method->with_ratio(kJsPause, manual, 1),
+        method->with_ratio(kOrderedPause, manual, 1),
+        method->with_ratio(kWatcherPause, manual, 1),
+        method->with_ratio(kMirrorPause, manual, 1),
+        method->with_ratio(kCpu, manual, 1),
+        is_manual ? "" : fmt::format("{:.1f} %", 100 * method->median(kMonitoring)));
   }
   return text;
 }

@@ -66,6 +66,12 @@ void create_streams(const StreamShape& shape, const std::vector<std::string>& se
   JetStreamClient client(servers);
   for (int i = 0; i < kStreams; ++i)
     client.make_stream(stream_name(i), 3);
+  client.make_stream(
+      "KV_settings",
+      3,
+      R"({"subjects":["$KV.settings.>"],"max_msgs_per_subject":1,"discard":"new","allow_rollup_hdrs":true,"deny_delete":true})");
+  client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"S2"}})");
+  client.make_consumer("COPY", "js");
   const auto filler = connect(servers.front(), "filler");
   const std::string bulk(kBulkMessageSize, 'x');
   in_parallel(static_cast<int>(shape.stored / kBulkMessageSize), 8, [&](int) {
@@ -129,6 +135,44 @@ class PullSubscription {
   natsSubscription* subscription_ = nullptr;
 };
 
+// Likewise, for the bucket "settings". It updates a key itself, and waits until it sees an update.
+class KeyWatcher {
+ public:
+  explicit KeyWatcher(const std::string& server) {
+    if (natsConnection_ConnectTo(&connection_, server.c_str()) != NATS_OK ||
+        natsConnection_JetStream(&jetstream_, connection_, nullptr) != NATS_OK ||
+        js_KeyValue(&bucket_, jetstream_, "settings") != NATS_OK ||
+        kvStore_WatchAll(&watcher_, bucket_, nullptr) != NATS_OK)
+      throw std::runtime_error("cannot watch the bucket");
+  }
+
+  ~KeyWatcher() {
+    kvWatcher_Destroy(watcher_);
+    kvStore_Destroy(bucket_);
+    jsCtx_Destroy(jetstream_);
+    natsConnection_Destroy(connection_);
+  }
+
+  KeyWatcher(const KeyWatcher&) = delete;
+  KeyWatcher& operator=(const KeyWatcher&) = delete;
+
+  bool sees_update() {
+    constexpr std::int64_t kTimeoutMs = 200;
+    natsConnection_PublishString(connection_, "$KV.settings.key", "value");
+    kvEntry* entry = nullptr;
+    const bool has_entry =
+        kvWatcher_Next(&entry, watcher_, kTimeoutMs) == NATS_OK && entry != nullptr;
+    kvEntry_Destroy(entry);
+    return has_entry;
+  }
+
+ private:
+  natsConnection* connection_ = nullptr;
+  jsCtx* jetstream_ = nullptr;
+  kvStore* bucket_ = nullptr;
+  kvWatcher* watcher_ = nullptr;
+};
+
 }  // namespace
 
 StreamLoad::StreamLoad(const StreamShape& shape, const std::vector<std::string>& servers) {
@@ -143,9 +187,11 @@ StreamLoad::StreamLoad(const StreamShape& shape, const std::vector<std::string>&
     consumers_.emplace_back(
         [this, server, stream](const std::stop_token& stop) { consume(stop, server, stream); });
   }
+  consumers_.emplace_back(
+      [this, server = servers.front()](const std::stop_token& stop) { watch(stop, server); });
   js_consumers_.emplace(
-      "consume.mjs", fmt::format("{}", fmt::join(servers, ",")), "S0:js S1:js S2:js");
-  support::eventually("the consumers receive messages", [&] { return consuming_ == kStreams; });
+      "consume.mjs", fmt::format("{}", fmt::join(servers, ",")), "S0:js S1:js S2:js S1: COPY:js");
+  support::eventually("the consumers receive messages", [&] { return consuming_ == kStreams + 1; });
   const std::lock_guard lock(mutex_);
   result_ = {};
 }
@@ -183,11 +229,26 @@ void StreamLoad::consume(const std::stop_token& stop,
   }
 }
 
+void StreamLoad::watch(const std::stop_token& stop, const std::string& server) {
+  KeyWatcher watcher(server);
+  ++consuming_;
+  for (auto received = Clock::now(); !stop.stop_requested(); received = Clock::now()) {
+    do {
+      std::this_thread::sleep_for(5 * kPublishInterval);
+    } while (!watcher.sees_update() && Clock::now() - received < kMaxPause);
+    const std::lock_guard lock(mutex_);
+    result_.watcher_pause = std::max(result_.watcher_pause, seconds_since(received));
+  }
+}
+
 StreamLoadResult StreamLoad::finish() {
-  const auto js_pause = js_consumers_->finish()["pause"].real();
+  const auto total = js_consumers_->finish();
+  const auto pause = [&](std::size_t reader) { return total["pauses"].items().at(reader).real(); };
   consumers_.clear();
   publishers_.clear();
-  result_.js_pause = js_pause;
+  result_.js_pause = std::max({pause(0), pause(1), pause(2)});
+  result_.ordered_pause = pause(3);
+  result_.mirror_pause = pause(4);
   return result_;
 }
 

@@ -26,10 +26,14 @@ struct StreamLoadResult {
   double unacknowledged = 0;  // the sum of all publishers
   double libnats_pause = 0;   // the longest time between two messages of a consumer
   double js_pause = 0;
+  double ordered_pause = 0;
+  double watcher_pause = 0;
+  double mirror_pause = 0;
 };
 
 // Three streams with three replicas and their durable consumers. Each stream has a publisher, a pull
-// consumer on libnats and one on nats.js. The other consumers are idle.
+// consumer on libnats and one on nats.js. The other consumers are idle. There are also an ordered consumer
+// and a reader of a mirror on nats.js, and the watcher of a key-value bucket on libnats.
 class StreamLoad {
  public:
   // Creates them, and returns when messages flow. Throws if that fails.
@@ -41,6 +45,8 @@ class StreamLoad {
  private:
   void publish(const std::stop_token& stop, const std::string& server, const std::string& subject);
   void consume(const std::stop_token& stop, const std::string& server, const std::string& stream);
+
+  void watch(const std::stop_token& stop, const std::string& server);
 
   std::mutex mutex_;
   StreamLoadResult result_;  // protected by mutex_

@@ -1,15 +1,15 @@
-// consume.mjs SERVERS STREAM:CONSUMER...: one connection for each pull consumer, with the library's defaults. They start
-// on the servers in turn. Prints {"event":"ready"} when all have received a message.
+// consume.mjs SERVERS STREAM:CONSUMER...: one connection for each pull consumer, with the library's defaults. Without a
+// CONSUMER, it is an ordered one. They start on the servers in turn. Prints {"event":"ready"} when all have received a message.
 //
 // When its standard input ends, it waits until all have received another one, and prints the longest time between two
-// messages of a consumer: {"event":"total","pause":31.2}, in seconds.
+// messages of each consumer: {"event":"total","pauses":[31.2,0.3]}, in seconds.
 import { jetstream } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 
 const [serverList, ...names] = process.argv.slice(2);
 const servers = serverList.split(",");
 const received = names.map(() => 0);
-let pause = 0;
+const pauses = names.map(() => 0);
 
 async function allReceive() {
   const start = performance.now();
@@ -21,13 +21,15 @@ async function allReceive() {
 
 for (const [index, name] of names.entries()) {
   const connection = await connect({ servers: servers[index % servers.length], name: "js-worker" });
-  const consumer = await jetstream(connection).consumers.get(...name.split(":"));
+  const [stream, durable] = name.split(":");
+  const ordered = { filter_subjects: `${stream}.live`, deliver_policy: "new" };
+  const consumer = await jetstream(connection).consumers.get(stream, durable || ordered);
   await consumer.consume({
     callback: (message) => {
       const now = performance.now();
-      if (received[index] > 0) pause = Math.max(pause, now - received[index]);
+      if (received[index] > 0) pauses[index] = Math.max(pauses[index], (now - received[index]) / 1000);
       received[index] = now;
-      message.ack();
+      if (durable) message.ack();
     },
   });
 }
@@ -37,6 +39,6 @@ console.log(JSON.stringify({ event: "ready" }));
 process.stdin.resume();
 process.stdin.on("end", async () => {
   await allReceive();
-  console.log(JSON.stringify({ event: "total", pause: pause / 1000 }));
+  console.log(JSON.stringify({ event: "total", pauses }));
   process.exit(0);
 });
