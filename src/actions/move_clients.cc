@@ -11,64 +11,82 @@
 #include <map>
 
 // move-clients: moves the clients of a member while its server still runs. Lame duck mode closes
-// those that remain. The ordered consumers of nats.go follow, since a reconnect creates them anew.
+// those that remain. Ordered consumers follow, since a reconnect may create them anew.
 namespace actions {
 
 namespace {
 
 using base::Result;
 
-// Returns the ordered consumers of nats.go at which a client waits, by cluster::reader_key().
+// Returns the ordered consumers at which a client waits, by cluster::reader_key().
 std::map<std::string, const cluster::RaftGroupView*> ordered_consumers(
     const cluster::RaftGroups& groups) {
   std::map<std::string, const cluster::RaftGroupView*> found;
   for (const auto& [key, group] : groups) {
-    if (cluster::is_recreated_at_once(group) && group.replicas.front().consumer->num_waiting > 0)
+    if (cluster::is_ordered(group) && group.replicas.front().consumer->num_waiting > 0)
       found[cluster::reader_key(group)] = &group;
   }
   return found;
 }
 
-// The client would miss its consumer only after 10 to 30 s. If it is deleted, the client creates the next
-// one at once, on any server of the stream. Scaling it to move it fails (seen with 2.12.15).
-Result<Failures> recreate_ordered_consumers(Context& context) {
-  constexpr int kMaxRounds = 8;
+// Other streams remove a message that has been delivered, so that a successor would miss it.
+bool must_move(const cluster::RaftGroupView& consumer,
+               const cluster::RaftGroups& groups,
+               const std::string& node) {
+  return consumer.replica_on(node) && groups.at(consumer.stream_key()).replicas.size() > 1 &&
+         consumer.replicas.front().stream->config.retention == "limits";
+}
+
+// Returns a snapshot with their successors, as far as these have come within a second.
+Result<cluster::Snapshot> wait_for_successors(const Context& context, const Groups& restarted) {
   const base::Wait wait{
       "waiting for ordered consumers", std::chrono::seconds(1), std::chrono::milliseconds(50)};
+  cluster::Snapshot now;
+  TRY(context.wait_until(wait, [&] {
+    context.poller.renew_jetstream();
+    now = context.poller.poll_now();
+    const auto groups = cluster::raft_groups(now);
+    const auto successors = ordered_consumers(groups);
+    return std::ranges::all_of(restarted, [&](const auto* group) {
+      const auto next = successors.find(cluster::reader_key(*group));
+      return next != successors.end() && next->second->consumer != group->consumer;
+    });
+  }));
+  return now;
+}
+
+// Such a consumer ends with its server, and its client would notice that only after 10 to 30 s. The servers
+// choose the place of its successor at random. Scaling it to move it fails (seen with 2.12.15).
+Result<Failures> move_ordered_consumers(Context& context) {
+  constexpr int kMaxRounds = 8;
   cluster::StreamAccess access(context.plan, context.poller);
   auto now = context.poller.latest();
   if (!ordered_consumers(cluster::raft_groups(now)).empty()) now = context.poller.poll_now();
+  GroupKeys tried;
+  GroupKeys tried_readers;
   for (int round = 0; round < kMaxRounds; ++round) {
     const auto groups = cluster::raft_groups(now);
-    Groups deleted;
+    Groups moved;
     for (const auto& [key, group] : ordered_consumers(groups)) {
-      if (group->replica_on(context.step.node) &&
-          groups.at(group->stream_key()).replicas.size() > 1 && access.check(*group))
-        deleted.push_back(group);
+      // A client that has got no message yet would begin elsewhere in the stream.
+      const bool has_cursor = round > 0
+                                  ? tried_readers.contains(key)
+                                  : group->replicas.front().consumer->delivered.consumer_seq > 0;
+      if (has_cursor && must_move(*group, groups, context.step.node) && access.check(*group) &&
+          tried.insert(group->key()).second)
+        moved.push_back(group);
     }
-    if (deleted.empty()) break;
-    TRY(for_each_group(
-        context,
-        "moving ordered consumers",
-        deleted,
-        Concurrency::requests,
-        [&](const auto& group) -> Result<void> {
-          static_cast<void>(
-              TRY(access.api(group))->request(group, "DELETE"));  // its client may have done that
-          return {};
-        }));
-    cluster::Snapshot later;
-    TRY(context.wait_until(wait, [&] {
-      context.poller.renew_jetstream();
-      later = context.poller.poll_now();
-      const auto later_groups = cluster::raft_groups(later);
-      const auto successors = ordered_consumers(later_groups);
-      return std::ranges::all_of(deleted, [&](const auto* group) {
-        return !later_groups.contains(group->key()) &&
-               successors.contains(cluster::reader_key(*group));
-      });
-    }));
-    now = std::move(later);
+    if (moved.empty()) break;
+    for (const auto* group : moved)
+      tried_readers.insert(cluster::reader_key(*group));
+    TRY(for_each_group(context,
+                       "moving ordered consumers",
+                       moved,
+                       Concurrency::requests,
+                       [&](const auto& group) -> Result<void> {
+                         return TRY(access.api(group))->restart_ordered(group);
+                       }));
+    now = TRY(wait_for_successors(context, moved));
   }
   return Failures();
 }
@@ -81,7 +99,7 @@ Result<void> move_before_restart(Context& context) {
   if (!server || is_in_lame_duck_mode(*server, *node)) return {};
   TRY(move_clients_away(context, *node));
   return give_help(context, {.failure = "ordered consumers end with the server", .give = [&] {
-                               return recreate_ordered_consumers(context);
+                               return move_ordered_consumers(context);
                              }});
 }
 

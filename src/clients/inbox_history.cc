@@ -132,7 +132,10 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
       continue;
     }
     in_period = anchor.messages - point.messages;
-    if (!is_between(in_period, anchor.least - point.most, anchor.most - point.least)) return false;
+    const auto unobserved =
+        static_cast<std::int64_t>(deliveries.unobserved_since(times_[census - first_].first));
+    if (!is_between(in_period, anchor.least - point.most, anchor.most - point.least + unobserved))
+      return false;
   }
   return std::cmp_greater_equal(compared + in_period, cluster::ReaderWatch::kMinDeliveries);
 }

@@ -25,23 +25,17 @@ std::size_t find_serial(const std::string& name) {
              : std::string::npos;
 }
 
-bool is_ordered(const RaftGroupView& group) {
-  const auto* consumer = group.replicas.front().consumer;
-  return group.is_ephemeral() && consumer->config.ack_policy == "none" &&
-         consumer->config.num_replicas == 1 && consumer->config.deliver_subject.empty() &&
-         find_serial(group.consumer) != std::string::npos;
-}
-
 bool has_request(const nats::ConsumerDetail& consumer) {
   return consumer.num_waiting > 0 || consumer.push_bound;
 }
 
 }  // namespace
 
-bool is_recreated_at_once(const RaftGroupView& group) {
-  if (!is_ordered(group)) return false;
+bool is_ordered(const RaftGroupView& group) {
+  if (!group.is_ephemeral()) return false;
   const auto& config = group.replicas.front().consumer->config;
-  return config.mem_storage && config.max_deliver != 1;
+  return config.ack_policy == "none" && config.num_replicas == 1 && config.mem_storage &&
+         config.deliver_subject.empty() && find_serial(group.consumer) != std::string::npos;
 }
 
 std::string reader_key(const RaftGroupView& group) {
@@ -68,6 +62,19 @@ std::optional<std::uint64_t> Deliveries::at_least(base::Time time) const {
 std::optional<std::uint64_t> Deliveries::at_most(base::Time time) const {
   const auto at = std::ranges::lower_bound(levels_, time, {}, &Level::kept_until);
   return at == levels_.end() ? std::nullopt : std::optional(at->total);
+}
+
+void Deliveries::note_restart() {
+  constexpr double kSecondsBetweenSamples = 2;  // with a margin
+  if (!levels_.empty())
+    levels_.back().unobserved = static_cast<std::uint64_t>(per_second() * kSecondsBetweenSamples);
+}
+
+std::uint64_t Deliveries::unobserved_since(base::Time time) const {
+  std::uint64_t count = 0;
+  for (const auto& level : levels_)
+    count += level.kept_until >= time ? level.unobserved : 0;
+  return count;
 }
 
 std::uint64_t Deliveries::in_window() const {
@@ -106,8 +113,10 @@ std::uint64_t ReaderWatch::count_deliveries(Reader& reader,
   const auto sequence = leader.consumer->delivered.consumer_seq;
   if (reader.name.empty()) reader.sequence = sequence;
   const bool is_successor = !reader.name.empty() && reader.name != group.consumer;
-  if (is_successor || (sequence < reader.sequence && group.storage() == Storage::one_memory))
+  if (is_successor || (sequence < reader.sequence && group.storage() == Storage::one_memory)) {
     reader.sequence = 0;
+    reader.deliveries.note_restart();
+  }
   reader.name = group.consumer;
   const auto count = sequence - std::min(sequence, reader.sequence);
   reader.sequence += count;

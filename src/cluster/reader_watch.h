@@ -36,6 +36,11 @@ class Deliveries {
   std::optional<std::uint64_t> at_least(base::Time time) const;
   std::optional<std::uint64_t> at_most(base::Time time) const;
 
+  // A consumer in memory forgets its count with its server. These note that, and return how many
+  // deliveries after that time may be missing from the totals for this reason.
+  void note_restart();
+  std::uint64_t unobserved_since(base::Time time) const;
+
   std::uint64_t in_window() const;
   double per_second() const;
 
@@ -44,6 +49,7 @@ class Deliveries {
     std::uint64_t total = 0;
     base::Time reached_by;
     base::Time kept_until;
+    std::uint64_t unobserved = 0;  // after it
   };
 
   std::deque<Level> levels_;
@@ -61,10 +67,10 @@ struct ReaderPause {
   base::nanoseconds duration{};
 };
 
-// Returns whether this is an ordered consumer of nats.go, whose client creates the next one as soon as it is
-// deleted. That of nats.js waits for missed heartbeats then, and differs by `max_deliver: 1`.
-// Source: nats.go 1.54, jetstream/ordered.go; nats.js 3.4, consumer.js.
-bool is_recreated_at_once(const RaftGroupView& group);
+// Returns whether this is the ordered pull consumer of a client library. It has one replica in memory and no
+// acknowledgments. If it misses a message, its client continues with a new one, from the last message that
+// it has got. Source: ADR-17; nats.go 1.54, jetstream/ordered.go; nats.js 3.4, consumer.js.
+bool is_ordered(const RaftGroupView& group);
 
 // Returns the key of the group without the serial number by which ordered consumers of one client differ.
 std::string reader_key(const RaftGroupView& group);

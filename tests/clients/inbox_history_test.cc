@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-using Names = std::set<std::string>;
+using ClientNames = std::set<std::string>;
 
 // A client with one subscription, which gets so many messages in each half second.
 struct Subscribing {
@@ -33,7 +33,7 @@ struct Pulling {
   cluster::ReaderWatch watch;
   clients::InboxHistory history;
   std::vector<Subscribing> subscribers = {{"worker"}};
-  Names stalled;  // subscribers
+  ClientNames stalled;  // subscribers
   bool delivers = true;
   bool has_pending = true;
   bool is_asked = true;
@@ -75,15 +75,15 @@ struct Pulling {
     }
   }
 
-  void lose_requests(Names silent = {"worker"}) {
+  void lose_requests(ClientNames silent = {"worker"}) {
     for (auto& consumer : consumers())
       consumer.leader = "D";
     delivers = is_asked = false;
     stalled = std::move(silent);
   }
 
-  Names identified() const {
-    Names names;
+  ClientNames identified() const {
+    ClientNames names;
     for (const auto& client : history.identify(watch.lost_pulls()))
       names.insert(subscribers.at(client.cid).name);
     return names;
@@ -112,7 +112,7 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(identified().empty());
     CHECK(watch.is_unsettled(clock.now()));
     pass(1s);
-    CHECK(identified() == Names{"worker"});
+    CHECK(identified() == ClientNames{"worker"});
     delivers = is_asked = true;
     pass(500ms);
     CHECK(watch.lost_pulls().empty());
@@ -123,7 +123,7 @@ TEST_SUITE("clients: stalled readers") {
 
   TEST_CASE_FIXTURE(Pulling, "clients with equal rates are identified only if all have stalled") {
     subscribers.push_back({"twin"});
-    Names expected;
+    ClientNames expected;
     SUBCASE("the other one only follows the worker") {}
     SUBCASE("each has a consumer") {
       consumers().push_back({.name = "TWIN"});
@@ -140,7 +140,7 @@ TEST_SUITE("clients: stalled readers") {
     pass(10s);
     lose_requests({"one", "two"});
     pass(3s);
-    CHECK(identified() == Names{"one", "two"});
+    CHECK(identified() == ClientNames{"one", "two"});
   }
 
   TEST_CASE_FIXTURE(Pulling, "a subscription may fit by chance if the client is out of sight") {
