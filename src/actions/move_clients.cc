@@ -18,18 +18,18 @@ namespace {
 
 using base::Result;
 
-// Returns the ordered consumers at which a client waits, by cluster::reader_key().
+// Returns the ordered consumers of nats.go at which a client waits, by cluster::reader_key().
 std::map<std::string, const cluster::RaftGroupView*> ordered_consumers(
     const cluster::RaftGroups& groups) {
   std::map<std::string, const cluster::RaftGroupView*> found;
   for (const auto& [key, group] : groups) {
-    if (cluster::is_ordered(group) && group.replicas.front().consumer->num_waiting > 0)
+    if (cluster::is_recreated_at_once(group) && group.replicas.front().consumer->num_waiting > 0)
       found[cluster::reader_key(group)] = &group;
   }
   return found;
 }
 
-// Other streams remove a message that has been delivered, so that a successor would miss it.
+// Other streams remove the messages for which no consumer waits, so that a successor would miss some.
 bool must_move(const cluster::RaftGroupView& consumer,
                const cluster::RaftGroups& groups,
                const std::string& node) {
@@ -84,7 +84,9 @@ Result<Failures> move_ordered_consumers(Context& context) {
                        moved,
                        Concurrency::requests,
                        [&](const auto& group) -> Result<void> {
-                         return TRY(access.api(group))->restart_ordered(group);
+                         // Its client may have been faster.
+                         static_cast<void>(TRY(access.api(group))->request(group, "DELETE"));
+                         return {};
                        }));
     now = TRY(wait_for_successors(context, moved));
   }

@@ -24,8 +24,15 @@ bool is_between(std::int64_t count, std::int64_t least, std::int64_t most) {
 struct Subscriber {
   const std::string* node;
   const nats::ConnInfo* client;
-  std::int64_t messages;
+  const nats::SubInfo* subscription;
 };
+
+// nats.js appends the serial number of an ordered consumer to its inbox.
+std::string lasting_part(const nats::ConnInfo& client, const std::string& subject) {
+  const auto at = subject.find_last_not_of("0123456789");
+  const bool has_serial = client.lang == "nats.js" && at != std::string::npos && subject[at] == '.';
+  return has_serial ? subject.substr(0, at) : subject;
+}
 
 // Returns the subscribers by account and subject.
 auto subscribers_in(const Census& census) {
@@ -37,8 +44,9 @@ auto subscribers_in(const Census& census) {
         if (!subscription.qgroup.empty() ||
             (census.misses_clients && !subscription.subject.starts_with("_INBOX")))
           continue;
-        found[{client.account.empty() ? "$G" : client.account, subscription.subject}].push_back(
-            {&node, &client, subscription.msgs});
+        found[{client.account.empty() ? "$G" : client.account,
+               lasting_part(client, subscription.subject)}]
+            .push_back({&node, &client, &subscription});
       }
     }
   }
@@ -67,13 +75,16 @@ void InboxHistory::add(const Census& census) {
     const Connection connection(*one.node, one.client->cid);
     const auto* last = inbox.at(number);
     if (!last || last->connection != connection) inbox.client = cluster::instance_name(*one.client);
-    if (!last || last->connection != connection || last->messages != one.messages)
-      inbox.counts.push_back({number, connection, one.messages});
+    const auto& subscription = *one.subscription;
+    if (!last || last->connection != connection || last->sid != subscription.sid ||
+        last->messages != subscription.msgs)
+      inbox.counts.push_back({number, connection, subscription.sid, subscription.msgs});
     present.insert(&inbox);
   }
   for (auto& [account, inboxes] : inboxes_) {
     for (auto& [subject, inbox] : inboxes) {
-      if (!present.contains(&inbox) && inbox.at(number)) inbox.counts.push_back({number, {}, 0});
+      if (!present.contains(&inbox) && inbox.at(number))
+        inbox.counts.push_back({number, {}, {}, 0});
       while (inbox.counts.size() > 1 && inbox.counts[1].census <= first_)
         inbox.counts.pop_front();
     }
@@ -101,10 +112,10 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
   return silent;
 }
 
-// Goes back in time. `anchor` is the last census of a period in which no inbox has changed its connection.
+// Goes back in time. `anchor` is the last census of a period in which no inbox has subscribed anew.
 bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliveries) const {
   struct Point {
-    std::vector<Connection> connections = {};
+    std::vector<std::pair<Connection, std::string>> subscriptions = {};
     std::int64_t messages = 0;
     std::int64_t least = 0;  // deliveries
     std::int64_t most = 0;
@@ -122,11 +133,11 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
     for (const auto* inbox : inboxes) {
       const auto* count = inbox->at(census);
       if (!count) break;
-      point.connections.push_back(count->connection);
+      point.subscriptions.emplace_back(count->connection, count->sid);
       point.messages += count->messages;
     }
-    if (point.connections.size() < inboxes.size()) continue;
-    if (point.connections != anchor.connections) {
+    if (point.subscriptions.size() < inboxes.size()) continue;
+    if (point.subscriptions != anchor.subscriptions) {
       anchor = std::move(point);
       compared += std::exchange(in_period, 0);
       continue;
@@ -173,8 +184,12 @@ std::vector<StalledClient> InboxHistory::identify(
     if (std::ssize(connections) > consumers) continue;
     for (const auto* inbox : fitting[i].empty() ? find_sharing(lost[i], fitting) : fitting[i]) {
       const auto& connection = inbox->counts.back().connection;
-      stalled.push_back(
-          {connection.first, connection.second, inbox->client, inbox->subject, lost[i].consumer});
+      stalled.push_back({connection.first,
+                         connection.second,
+                         inbox->client,
+                         inbox->subject,
+                         lost[i].consumer,
+                         lost[i].since});
     }
   }
   return stalled;

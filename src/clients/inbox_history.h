@@ -39,6 +39,7 @@ struct StalledClient {
   std::string name;      // cluster::instance_name()
   std::string inbox;     // stays the same when it reconnects
   std::string consumer;  // one that fits
+  base::Time since;      // LostPull::since of that consumer
 };
 
 // Not thread-safe.
@@ -55,6 +56,7 @@ class InboxHistory {
   struct Count {
     std::size_t census = 0;  // it holds from this one on
     Connection connection;
+    std::string sid;  // of the subscription
     std::int64_t messages = 0;
   };
 

@@ -149,18 +149,6 @@ Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::stri
   return {};
 }
 
-// Neither response matters: the client may have been faster.
-Result<void> JetStreamApi::restart_ordered(const RaftGroupView& consumer) {
-  constexpr base::nanoseconds kExpires = std::chrono::milliseconds(500);
-  auto* connection = TRY(connection_to(consumer.account));
-  const bool needs_gap = consumer.replicas.front().consumer->config.max_deliver == 1;
-  static_cast<void>(connection->request(
-      api_subject(consumer, needs_gap ? "MSG.NEXT" : "DELETE"),
-      needs_gap ? Json::object({{"batch", 1}, {"expires", kExpires.count()}}).dump() : "",
-      2 * kExpires));
-  return {};
-}
-
 // A replica ignores a consumer sequence below its own floor, and otherwise uses the one that it has
 // recorded for the message. Source: nats-server server/filestore.go, UpdateAcks.
 Result<void> JetStreamApi::repeat_acknowledgments(const RaftGroupView& consumer,

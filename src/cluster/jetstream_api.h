@@ -60,12 +60,6 @@ class JetStreamApi {
                                             std::uint64_t first,
                                             const nats::SequencePair& floor);
 
-  // Makes the client of an ordered consumer (reader_watch.h) continue with a new one, on any server of the
-  // stream. That of nats.go does so if it is deleted. That of nats.js, which has `max_deliver: 1`, would wait for
-  // missed heartbeats then. So this pulls its next message and discards it, if one comes within half a second.
-  // The client sees the gap, and gets that message from the new consumer.
-  base::Result<void> restart_ordered(const RaftGroupView& consumer);
-
   // Returns all streams that the meta group has assigned, whether or not a server runs them.
   base::Result<std::vector<std::string>> stream_names(const std::string& account);
 

@@ -2,6 +2,7 @@
 #include "cluster/reader_watch.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -25,17 +26,38 @@ std::size_t find_serial(const std::string& name) {
              : std::string::npos;
 }
 
+std::uint64_t serial_of(const std::string& name) {
+  return std::strtoull(name.c_str() + find_serial(name) + 1, nullptr, 10);
+}
+
+// Source: ADR-17.
+bool is_ordered(const RaftGroupView& group) {
+  if (!group.is_ephemeral()) return false;
+  const auto& config = group.replicas.front().consumer->config;
+  return config.ack_policy == "none" && config.num_replicas == 1 && config.mem_storage &&
+         config.deliver_subject.empty() && find_serial(group.consumer) != std::string::npos;
+}
+
+bool is_of_nats_js(const RaftGroupView& ordered) {
+  return ordered.replicas.front().consumer->config.max_deliver == 1;
+}
+
+// When nats.js replaces an ordered consumer, it still counts the request to the old one. It asks only for the
+// rest of its 100 messages, and never again unless that is a quarter of them. Seen with nats.js 3.4.
+bool may_stop_asking(const RaftGroupView& group) {
+  constexpr std::uint64_t kMessagesUntilNextRequest = 25;
+  return is_ordered(group) && is_of_nats_js(group) && serial_of(group.consumer) > 1 &&
+         group.replicas.front().consumer->delivered.consumer_seq < kMessagesUntilNextRequest;
+}
+
 bool has_request(const nats::ConsumerDetail& consumer) {
   return consumer.num_waiting > 0 || consumer.push_bound;
 }
 
 }  // namespace
 
-bool is_ordered(const RaftGroupView& group) {
-  if (!group.is_ephemeral()) return false;
-  const auto& config = group.replicas.front().consumer->config;
-  return config.ack_policy == "none" && config.num_replicas == 1 && config.mem_storage &&
-         config.deliver_subject.empty() && find_serial(group.consumer) != std::string::npos;
+bool is_recreated_at_once(const RaftGroupView& group) {
+  return is_ordered(group) && !is_of_nats_js(group);
 }
 
 std::string reader_key(const RaftGroupView& group) {
@@ -146,7 +168,7 @@ void ReaderWatch::update(Reader& reader, const RaftGroupView& group, const Group
   if (has_advanced) reader.advanced = time;
   // What a new leader reports at first may be the work of the previous one.
   const bool flows = has_advanced && (is_same_term || reader.is_asked);
-  if (flows || reader.is_asked) reader.changed.reset();
+  if ((flows || reader.is_asked) && !may_stop_asking(group)) reader.changed.reset();
   const bool is_busy = static_cast<double>(consumer.num_ack_pending) >
                        reader.deliveries.per_second() * kTimeOfLostAcknowledgments;
   const bool is_starved = !flows && consumer.num_pending > 0 && !consumer.paused && !is_busy;
@@ -174,8 +196,8 @@ void ReaderWatch::observe(const Snapshot& now, base::Time time) {
     auto key = reader_key(group);
     if (!has_request(*leader->consumer) && !readers_.contains(key)) continue;
     // A client may have left the predecessor of its ordered consumer behind.
-    if (is_ordered(group) && !has_request(*leader->consumer) &&
-        readers_.at(key).name != group.consumer)
+    if (is_ordered(group) && readers_.contains(key) &&
+        serial_of(group.consumer) < serial_of(readers_.at(key).name))
       continue;
     auto& reader = readers_[key];
     if (reader.account.empty()) reader.account = group.account_id();

@@ -67,10 +67,9 @@ struct ReaderPause {
   base::nanoseconds duration{};
 };
 
-// Returns whether this is the ordered pull consumer of a client library. It has one replica in memory and no
-// acknowledgments. If it misses a message, its client continues with a new one, from the last message that
-// it has got. Source: ADR-17; nats.go 1.54, jetstream/ordered.go; nats.js 3.4, consumer.js.
-bool is_ordered(const RaftGroupView& group);
+// Returns whether this is an ordered consumer of nats.go, whose client creates the next one as soon as it is
+// deleted. That of nats.js waits for missed heartbeats then. Source: nats.go 1.54, jetstream/ordered.go.
+bool is_recreated_at_once(const RaftGroupView& group);
 
 // Returns the key of the group without the serial number by which ordered consumers of one client differ.
 std::string reader_key(const RaftGroupView& group);

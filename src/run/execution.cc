@@ -277,6 +277,7 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
 }
 
 Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
+  if (context.readers != nullptr) context.readers->begin_step();
   return persist(step, stop, [&](const std::stop_token& token) -> Result<void> {
     if (!leases.is_held() && (step.type().needs_leases() || state().predecessor)) TRY(hold_lease());
     // Their help needs the access that the temporary node gives.
@@ -285,7 +286,6 @@ Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
     if (step.type().effect == playbook::Effect::none || step.type().changes_only_files())
       return steps.execute(step, token);
     context.flows->begin_step(step.id);
-    if (context.readers != nullptr) context.readers->begin_step();
     if (step.type().restarts_member()) {
       has_restarted_ = true;
       resumed_copies_.clear();

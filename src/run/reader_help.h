@@ -9,6 +9,7 @@
 #include "run/event.h"
 
 #include <functional>
+#include <map>
 #include <mutex>
 #include <set>
 #include <string>
@@ -21,7 +22,7 @@ namespace run {
 //
 // A reconnect harms a reader that works, so this needs both a lost request (cluster/reader_watch.h) and a
 // client that is identified (clients/inbox_history.h). Each client is disconnected at most once for each
-// step. Without access to the system account, or with more than 1,024 clients on a server, it only watches.
+// stall, and once for each step. Without access to the system account, or with more than 1,024 clients on a server, it only watches.
 //
 // Thread-safe.
 class ReaderHelp {
@@ -32,7 +33,6 @@ class ReaderHelp {
              base::Clock& clock,
              std::function<bool()> may_act);
 
-  // Call it for each step that can disturb a reader.
   void begin_step();
 
   // Polls the cluster. Returns false while a reader may still need this help, which is for a few seconds.
@@ -43,6 +43,7 @@ class ReaderHelp {
  private:
   void work(const std::stop_token& stop);
   bool take_census(const cluster::Snapshot& now);
+  bool is_due(const clients::StalledClient& client) const;
   void disconnect_stalled_clients(const cluster::Snapshot& now);
 
   const plan::Plan& plan_;
@@ -53,9 +54,10 @@ class ReaderHelp {
   clients::InboxHistory inboxes_;  // belongs to the thread
 
   mutable std::mutex mutex_;
-  std::set<std::string> helped_;  // the inboxes of these clients, since the last step began
-  std::vector<std::string> disconnected_;  // as in ReaderReport
-  std::jthread thread_;                    // last, so that it ends first
+  std::set<std::string> helped_in_step_;         // the inboxes of the clients
+  std::map<std::string, base::Time> helped_at_;  // likewise
+  std::vector<std::string> disconnected_;        // as in ReaderReport
+  std::jthread thread_;                          // last, so that it ends first
 };
 
 }  // namespace run
