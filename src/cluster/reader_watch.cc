@@ -158,7 +158,8 @@ void ReaderWatch::update(Reader& reader, const RaftGroupView& group, const Group
   const auto& consumer = *leader.consumer;
   const auto term = fmt::format(
       "{} {} {}", leader.sample->jsz.server_id, leader.expected_replicas(), consumer.name);
-  const bool is_same_term = term == reader.term;
+  // What a new leader of the same consumer reports at first may be the work of the previous one.
+  const bool reports_own_work = term == reader.term || consumer.name != reader.name;
   const bool was_absent = reader.term.empty();
   note_change(reader, term, time);
   reader.path = group.path();
@@ -166,8 +167,7 @@ void ReaderWatch::update(Reader& reader, const RaftGroupView& group, const Group
   reader.is_asked = has_request(consumer);
   const bool has_advanced = count_deliveries(reader, group, leader) > 0;
   if (has_advanced) reader.advanced = time;
-  // What a new leader reports at first may be the work of the previous one.
-  const bool flows = has_advanced && (is_same_term || reader.is_asked);
+  const bool flows = has_advanced && (reports_own_work || reader.is_asked);
   if ((flows || reader.is_asked) && !may_stop_asking(group)) reader.changed.reset();
   const bool is_busy = static_cast<double>(consumer.num_ack_pending) >
                        reader.deliveries.per_second() * kTimeOfLostAcknowledgments;
