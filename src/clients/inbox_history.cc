@@ -5,6 +5,7 @@
 #include "cluster/client_library.h"
 
 #include <algorithm>
+#include <regex>
 #include <set>
 
 namespace clients {
@@ -34,6 +35,20 @@ std::string lasting_part(const nats::ConnInfo& client, const std::string& subjec
   return has_serial ? subject.substr(0, at) : subject;
 }
 
+// Any other subscription could fit, too, if the stalled client publishes a message for each of its own.
+bool may_be_inbox(const Census& census,
+                  const nats::ConnInfo& client,
+                  const nats::SubInfo& subscription) {
+  static const std::regex random_token(R"((^|\.)[A-Za-z0-9]{20,}(\.|$))");
+  const auto& subject = subscription.subject;
+  if (!subscription.qgroup.empty() || subject.find_first_of("*>") != std::string::npos)
+    return false;
+  if (subject.starts_with("_INBOX")) return true;
+  // Nothing is known about the inboxes of a client without a library.
+  return !census.misses_clients &&
+         (client.lang.empty() || std::regex_search(subject, random_token));
+}
+
 // Returns the subscribers by account and subject.
 auto subscribers_in(const Census& census) {
   std::map<std::pair<std::string, std::string>, std::vector<Subscriber>> found;
@@ -41,9 +56,7 @@ auto subscribers_in(const Census& census) {
     for (const auto& client : clients) {
       if (cluster::is_natsctl_client(client) || cluster::is_leaf_node(client)) continue;
       for (const auto& subscription : client.subscriptions_list_detail) {
-        if (!subscription.qgroup.empty() ||
-            (census.misses_clients && !subscription.subject.starts_with("_INBOX")))
-          continue;
+        if (!may_be_inbox(census, client, subscription)) continue;
         found[{client.account.empty() ? "$G" : client.account,
                lasting_part(client, subscription.subject)}]
             .push_back({&node, &client, &subscription});
@@ -94,7 +107,8 @@ void InboxHistory::add(const Census& census) {
   }
 }
 
-// Returns those that have got nothing on their connection since the request was found to be lost.
+// Returns those that have got nothing on their connection since the request was found to be lost, and that
+// no other consumer explains.
 InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost) const {
   Inboxes silent;
   const auto inboxes = inboxes_.find(lost.account);
@@ -106,7 +120,11 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
     return silent;
   const auto census = first_ + static_cast<std::size_t>(first - times_.begin());
   for (const auto& [subject, inbox] : inboxes->second) {
-    if (inbox.counts.size() > 1 && inbox.counts.back().census <= census && inbox.at(census))
+    const auto fits_inbox = [this, &inbox = inbox](const auto& other) {
+      return fits({&inbox}, other);
+    };
+    if (inbox.counts.size() > 1 && inbox.counts.back().census <= census && inbox.at(census) &&
+        std::ranges::none_of(lost.bystanders, fits_inbox))
       silent.push_back(&inbox);
   }
   return silent;

@@ -14,12 +14,14 @@
 // Finds the client of a pull consumer, which monitoring does not name. It needs neither a subscription to the
 // subjects of applications nor their messages.
 //
-// A consumer delivers to an inbox: a subject to which only its client subscribes. /connz counts the messages
+// A consumer delivers to an inbox: a subject to which only its client subscribes. Client libraries give it
+// a random token, and no wildcard. /connz counts the messages
 // of each subscription, so the counter of that inbox grows with the consumer's deliveries, and stops with them.
 // An inbox fits a consumer if their counts agree between every census and the last one of its connection.
 //
 // Consumers with equal rates cannot be told apart, and need not be: if as many of them have lost their request
 // as there are clients that fit, each of these clients has stalled. If more clients fit, none is identified.
+// Neither is one that also fits a consumer which has not lost its request.
 // The clients that share a consumer are identified if the sum of their counters fits.
 namespace clients {
 

@@ -113,9 +113,34 @@ bool ReaderWatch::Reader::is_active(base::Time time) const {
   return deliveries.in_window() > 0 && time - advanced < Deliveries::kWindow;
 }
 
+bool ReaderWatch::Reader::is_busy() const {
+  const auto in_flight = changed && may_lack_acknowledgments
+                             ? deliveries.per_second() * kTimeOfLostAcknowledgments
+                             : 0;
+  return static_cast<double>(unacknowledged) > in_flight;
+}
+
+bool ReaderWatch::Reader::has_lost_request() const {
+  return pulls && changed && unasked_since && !is_busy() &&
+         seen - *unasked_since >= 2 * longest_break;
+}
+
+// What a client does without a change is its habit.
+void ReaderWatch::Reader::note_unasked(bool is_unasked) {
+  if (!is_unasked) return unasked_since.reset();
+  unasked_since = unasked_since.value_or(seen);
+  if (changed || seen - *unasked_since < kTimeToAsk) return;
+  has_long_jobs = has_long_jobs || unacknowledged > 0;
+  if (unacknowledged == 0)
+    longest_break = std::max<base::nanoseconds>(longest_break, seen - *unasked_since);
+}
+
 void ReaderWatch::note_change(Reader& reader, const std::string& term, base::Time time) {
   if (std::exchange(reader.term, term) == term) return;
-  if (reader.is_asked || reader.changed) reader.changed = time;
+  if (!reader.changed) reader.may_lack_acknowledgments = reader.is_asked && !reader.has_long_jobs;
+  // A client that takes one message at a time may have been between two requests.
+  const bool was_flowing = reader.deliveries.in_window() > 0 && reader.advanced == reader.seen;
+  if (reader.is_asked || was_flowing || reader.changed) reader.changed = time;
   reader.is_asked = false;
   reader.unasked_since.reset();
   reader.is_pause_ours = reader.is_pause_ours || reader.changed;
@@ -169,20 +194,17 @@ void ReaderWatch::update(Reader& reader, const RaftGroupView& group, const Group
   if (has_advanced) reader.advanced = time;
   const bool flows = has_advanced && (reports_own_work || reader.is_asked);
   if ((flows || reader.is_asked) && !may_stop_asking(group)) reader.changed.reset();
-  const bool is_busy = static_cast<double>(consumer.num_ack_pending) >
-                       reader.deliveries.per_second() * kTimeOfLostAcknowledgments;
-  const bool is_starved = !flows && consumer.num_pending > 0 && !consumer.paused && !is_busy;
+  reader.unacknowledged = consumer.num_ack_pending;
+  const bool has_backlog = !flows && consumer.num_pending > 0 && !consumer.paused;
+  const bool is_starved = has_backlog && consumer.num_ack_pending == 0;
   const auto previous = std::exchange(reader.seen, time);
   if (is_starved) reader.waiting_since = reader.waiting_since.value_or(previous);
-  if (is_starved || (was_absent && flows)) note_pause(reader);
-  if (!is_starved) {
-    reader.waiting_since.reset();
-    reader.is_pause_ours = reader.changed.has_value();
-  }
-  if (!is_starved || reader.is_asked) return reader.unasked_since.reset();
-  reader.unasked_since = reader.unasked_since.value_or(time);
-  if (!reader.changed && !reader.is_pause_ours && time - *reader.unasked_since >= kTimeToAsk)
-    reader.takes_breaks = true;
+  reader.note_unasked(has_backlog && !reader.is_asked);
+  if (reader.is_asked ? is_starved : is_starved && reader.has_lost_request()) note_pause(reader);
+  if (was_absent && flows) note_pause(reader);
+  if (is_starved) return;
+  reader.waiting_since.reset();
+  reader.is_pause_ours = reader.changed.has_value();
 }
 
 void ReaderWatch::observe(const Snapshot& now, base::Time time) {
@@ -232,11 +254,26 @@ std::vector<LostPull> ReaderWatch::lost_pulls() const {
   const std::lock_guard lock(mutex_);
   std::vector<LostPull> lost;
   for (const auto& [key, reader] : readers_) {
-    if (reader.pulls && reader.changed && reader.unasked_since && !reader.takes_breaks &&
-        reader.deliveries.in_window() >= kMinDeliveries)
-      lost.push_back({reader.path, reader.account, *reader.unasked_since, reader.deliveries});
+    if (!reader.has_lost_request() || reader.deliveries.in_window() < kMinDeliveries) continue;
+    lost.push_back({reader.path, reader.account, *reader.unasked_since, reader.deliveries});
+    for (const auto& [other_key, other] : readers_) {
+      if (other.account == reader.account && !other.has_lost_request() &&
+          other.is_active(reader.seen) && other.advanced <= *reader.unasked_since + kTimeToAsk / 2)
+        lost.back().bystanders.push_back(other.deliveries);
+    }
   }
   return lost;
+}
+
+std::vector<std::string> ReaderWatch::stalled_consumers() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> stalled;
+  for (const auto& [key, reader] : readers_) {
+    if (reader.has_lost_request() && reader.unacknowledged == 0 &&
+        reader.seen - *reader.unasked_since >= kTimeToAsk)
+      stalled.push_back(reader.path);
+  }
+  return stalled;
 }
 
 ReaderPause ReaderWatch::longest_pause() const {

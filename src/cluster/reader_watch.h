@@ -19,10 +19,11 @@
 // then waits until it misses two heartbeats, which takes 30 s by default. Seen with 2.10.29 to 2.15.1.
 //
 // A pull request is lost if all of this holds:
-// - It was waiting when the leader, its process or the number of replicas changed.
-// - None has come since, although messages are pending.
-// - The client is not busy: it has acknowledged all but the messages that were in flight.
-// - The client has never left pending messages alone by itself, as one does that polls.
+// - The client was asking when the leader, its process or the number of replicas changed.
+// - No request has come since, although messages are pending.
+// - The client is not busy: it has acknowledged its messages. A few may lack that if they were in flight
+//   at that moment, unless the client is known to have long jobs.
+// - That has lasted twice as long as any break that the client has taken by itself, as one does that polls.
 namespace cluster {
 
 // What is known about the number of a consumer's deliveries, from the samples of its leaders.
@@ -60,6 +61,9 @@ struct LostPull {
   std::string account;   // RaftGroupView::account_id()
   base::Time since;      // of the first sample that has shown it
   Deliveries deliveries;
+  // Of the account's other consumers that have delivered nothing since then, as one does whose stream
+  // is filled by the stalled client.
+  std::vector<Deliveries> bystanders = {};
 };
 
 struct ReaderPause {
@@ -91,6 +95,9 @@ class ReaderWatch {
 
   std::vector<LostPull> lost_pulls() const;
 
+  // Returns the consumers among them that are beyond doubt: they have no unacknowledged message.
+  std::vector<std::string> stalled_consumers() const;
+
   // Returns the longest time for which messages have waited after such a change, including a pause that lasts.
   ReaderPause longest_pause() const;
 
@@ -106,13 +113,19 @@ class ReaderWatch {
     base::Time advanced{};
     bool pulls = false;
     bool is_asked = false;
-    bool takes_breaks = false;
+    bool has_long_jobs = false;
+    bool may_lack_acknowledgments = false;  // of the messages in flight at the change
+    std::uint64_t unacknowledged = 0;
+    base::nanoseconds longest_break{};
     std::optional<base::Time> changed;        // since a request was last seen
     std::optional<base::Time> unasked_since;  // while messages were pending
     std::optional<base::Time> waiting_since;  // of the messages
     bool is_pause_ours = false;
 
     bool is_active(base::Time time) const;
+    bool is_busy() const;
+    bool has_lost_request() const;
+    void note_unasked(bool is_unasked);
   };
 
   void update(Reader& reader, const RaftGroupView& group, const GroupReplica& leader);

@@ -39,6 +39,7 @@ StepResult make_step_result(const run::Event& event, const run::RunState& state)
 void apply_event(RunResult& result, const run::Event& event) {
   if (event.is<run::StepStarted>()) result.steps.push_back(make_step_result(event, result.state));
   if (const auto* ending = event.ending()) {
+    result.readers = ending->readers;
     if (ending->traffic) result.traffic = ending->traffic;
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;

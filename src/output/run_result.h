@@ -33,6 +33,7 @@ struct RunResult {
   std::vector<StepResult> steps;  // in order of execution, followed by those not executed
   base::nanoseconds took{};       // from the first event to the last, including pauses
   std::optional<probe::ProbeResult> traffic;  // nothing if there was no traffic probe
+  run::ReaderReport readers;                  // of the last natsctl process
   // At the end of the run; nothing without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;
 

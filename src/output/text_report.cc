@@ -27,6 +27,8 @@ std::string head(const RunResult& result) {
   if (!state.message.empty()) text += fmt::format("          {}\n", state.message);
   if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
     text += fmt::format("traffic   {}\n", traffic);
+  if (const auto readers = what_readers_noticed(result.readers); !readers.empty())
+    text += fmt::format("readers   {}\n", readers);
   if (const auto jetstream = jetstream_summary(result); !jetstream.empty())
     text += fmt::format("jetstream {}\n", jetstream);
   for (const auto& skipped : state.steps.skipped)

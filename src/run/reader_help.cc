@@ -132,10 +132,7 @@ ReaderReport ReaderHelp::report() const {
   ReaderReport report{
       .paused_consumer = pause.consumer,
       .longest_pause = std::chrono::duration_cast<base::milliseconds>(pause.duration)};
-  for (const auto& lost : watch_.lost_pulls()) {
-    if (clock_.now() - lost.since >= cluster::ReaderWatch::kTimeToAsk)
-      report.stalled.push_back(lost.consumer);
-  }
+  report.stalled = watch_.stalled_consumers();
   const std::lock_guard lock(mutex_);
   report.disconnected = disconnected_;
   return report;

@@ -43,14 +43,22 @@ using playbook::Step;
 
 namespace {
 
+// No client asks for the messages of an application that has ended, either. The help knows more.
+std::vector<cluster::Stall> confirmed_stalls(const RunnerContext& context) {
+  auto stalls = context.flows->stalls();
+  if (context.readers == nullptr) return stalls;
+  std::erase_if(stalls, [stalled = context.readers->report().stalled](const cluster::Stall& stall) {
+    return stall.cause == cluster::Stall::Cause::no_requests &&
+           !base::contains(stalled, cluster::path_of(stall.key));
+  });
+  return stalls;
+}
+
 ReaderReport report_readers(const RunnerContext& context) {
   auto report = context.readers != nullptr ? context.readers->report() : ReaderReport();
   for (const auto& stall : context.flows->stalls()) {
-    const auto consumer = cluster::path_of(stall.key);
-    const bool is_of_reader = stall.cause == cluster::Stall::Cause::no_requests ||
-                              stall.cause == cluster::Stall::Cause::no_deliveries;
-    if (is_of_reader && !base::contains(report.stalled, consumer))
-      report.stalled.push_back(consumer);
+    if (stall.cause == cluster::Stall::Cause::no_deliveries)
+      report.stalled.push_back(cluster::path_of(stall.key));
   }
   return report;
 }
@@ -425,7 +433,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
     ending.harm = describe_harm(state(),
                                 {.reason = outcome.reason,
                                  .risks = outcome.risks,
-                                 .stalls = run_.context.flows->stalls(),
+                                 .stalls = confirmed_stalls(run_.context),
                                  .lag = run_.steps.lag(),
                                  .silent_members = run_.silent_members()});
     ending.left = tidy_up(outcome);

@@ -34,6 +34,7 @@ struct Pulling {
   clients::InboxHistory history;
   std::vector<Subscribing> subscribers = {{"worker"}};
   ClientNames stalled;  // subscribers
+  std::string lang = "go";
   bool delivers = true;
   bool has_pending = true;
   bool is_asked = true;
@@ -50,6 +51,7 @@ struct Pulling {
       client.cid = static_cast<std::uint64_t>(&one - subscribers.data());
       client.name = one.name;
       client.account = one.account;
+      client.lang = lang;
       client.subscriptions_list_detail = {
           {.subject = one.subject, .qgroup = one.queue, .msgs = one.messages}};
     }
@@ -68,6 +70,9 @@ struct Pulling {
         for (auto& consumer : jsz.account_details[0].stream_detail[0].consumer_detail) {
           consumer.num_waiting = is_asked ? 1 : 0;
           consumer.num_pending = !delivers && has_pending ? 3 : 0;
+          if (consumer.name != "NEXT") continue;
+          consumer.num_waiting = 1;
+          consumer.num_pending = 0;
         }
       });
       watch.observe(servers.snapshot(clock.now()), clock.now());
@@ -143,14 +148,47 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(identified() == ClientNames{"one", "two"});
   }
 
-  TEST_CASE_FIXTURE(Pulling, "a subscription may fit by chance if the client is out of sight") {
+  TEST_CASE_FIXTURE(Pulling, "a subscriber of what the worker publishes is left alone") {
     subscribers = {{"downstream", 2, "results"}};
-    misses_clients = true;
+    SUBCASE("the client may be behind a leaf node") {
+      misses_clients = true;
+      lang.clear();
+    }
+    SUBCASE("its library would have chosen another subject") {}
     pass(6s);
     lose_requests({"downstream"});
     pass(3s);
     CHECK(watch.lost_pulls().size() == 1);
     CHECK(identified().empty());
+  }
+
+  TEST_CASE_FIXTURE(Pulling, "so is the reader of a stream that the stalled workers fill") {
+    subscribers = {{"one", 1}, {"two", 1}, {"next stage"}};
+    consumers().push_back({.name = "NEXT"});
+    pass(10s);
+    lose_requests({"one", "two", "next stage"});
+    pass(3s);
+    CHECK(identified() == ClientNames{"one", "two"});
+  }
+
+  TEST_CASE_FIXTURE(Pulling, "a long job is no pause, and a break only delays the help") {
+    pass(6s);
+    delivers = is_asked = false;
+    unacknowledged = 1;
+    pass(20s);
+    unacknowledged = 0;
+    delivers = is_asked = true;
+    pass(3s);
+    delivers = is_asked = false;
+    pass(3s);
+    delivers = is_asked = true;
+    pass(3s);
+    CHECK(watch.longest_pause().consumer.empty());
+    lose_requests();
+    pass(4s);
+    CHECK(watch.stalled_consumers().empty());
+    pass(2s);
+    CHECK(watch.stalled_consumers() == std::vector<std::string>{"APP/ORDERS/DUR"});
   }
 
   TEST_CASE_FIXTURE(Pulling, "a reader that is slow or idle by itself has lost no request") {
@@ -172,12 +210,9 @@ TEST_SUITE("clients: stalled readers") {
       lose_requests();
       has_pending = false;
     }
-    SUBCASE("it has taken a break before") {
+    SUBCASE("it has ended before the change") {
       delivers = is_asked = false;
-      pass(3s);
-      delivers = is_asked = true;
-      pass(3s);
-      CHECK(watch.longest_pause().consumer.empty());
+      pass(1s);
       lose_requests();
     }
     pass(25s);

@@ -140,18 +140,22 @@ TEST_SUITE("e2e: machines") {
     REQUIRE(client.api("STREAM.UPDATE.LOGS", config)["config"].is_object());
     e2e::run_until(site.testbed, site.replace_a(), "after step_started cluster/move-streams");
 
-    // The request of that step, at a moment at which E still counts as alive.
-    ::kill(site.testbed.pid_of("E"), SIGSTOP);
+    // The request of that step, at a moment at which E still counts as alive. An election would outlast that.
     e2e::JetStreamClient system(
         {fmt::format("nats://sys:sesame@127.0.0.1:{}", site.testbed.client_port("B"))});
-    support::eventually(
-        "the move has begun",
-        [&] {
-          return system
-              .api("ACCOUNT.STREAM.MOVE.APP.LOGS", base::Json::object({{"server", "A"}}))["config"]
-              .is_object();
-        },
-        std::chrono::minutes(1));
+    support::eventually("another server leads the meta group", [&] {
+      const auto leader = site.testbed.varz("E")["jetstream"]["meta"]["leader"].text();
+      if (leader == "E") system.api("META.LEADER.STEPDOWN");
+      return !leader.empty() && leader != "E";
+    });
+    ::kill(site.testbed.pid_of("E"), SIGSTOP);
+    support::eventually("the move has begun", [&] {
+      // The response to an earlier attempt may have come too late.
+      const auto response =
+          system.api("ACCOUNT.STREAM.MOVE.APP.LOGS", base::Json::object({{"server", "A"}}));
+      return response["config"].is_object() ||
+             response["error"]["description"].text().find("in progress") != std::string::npos;
+    });
     e2e::kill_server(site.testbed, "E");
     support::eventually("LOGS has no leader", [&] { return client.leader("LOGS").empty(); });
 

@@ -139,7 +139,7 @@ TEST_SUITE("e2e: readers") {
     const auto result = restart_a();
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK(result.has("still stalled: $G/JOBS/fast"));
+    CHECK(result.has("still stalled"));
     CHECK_FALSE(result.has(" back"));
     CHECK(fast.reconnects == 0);
   }

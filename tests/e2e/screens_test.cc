@@ -89,7 +89,8 @@ TEST_SUITE("e2e: screens") {
     const auto before = upgrade.output();
     CAPTURE(before);
     CHECK(lines_of_screen(before).size() <= 24);
-    CHECK(before.starts_with("demo  " + options.from.version + " → " + options.to.version));
+    CHECK(before.starts_with("natsctl: checking the cluster, which changes nothing\ndemo  " +
+                             options.from.version + " → " + options.to.version));
     CHECK(before.find("LOGS gets three replicas") != std::string::npos);
     CHECK(support::finds(before, "no-rollback"));
     CHECK(before.find("\nnote ") == std::string::npos);
