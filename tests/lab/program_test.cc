@@ -232,8 +232,8 @@ TEST_SUITE("exec: the program of a unit") {
   }
 
   TEST_CASE_FIXTURE(ProgramHost, "links and wrappers stay, and lead to the new release") {
-    on("install -D /usr/sbin/nats-server /opt/nats/server && ln -s /opt/nats/server "
-       "/usr/local/bin/nats-server && printf '#!/bin/sh\\nexec /opt/nats/server \"$@\"\\n' | "
+    on("install -D /usr/sbin/nats-server /opt/nats/nats-server && ln -s /opt/nats/nats-server "
+       "/usr/local/bin/nats-server && printf '#!/bin/sh\\nexec /opt/nats/nats-server \"$@\"\\n' | "
        "install /dev/stdin /usr/local/bin/nats-server.sh");
     const auto before = on("ls -l /usr/local/bin");
     SUBCASE("a link") {
@@ -247,7 +247,7 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK(from_apt().package == "");
     CHECK(support::problem_ids(*executor().audit({})).empty());
     CHECK(executor().describe_change(binary) ==
-          std::vector<std::string>{"/opt/nats/server is replaced"});
+          std::vector<std::string>{"/opt/nats/nats-server is replaced"});
     stage(binary);
     restart_with(new_version);
     CHECK(on("ls -l /usr/local/bin") == before);
