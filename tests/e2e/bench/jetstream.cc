@@ -159,7 +159,7 @@ TEST_CASE("large-store") {
 }
 
 TEST_CASE("restart-300") {
-  measure("restart-300", {.consumers = 300}, 0.8, "newest");
+  measure("restart-300", {.consumers = 300, .has_mirror = true}, 0.8, "newest");
 }
 
 // Debian has neither series, so they must be in NATS_SERVERS.
@@ -172,5 +172,5 @@ TEST_CASE("2.12-to-2.14") {
       return;
     }
   }
-  measure("2.12-to-2.14", {.consumers = 1000}, 0.8, "2.12", "2.14");
+  measure("2.12-to-2.14", {.consumers = 1000, .has_mirror = true}, 0.8, "2.12", "2.14");
 }

@@ -70,8 +70,10 @@ void create_streams(const StreamShape& shape, const std::vector<std::string>& se
       "KV_settings",
       3,
       R"({"subjects":["$KV.settings.>"],"max_msgs_per_subject":1,"discard":"new","allow_rollup_hdrs":true,"deny_delete":true})");
-  client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"S2"}})");
-  client.make_consumer("COPY", "js");
+  if (shape.has_mirror) {
+    client.make_stream("COPY", 3, R"({"subjects":[],"mirror":{"name":"S2"}})");
+    client.make_consumer("COPY", "js");
+  }
   const auto filler = connect(servers.front(), "filler");
   const std::string bulk(kBulkMessageSize, 'x');
   in_parallel(static_cast<int>(shape.stored / kBulkMessageSize), 8, [&](int) {
@@ -190,7 +192,9 @@ StreamLoad::StreamLoad(const StreamShape& shape, const std::vector<std::string>&
   consumers_.emplace_back(
       [this, server = servers.front()](const std::stop_token& stop) { watch(stop, server); });
   js_consumers_.emplace(
-      "consume.mjs", fmt::format("{}", fmt::join(servers, ",")), "S0:js S1:js S2:js S1: COPY:js");
+      "consume.mjs",
+      fmt::format("{}", fmt::join(servers, ",")),
+      std::string("S0:js S1:js S2:js S1:") + (shape.has_mirror ? " COPY:js" : ""));
   support::eventually("the consumers receive messages", [&] { return consuming_ == kStreams + 1; });
   const std::lock_guard lock(mutex_);
   result_ = {};
@@ -248,7 +252,7 @@ StreamLoadResult StreamLoad::finish() {
   publishers_.clear();
   result_.js_pause = std::max({pause(0), pause(1), pause(2)});
   result_.ordered_pause = pause(3);
-  result_.mirror_pause = pause(4);
+  if (total["pauses"].items().size() > 4) result_.mirror_pause = pause(4);
   return result_;
 }
 

@@ -18,6 +18,7 @@ struct StreamShape {
   int consumers = 10;         // at least the six active ones
   int consumer_replicas = 0;  // 0: the three of their stream
   std::uint64_t stored = 0;   // bytes in the first stream
+  bool has_mirror = false;    // natsctl refuses to take one from 2.10 to 2.15 in one step
 };
 
 // Times are in seconds.
