@@ -2,10 +2,11 @@
 #include "clients/inbox_history.h"
 
 #include "base/contains.h"
+#include "base/text.h"
 #include "cluster/client_library.h"
 
 #include <algorithm>
-#include <regex>
+#include <cctype>
 #include <set>
 
 namespace clients {
@@ -15,6 +16,7 @@ namespace {
 constexpr auto kTimeOfHistory = 2 * cluster::Deliveries::kWindow;
 // The workers of a shared consumer have each got a message within this time before its stall.
 constexpr auto kTimeOfSharing = std::chrono::seconds(5);
+constexpr std::size_t kMinRandomToken = 20;  // characters; a NUID has 22
 
 // An inbox also gets status messages, such as heartbeats, and may miss a message when its client reconnects.
 bool is_between(std::int64_t count, std::int64_t least, std::int64_t most) {
@@ -35,18 +37,22 @@ std::string lasting_part(const nats::ConnInfo& client, const std::string& subjec
   return has_serial ? subject.substr(0, at) : subject;
 }
 
+bool looks_random(const std::string& token) {
+  return token.size() >= kMinRandomToken &&
+         std::ranges::all_of(token, [](unsigned char c) { return std::isalnum(c) != 0; });
+}
+
 // Any other subscription could fit, too, if the stalled client publishes a message for each of its own.
 bool may_be_inbox(const Census& census,
                   const nats::ConnInfo& client,
                   const nats::SubInfo& subscription) {
-  static const std::regex random_token(R"((^|\.)[A-Za-z0-9]{20,}(\.|$))");
   const auto& subject = subscription.subject;
   if (!subscription.qgroup.empty() || subject.find_first_of("*>") != std::string::npos)
     return false;
   if (subject.starts_with("_INBOX")) return true;
   // Nothing is known about the inboxes of a client without a library.
   return !census.misses_clients &&
-         (client.lang.empty() || std::regex_search(subject, random_token));
+         (client.lang.empty() || std::ranges::any_of(base::split(subject, '.'), looks_random));
 }
 
 // Returns the subscribers by account and subject.

@@ -81,13 +81,11 @@ bool ReaderHelp::take_census(const cluster::Snapshot& now) {
 bool ReaderHelp::is_due(const clients::StalledClient& client) const {
   const std::lock_guard lock(mutex_);
   const auto helped = helped_at_.find(client.inbox);
-  return !helped_in_step_.contains(client.inbox) &&
-         (helped == helped_at_.end() || helped->second < client.since);
+  return helped == helped_at_.end() || helped->second < std::min(step_began_, client.since);
 }
 
 void ReaderHelp::disconnect_stalled_clients(const cluster::Snapshot& now) {
   auto* system = poller_.system();
-  std::set<std::pair<std::string, std::uint64_t>> connections;
   const auto lost = watch_.lost_pulls();
   const auto stalled = inboxes_.identify(lost);
   if (!lost.empty())
@@ -97,7 +95,7 @@ void ReaderHelp::disconnect_stalled_clients(const cluster::Snapshot& now) {
                      stalled.size());
   for (const auto& client : stalled) {
     if (!system || !may_act_()) return;
-    if (!is_due(client) || !connections.emplace(client.node, client.cid).second) continue;
+    if (!is_due(client)) continue;
     const auto kicked = system->request_server(
         now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
     base::log::debug("{} has lost its pull request; disconnecting {} from {}: {}",
@@ -108,15 +106,17 @@ void ReaderHelp::disconnect_stalled_clients(const cluster::Snapshot& now) {
     const std::lock_guard lock(mutex_);
     // A repeated request cannot hit the client's next connection, which has another ID.
     if (!kicked && kicked.error().code == base::ErrorCode::timeout) return;
-    helped_in_step_.insert(client.inbox);
-    helped_at_[client.inbox] = clock_.now();
+    for (const auto& other : stalled) {
+      if (other.node == client.node && other.cid == client.cid)
+        helped_at_[other.inbox] = clock_.now();
+    }
     if (kicked) disconnected_.push_back(client.name);
   }
 }
 
 void ReaderHelp::begin_step() {
   const std::lock_guard lock(mutex_);
-  helped_in_step_.clear();
+  step_began_ = clock_.now();
 }
 
 bool ReaderHelp::is_settled() {

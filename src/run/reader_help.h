@@ -11,7 +11,6 @@
 #include <functional>
 #include <map>
 #include <mutex>
-#include <set>
 #include <string>
 #include <thread>
 
@@ -54,8 +53,8 @@ class ReaderHelp {
   clients::InboxHistory inboxes_;  // belongs to the thread
 
   mutable std::mutex mutex_;
-  std::set<std::string> helped_in_step_;         // the inboxes of the clients
-  std::map<std::string, base::Time> helped_at_;  // likewise
+  base::Time step_began_;
+  std::map<std::string, base::Time> helped_at_;  // by the inboxes of the clients
   std::vector<std::string> disconnected_;        // as in ReaderReport
   std::jthread thread_;                          // last, so that it ends first
 };
