@@ -2,7 +2,7 @@
 // CONSUMER, it is an ordered one. They start on the servers in turn. Prints {"event":"ready"} when all have received a message.
 //
 // When its standard input ends, it waits until all have received another one, and prints the longest time between two
-// messages of each consumer: {"event":"total","pauses":[31.2,0.3]}, in seconds.
+// messages of each consumer: {"event":"total","pauses":[31.2,0.3]}, in seconds. A pause that outlasts that wait counts until then.
 import { jetstream } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 
@@ -11,12 +11,13 @@ const servers = serverList.split(",");
 const received = names.map(() => 0);
 const pauses = names.map(() => 0);
 
-async function allReceive() {
+async function allReceive(seconds) {
   const start = performance.now();
   while (received.some((time) => time <= start)) {
-    if (performance.now() - start > 120_000) throw new Error("a consumer receives nothing");
+    if (performance.now() - start > seconds * 1000) return false;
     await new Promise((done) => setTimeout(done, 50));
   }
+  return true;
 }
 
 for (const [index, name] of names.entries()) {
@@ -33,12 +34,13 @@ for (const [index, name] of names.entries()) {
     },
   });
 }
-await allReceive();
+if (!(await allReceive(120))) throw new Error("a consumer receives nothing");
 console.log(JSON.stringify({ event: "ready" }));
 
 process.stdin.resume();
 process.stdin.on("end", async () => {
-  await allReceive();
+  await allReceive(60);
+  received.forEach((time, index) => (pauses[index] = Math.max(pauses[index], (performance.now() - time) / 1000)));
   console.log(JSON.stringify({ event: "total", pauses }));
   process.exit(0);
 });
