@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-unit judge-samples test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-distance-helm bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-unit judge-samples test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-controller bench-distance-helm bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -159,8 +159,8 @@ bench-disruption: build/build.ninja
 	@build/tests/e2e/disruption_bench $(if $(ONLY),-tc='$(ONLY)'); missed=$$?; \
 	  $(if $(findstring helm,$(or $(ONLY),helm)),$(MAKE) -s bench-helm &&) exit $$missed
 
-# The tables about the Helm chart, which need what test-kubernetes needs. They take 15 and 7 minutes.
-bench-helm bench-distance-helm: build/build.ninja
+# The tables about the Helm chart, which need what test-kubernetes needs. They take 15, 10 and 7 minutes.
+bench-helm bench-controller bench-distance-helm: build/build.ninja
 	@.ci/install-packages test kubernetes
 	@tests/support/get-nats-servers
 	@cmake --build --preset release --target kubernetes_tests

@@ -54,7 +54,7 @@ add_subdirectory(fake_kubectl)
 
 # Unit tests: one directory for each of src/.
 set(DEFAULT_LABEL unit)
-foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal)
+foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal controller)
   add_subdirectory(${directory})
 endforeach()
 

@@ -29,6 +29,7 @@ Action move_clients();
 Action activate_release_action();
 Action revert_release();
 Action restart_node();
+Action await_eviction();
 Action reload_config();
 Action verify_certificate();
 Action wait_for_reconnects_action();

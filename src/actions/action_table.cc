@@ -26,6 +26,7 @@ const std::vector<Action>& action_table() {
                                             activate_release_action(),
                                             revert_release(),
                                             restart_node(),
+                                            await_eviction(),
                                             maintain_host(),
                                             reboot_host(),
                                             reload_config(),

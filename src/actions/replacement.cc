@@ -239,10 +239,43 @@ Result<std::optional<std::string>> wait_for_meta_group(Context& context, const s
   return domain;
 }
 
+Result<std::optional<platform::Removal>> removal_by_owner(const Context& context,
+                                                          const plan::Node& node) {
+  auto* executor = TRY(executor_of(context, node.name));
+  return executor->removal_by_owner();
+}
+
+// The server stays in the meta group for as long as it runs. Once removed, it would fail its probes, be
+// restarted, and rejoin after five minutes. So it may get new streams, which are moved as well.
+Result<void> wait_for_removal(Context& context,
+                              Context& its,
+                              const plan::Node& node,
+                              const std::string& request) {
+  const auto has_begun = [&]() -> Result<bool> {
+    const auto removal = TRY(removal_by_owner(context, node));
+    return removal && removal->has_begun;
+  };
+  const auto keep_empty = [&]() -> Result<bool> {
+    if (TRY(has_begun())) return true;
+    auto emptied = move_all_streams(context);
+    if (emptied) emptied = step_down().apply(its);
+    if (!emptied && !TRY(has_begun())) return emptied.error();
+    return false;
+  };
+  TRY(context.wait_until({.progress = fmt::format("{} is empty; now {}", node.name, request),
+                          .interval = std::chrono::seconds(1)},
+                         keep_empty));
+  const auto server = TRY(facts_of(context, node)).running;
+  if (!server) return {};
+  return wait_for_exit(its, node, server->id, drain_limit(context.plan, node));
+}
+
 Result<void> stop_for_good(Context& context, const plan::Node& node) {
   auto part = context.step;
   part.node = node.name;
   auto its = context_for(context, part);
+  if (const auto removal = TRY(removal_by_owner(context, node)))
+    return wait_for_removal(context, its, node, removal->request);
   const auto server = verified_server(its, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
   if (server && !is_in_lame_duck_mode(*server, node)) {
@@ -290,7 +323,7 @@ Result<void> retire(Context& context) {
 // A server that was removed must not return.
 Result<void> reinstate(Context& context) {
   const auto* node = context.plan.find(playbook::replacement_of(context.step).leaving);
-  if (node == nullptr) return {};
+  if (node == nullptr || TRY(removal_by_owner(context, *node))) return {};
   auto part = context.step;
   part.node = node->name;
   auto its = context_for(context, part);

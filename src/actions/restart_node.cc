@@ -4,9 +4,11 @@
 #include "actions/common/lost_raft_responses.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/server.h"
+#include "playbook/maintenance.h"
 
 // restart-node: brings the node to a new process of its active release, from any state. natsctl hands
 // the stop and the start to the platform as one request, and then only watches (I27).
+// await-eviction leaves that request to someone else.
 namespace actions {
 
 namespace {
@@ -60,6 +62,21 @@ Result<void> restart_member(Context& context) {
   return restart_if_raft_responses_lost(context, *node);
 }
 
+// If natsctl deleted the Pod, `kubectl drain` would go on to evict its successor.
+// Source: kubernetes PR 138555.
+Result<void> wait_for_eviction(Context& context) {
+  const auto* node = TRY(node_of(context));
+  const auto is_evicted = [&]() -> Result<bool> {
+    return TRY(observe_server(context, *node)) != ServerState::original;
+  };
+  if (TRY(is_evicted())) return {};
+  TRY(context.wait_until_dispensable());
+  if (TRY(context.wait_until({playbook::kReadyForEviction, context.plan.policy.gates.timeout},
+                             is_evicted)))
+    return {};
+  return base::Error(base::ErrorCode::timeout, node->name + " was not evicted");
+}
+
 Lines restart_commands(const Manual& manual, const playbook::Step& step) {
   const auto* runbook = manual.runbook_of(step);
   return runbook ? runbook->restart() : Lines();
@@ -72,6 +89,10 @@ Action restart_node() {
           .probe = probe_restart,
           .apply = restart_member,
           .manual_commands = restart_commands};
+}
+
+Action await_eviction() {
+  return {.name = "await-eviction", .apply = wait_for_eviction};
 }
 
 }  // namespace actions

@@ -7,6 +7,7 @@
 #include "cluster/gone_peers.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
+#include "platform/platform.h"
 #include "playbook/repair.h"
 
 #include <algorithm>
@@ -102,14 +103,16 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
       found.push_back(
           kCannotRepair.at(name,
                            "It is a peer of the meta group, and no running server of the plan.",
-                           "Start it. If it is gone for good, add --remove-peer " + name + "."));
+                           platform::how_to_bring_back(input.plan) +
+                               " If it is gone for good, add --remove-peer " + name + "."));
     } else if (!gone.is_silent()) {
       found.push_back(kCannotRepair.at(
           name, "The meta leader has just had contact with it.", "Stop it, and check again."));
     } else {
       const auto orphaned =
           cluster::find_orphaned_streams(input.plan, *input.poller, input.now, gone.domain);
-      found.push_back(kPeerDataLost.at(name, describe(orphaned), "Start it, if you can."));
+      found.push_back(
+          kPeerDataLost.at(name, describe(orphaned), platform::how_to_bring_back(input.plan)));
     }
   }
   return found;

@@ -47,7 +47,8 @@ const findings::Kind kCannotReplace(
      .severity = findings::Severity::error,
      .why = "The replacement would stall, lock clients out, or lose data.",
      .explanation =
-         "natsctl replaces a process or a systemd unit that still runs. Each of its streams needs "
+         "natsctl replaces a process, a systemd unit or the highest Pod of a StatefulSet, while it "
+         "still runs. Each of its streams needs "
          "equal replicas, and another server with its tags and the room. A successor must have "
          "joined the cluster under a name of its own, with the same accounts, and with the same or "
          "a newer release."});
@@ -108,7 +109,9 @@ class ReplacementCheck {
       if (!gone.is_named(names_.leaving) && !input_.plan.is_member(gone.label()))
         refuse(gone.label(),
                "It is a peer of the meta group, and does not run.",
-               "Start it, or remove it with natsctl repair --remove-peer " + gone.label() + ".");
+               platform::how_to_bring_back(input_.plan) +
+                   " If it is gone for good, use natsctl repair --remove-peer " + gone.label() +
+                   ".");
     }
   }
 
@@ -129,8 +132,9 @@ class ReplacementCheck {
     if (may_hold_streams)
       refuse(names_.leaving,
              "It is down, and may hold streams.",
-             "Start it. If it is gone for good, use natsctl repair --remove-peer " +
-                 names_.leaving + ".");
+             platform::how_to_bring_back(input_.plan) +
+                 " If it is gone for good, use natsctl repair --remove-peer " + names_.leaving +
+                 ".");
     add_reference("Remove " + names_.leaving +
                   " from the routes of the other servers, and from the URLs of your clients.");
     if (std::ranges::any_of(input_.now.nodes,
@@ -139,9 +143,14 @@ class ReplacementCheck {
   }
 
   void check_platform() {
-    if (const auto why = platform::why_no_retirement(*node_); !why.empty())
+    const auto removal = input_.executors.at(node_->name)->removal_by_owner();
+    if (!removal) return found_.push_back(host_unreachable(node_->name, removal.error()));
+    removal_ = *removal;
+    if (removal_ && !removal_->obstacle.empty())
+      return refuse(node_->name, removal_->obstacle, "Remove that one first.");
+    if (const auto why = platform::why_no_retirement(*node_); !removal_ && !why.empty())
       return refuse(node_->name,
-                    "natsctl replaces only processes and systemd units, and " + why + ".");
+                    "natsctl replaces only processes, systemd units and Pods, and " + why + ".");
     const auto facts = input_.executors.at(node_->name)->facts();
     if (!facts) return found_.push_back(host_unreachable(node_->name, facts.error()));
     if (!facts->running) found_.push_back(platform::server_not_found(*node_));
@@ -264,6 +273,10 @@ class ReplacementCheck {
   }
 
   void add_references() {
+    if (removal_) {  // its owner also writes the routes and the Service
+      if (!removal_->remains.empty()) add_reference(removal_->remains);
+      return;
+    }
     std::vector<std::string> routed;
     for (const auto& node : input_.plan.nodes) {
       const auto* server = responding(node.name);
@@ -297,6 +310,7 @@ class ReplacementCheck {
   const cluster::Sample* old_;        // its sample, if it responds
   const cluster::Sample* successor_;  // likewise
   cluster::Placement placement_{input_.plan, input_.now};
+  std::optional<platform::Removal> removal_;
   findings::Findings found_;
 };
 

@@ -67,6 +67,13 @@ findings::Findings check_versions(const Input& input) {
     found = test_running_binaries(input, facts);
   }
   findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));
+  // The release of a restart comes from a template, whose owner has to take the path.
+  const auto hops = rules::recommended_hops(rules::built_in_rules(), facts);
+  for (auto& finding : found) {
+    if (finding.id == "skip-releases" && input.release_change == playbook::ReleaseChange::none &&
+        !hops.empty())
+      finding.remedy = fmt::format("Put {} into the template first.", hops.front().text());
+  }
   return found;
 }
 

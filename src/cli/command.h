@@ -50,6 +50,8 @@ Command upgrade_command();
 Command restart_command();
 Command repair_command();
 Command replace_command();
+Command controller_command();
+Command wait_command();
 Command rehearse_command();
 Command drill_command();
 Command resume_command();
@@ -76,6 +78,9 @@ Command version_command();
 
 // Returns a check for CLI11 that accepts only these values.
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values);
+
+// Adds --namespace, --kube-context and --kubeconfig.
+void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group);
 
 // Adds the arguments that name a cluster and a release.
 void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);

@@ -47,6 +47,7 @@ const std::vector<Command>& command_table() {
        {with_accept(restart_command()),
         with_accept(repair_command()),
         with_accept(replace_command())}},
+      {"Kubernetes", {controller_command(), wait_command()}},
       {"Runs",
        {pause_command(),
         with_accept(abort_command()),
@@ -69,6 +70,22 @@ std::function<std::string(const std::string&)> one_of(std::vector<std::string> v
     if (base::contains(values, word)) return {};
     return "invalid value '" + word + "'; expected one of " + base::join(values, ", ");
   };
+}
+
+void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group) {
+  app.add_option("-n,--namespace", spec.name_space, "Namespace of the StatefulSet")
+      ->type_name("NAME")
+      ->group(group);
+  app.add_option("--kube-context", spec.context, "Context of the kubeconfig file")
+      ->type_name("NAME")
+      ->group(group);
+  // A plan would resolve a relative path against its own directory.
+  app.add_option("--kubeconfig", spec.kubeconfig, "Path of the kubeconfig file")
+      ->transform([](const std::string& file) {
+        return file.empty() ? file : plan::fs::absolute(file).string();
+      })
+      ->type_name("FILE")
+      ->group(group);
 }
 
 void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
@@ -103,9 +120,7 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
   add("--socket", search.socket, "FILE", "Socket of the container engine");
   add("--statefulset", search.stateful_set, "NAME", "StatefulSet of the servers");
-  add("-n,--namespace", search.kubernetes.name_space, "NAME", "Namespace of the StatefulSet");
-  add("--kube-context", search.kubernetes.context, "NAME", "Context of the kubeconfig file");
-  add("--kubeconfig", search.kubernetes.kubeconfig, "FILE", "Path of the kubeconfig file");
+  add_kubernetes_options(app, search.kubernetes, group);
   add("--save", source.save, "FILE", "Also write the plan to this new file");
 }
 

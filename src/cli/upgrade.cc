@@ -60,6 +60,11 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
       ->type_name("SERVERS")
       ->delimiter(',')
       ->allow_extra_args(false);
+  app.add_flag(
+      "--outdated", source.only_outdated, "Restart only the Pods that lack the present template");
+  // For `natsctl controller`.
+  app.add_flag_callback("--by-eviction", [&source] { source.playbook = playbook::kEviction; })
+      ->group("");
   add_maintenance_options(app, source);
 }
 

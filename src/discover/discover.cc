@@ -342,7 +342,10 @@ class Discovery {
     }
     for (const auto& peer : missing_) {
       if (is_temp_node(peer)) {
-        note_foreign_temp_node(plan::kTempNodeName, peer.ip);
+        // A temporary Pod has a fixed name, by which the run finds it.
+        if (servers_.empty() ||
+            !platform::traits_of(servers_.front()->installation.executor).starts_from_template)
+          note_foreign_temp_node(plan::kTempNodeName, peer.ip);
         continue;
       }
       result_.gaps.push_back(

@@ -250,6 +250,7 @@ std::string overview_of_replacement(const plan::Plan& plan,
   for (const auto& node : plan.nodes)
     remaining.push_back(node.name);
   const auto& earlier = outlook.predecessor;
+  const bool is_pod = view.nodes.at(plan.nodes.front().name).has_template;
   const auto moved = fmt::format("{} ({}), and the clients of {}",
                                  base::first_few(outlook.streams, kMaxListed),
                                  base::format_bytes(view.excluded_bytes),
@@ -261,7 +262,11 @@ std::string overview_of_replacement(const plan::Plan& plan,
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("moves", outlook.streams.empty() ? "the clients of " + leaving : moved, terminal) +
          row("during", temporary_changes(plan, preview, {}), terminal) +
-         row("then", leaving + " stops for good; its store is not deleted", terminal) +
+         row("then",
+             (is_pod ? "you lower the replicas, which removes " + leaving
+                     : leaving + " stops for good") +
+                 "; its store is not deleted",
+             terminal) +
          row("remain", base::first_few(remaining, kMaxOrderedNodes), terminal);
 }
 

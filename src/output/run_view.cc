@@ -124,6 +124,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
                                    const std::function<bool()>& is_active) {
   const auto& terminal = printer_.terminal();
   const auto& state = progress_.state;
+  std::optional<run::Event> unsaid;  // a wait whose text does not change has no later event
   for (;;) {
     const bool is_last_read = stop.stop_requested() || !is_active();
     const auto events = reader.read();
@@ -132,8 +133,14 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
     for (const auto& event : *events) {
       show(event);
       if (event.ending() != nullptr) return {};
+      if (event.is<run::ClusterSampled>()) continue;
+      unsaid = event.is<run::StepWaiting>() && last_line_ < event.time ? std::optional(event)
+                                                                       : std::nullopt;
     }
     if (is_last_read) return {};
+    if (unsaid) unsaid->time = clock.wall();
+    if (unsaid && format_ == Output::text && deserves_line(*unsaid))
+      print_text(*std::exchange(unsaid, std::nullopt));
     if (interrupt_ != nullptr && interrupt_->take_acknowledgment()) {
       printer_.clear();
       if (prompt_) prompt_->close();

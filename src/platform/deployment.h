@@ -4,6 +4,7 @@
 #include "findings/finding.h"
 #include "plan/plan.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,14 @@ namespace platform {
 struct ConfigSummary {
   base::nanoseconds lame_duck_duration = std::chrono::minutes(2);
   bool has_jetstream = false;
+};
+
+// How a server leaves for good if only its owner can remove it.
+struct Removal {
+  std::string obstacle = {};  // why the owner cannot remove just this server; empty: it can
+  std::string request = {};   // what the owner has to do
+  bool has_begun = false;     // the owner has done that
+  std::string remains = {};   // a sentence about what is left afterwards; may be empty
 };
 
 // What the owner of a server has set up around it: a unit, a Compose project or a StatefulSet. It must
@@ -46,6 +55,14 @@ class Deployment {
 
   // The run stops for any reason, and still has its leases. Restores and removes what it safely can.
   virtual void end_change() {}
+
+  // Returns nothing if natsctl itself would have to stop the server for good. Read-only.
+  virtual base::Result<std::optional<Removal>> removal_by_owner() {
+    return std::optional<Removal>();
+  }
+
+  // Says what `natsctl controller` does with the servers, and why. Empty: it does not serve them.
+  virtual std::string describe_controller() { return {}; }
 
   // Returns the manual steps that remain after the active release was started, one sentence each.
   virtual std::vector<std::string> manual_follow_ups() { return {}; }

@@ -94,7 +94,7 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
 }
 
 std::string why_no_retirement(const plan::Node& node) {
-  if (node.executor.runs_image()) return "it runs in a container or a Pod";
+  if (node.executor.runs_image()) return "it runs in a container";
   return node.executor.start.empty() ? "" : "your own supervisor would start it again";
 }
 

@@ -45,6 +45,13 @@ bool refuses_clients(const plan::Node& node, int reported_port, const Facts& fac
   return !base::contains(facts.running ? facts.running->listens : facts.busy_ports, reported_port);
 }
 
+std::string how_to_bring_back(const plan::Plan& plan) {
+  return !plan.nodes.empty() && traits_of(plan.nodes.front().executor).starts_from_template
+             ? "Raise the replicas of its StatefulSet again, since the volume of its Pod still has "
+               "its streams."
+             : "Start it.";
+}
+
 findings::Finding server_not_found(const plan::Node& node) {
   return platform_of(node.executor).server_not_found(node);
 }

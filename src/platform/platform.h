@@ -59,6 +59,9 @@ StartSpec start_spec(const plan::Node& node);
 // in lame duck mode. `reported_port` is the client port in its /varz. Pure.
 bool refuses_clients(const plan::Node& node, int reported_port, const Facts& facts);
 
+// Returns the first remedy for a server that the cluster misses: "Start it."
+std::string how_to_bring_back(const plan::Plan& plan);
+
 // Returns the finding for a server that answers monitoring requests, but that its executor does not find.
 findings::Finding server_not_found(const plan::Node& node);
 

@@ -39,6 +39,9 @@ struct Facts {
   std::optional<std::vector<std::string>> persistent_directories = {};
   // With Traits::starts_from_template: the image of the next start.
   std::string next_image = {};
+  // With Traits::starts_from_template: the server was made from an earlier template.
+  bool is_outdated = false;
+  bool is_ready = true;  // the platform sends clients to the server, as far as it decides that
   // The platform works on a restart() of any natsctl, and has not started the next server yet.
   bool is_restarting = false;
   // The machine of the server, if the platform chooses it: the Kubernetes node of a Pod.

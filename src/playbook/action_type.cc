@@ -117,6 +117,11 @@ const std::vector<ActionType>& action_types() {
        .effect = restarts_server,
        .scope = each_node,
        .duration = 500ms},
+      {.name = "await-eviction",
+       .meaning = "waits until someone else evicts the node's Pod; `natsctl controller` admits "
+                  "that during this step",
+       .effect = drains_server,
+       .scope = each_node},
       {.name = "maintain-host",
        .meaning =
            "waits until the cluster can do without the node, and runs the shell command "

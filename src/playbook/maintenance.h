@@ -18,6 +18,11 @@ inline constexpr const char* kRunLocal = "run_local";
 inline constexpr const char* kIf = "if";
 inline constexpr const char* kHost = "host";
 
+// The playbook with which `natsctl controller` prepares an eviction, and what its run says once the
+// cluster can do without the Pod.
+inline constexpr const char* kEviction = "eviction";
+inline constexpr const char* kReadyForEviction = "waiting for the eviction";
+
 struct MaintenanceOptions {
   enum class Reboot { never, if_required, always };
 

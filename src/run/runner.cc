@@ -140,7 +140,7 @@ Result<Outcome> Runner::execute_steps() {
     if (is_pending) {
       const auto now = run_.context.poller.latest();
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
-      if (is_ahead(state(), step.node, now)) {
+      if (is_ahead(state(), step.node, now) || has_got_template(step.node, now)) {
         if (auto early = TRY(
                 settle_node(run_, step.node, Intent::resume, step.node + " is ahead of its turn")))
           return *std::move(early);
@@ -152,6 +152,20 @@ Result<Outcome> Runner::execute_steps() {
     executed_.insert(step.id);
     TRY(record_lost_messages());
   }
+}
+
+// Returns whether an eviction has done what the member's restart would do.
+bool Runner::has_got_template(const std::string& node, const cluster::Snapshot& now) const {
+  const auto& context = run_.context;
+  const auto* sample = now.find(node);
+  const auto before = state().before.find(node);
+  if (!platform::traits_of(context.plan.find(node)->executor).starts_from_template ||
+      !keeps_release(state().steps) || playbook::maintains(state().steps, node) ||
+      sample == nullptr || !sample->varz || before == state().before.end() ||
+      sample->varz->server_id == before->second.server_id)
+    return false;
+  const auto facts = context.executors.at(node)->facts();
+  return facts && !facts->is_outdated;
 }
 
 // Returns true if the order of the remaining nodes has changed.
@@ -245,7 +259,10 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto executor = context.executors.find(node);
   if (sample == nullptr || !sample->varz || executor == context.executors.end()) return {};
   const auto facts = TRY(executor->second->facts());
-  if (!platform::refuses_clients(*context.plan.find(node), sample->varz->port, facts)) return {};
+  const auto& member = *context.plan.find(node);
+  // The later steps wait for the successor of an evicted Pod.
+  if (facts.is_restarting && platform::traits_of(member.executor).starts_from_template) return {};
+  if (!platform::refuses_clients(member, sample->varz->port, facts)) return {};
   return Error(ErrorCode::refused,
                fmt::format("{}: the server does not accept clients: it is starting, or in lame "
                            "duck mode, which this run did not request; another operator or tool "

@@ -52,6 +52,7 @@ class Runner {
   base::Result<Outcome> run_to_end(const std::function<base::Result<Outcome>()>& work);
   base::Result<Outcome> execute_steps();
   base::Result<EarlyOutcome> stop_if_requested();
+  bool has_got_template(const std::string& node, const cluster::Snapshot& now) const;
   base::Result<bool> update_node_order(const playbook::Step& next);
   base::Result<void> execute(const playbook::Step& step);
   base::Result<void> prepare_change(const playbook::Step& step, const std::stop_token& stop);

@@ -15,6 +15,7 @@
 #include "plan/plan_writer.h"
 #include "plan/temp_node.h"
 #include "platform/one_look.h"
+#include "platform/platform.h"
 #include "platform/required_programs.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
@@ -287,7 +288,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
       unplanned.push_back(kMemberDown.at(
           name,
           "This member is down.",
-          "Start it. If it is gone for good, use natsctl repair --remove-peer " + name + "."));
+          platform::how_to_bring_back(discovered->plan) +
+              " If it is gone for good, use natsctl repair --remove-peer " + name + "."));
   }
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};

@@ -37,6 +37,7 @@ struct PlanSource {
   playbook::Replacement replacement = {};  // the server that leaves is excluded
   playbook::MaintenanceOptions maintenance = {};
   std::vector<std::string> only = {};  // see Plan::only
+  bool only_outdated = false;          // see platform::Facts::is_outdated
 
   discover::Purpose purpose = discover::Purpose::change;  // not an argument
 

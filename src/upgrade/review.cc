@@ -194,6 +194,21 @@ int review_unmonitored(Session& session) {
   return print_verdict(session.settings, found, session.plan.policy.accept);
 }
 
+// A restart that an unfinished run has made counts only if the template is still the same.
+void look_at_templates(const Session& session, plan::ClusterView& view) {
+  for (auto& [name, node] : view.nodes) {
+    if (!node.has_template || !session.plan.is_member(name)) continue;
+    const auto facts = session.executors.at(name)->facts();
+    if (!facts) continue;
+    node.machine = facts->machine;
+    if (facts->is_outdated) {
+      view.left_over.restarted.erase(name);
+    } else if (session.source.only_outdated) {
+      view.left_over.restarted.insert(name);
+    }
+  }
+}
+
 // Compiles the steps, gets the releases that they need, and checks both.
 void check_steps(Review& review,
                  const Session& session,
@@ -334,10 +349,8 @@ Review review_cluster(const Session& session,
   const auto& plan = review.plan;
   auto view = cluster::observe(plan, review.now);
   if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
-  for (auto& [name, node] : view.nodes) {
-    if (!node.has_template || !playbook::maintains(playbook)) continue;
-    if (const auto facts = session.executors.at(name)->facts()) node.machine = facts->machine;
-  }
+  if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
+    look_at_templates(session, view);
   // It takes a request to each host, and matters only for a node that takes clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
     view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));

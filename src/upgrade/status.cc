@@ -140,12 +140,15 @@ int print_status(Session session, LiveRun& live_run) {
   const auto drains = drains_of(session, snapshot);
   const auto wait = live_run.describe_wait();
   const auto unfinished = read_unfinished_run(session);
+  const auto controller =
+      session.executors.at(session.plan.nodes.front().name)->describe_controller();
   if (session.settings.output != output::Output::text) {
     auto json = output::cluster_json(servers, snapshot, drains);
     if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
     if (!wait.empty()) json.set("waiting", wait);
+    if (!controller.empty()) json.set("controller", controller);
     if (unfinished.record) json.set("unfinished_run", to_json(*unfinished.record));
     output::print_line(session.settings.output == output::Output::json ? json.dump_pretty()
                                                                        : json.dump());
@@ -157,6 +160,7 @@ int print_status(Session session, LiveRun& live_run) {
                       terminal))
       output::print_line(line);
     if (const auto line = output::jetstream_line(snapshot); !line.empty()) output::print_line(line);
+    if (!controller.empty()) output::print(output::wrap(controller, terminal.width));
     if (const auto text = wait.empty() ? describe_unfinished_run(unfinished) : wait; !text.empty())
       output::print(output::wrap(text, terminal.width));
     if (!damage.empty())

@@ -23,7 +23,6 @@ namespace upgrade {
 
 namespace {
 
-// Afterwards the checks say what is wrong with the server.
 constexpr auto kTimeToBecomeHealthy = std::chrono::minutes(1);
 
 const findings::Kind kUnfinishedRun(
@@ -74,7 +73,7 @@ std::string as_sentence(std::string text) {
   return text + ".";
 }
 
-bool has_rejoined(Session& session, const std::string& node) {
+bool has_rejoined(const Session& session, const std::string& node) {
   const playbook::Step step{.id = {}, .action = "restart-node", .node = node};
   const auto now = session.poller->poll_now();
   return gates::all_met(gates::evaluate({"full-mesh",
@@ -100,13 +99,17 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   const auto limit = actions::drain_limit(session.plan, *session.plan.find(node));
   if (!base::wait_until({"waiting until " + node + " has restarted", limit}, is_over) || is_down)
     return !is_down;
-  static_cast<void>(
-      base::wait_until({"waiting until " + node + " is healthy", kTimeToBecomeHealthy},
-                       [&] { return has_rejoined(session, node); }));
+  wait_until_healthy(session, node);
   return true;
 }
 
 }  // namespace
+
+void wait_until_healthy(const Session& session, const std::string& node) {
+  static_cast<void>(
+      base::wait_until({"waiting until " + node + " is healthy", kTimeToBecomeHealthy},
+                       [&] { return has_rejoined(session, node); }));
+}
 
 run::LeaseOptions lease_options(const std::string& run, bool take_over) {
   return {.self = {.run = run,

@@ -45,4 +45,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
 // Returns a few sentences for `natsctl status`; empty: there is no such run. Pure.
 std::string describe_unfinished_run(const run::Leases::Status& status);
 
+// Waits for a minute at most. Afterwards the checks say what is wrong with the server.
+void wait_until_healthy(const Session& session, const std::string& node);
+
 }  // namespace upgrade

@@ -174,6 +174,9 @@ Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
     return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
   Lookout lookout(session);
   if (const int exit_code = lookout.open(yes)) return exit_code;
+  if (const auto heal = operation_for(playbook->name).heal) {
+    if (const int exit_code = heal(session, *playbook, yes)) return exit_code;
+  }
   if (const auto settle = operation_for(playbook->name).settle; settle && unfinished.record) {
     if (const int exit_code = settle(session, *unfinished.record, yes, options)) return exit_code;
   }

@@ -54,8 +54,12 @@ std::string peer_of(int socket) {
 // One connection, with or without TLS. Only write() blocks, and not beyond its deadline.
 class Connection final : public httplib::Stream {
  public:
-  Connection(int socket, SSL_CTX* tls, const std::atomic<base::Time>& stopped)
+  Connection(int socket,
+             SSL_CTX* tls,
+             std::size_t max_body_bytes,
+             const std::atomic<base::Time>& stopped)
       : socket_(socket),
+        max_body_bytes_(max_body_bytes),
         stopped_(stopped),
         bio_(BIO_new_socket(socket, BIO_NOCLOSE), BIO_free_all) {
     if (tls != nullptr) bio_.reset(BIO_push(BIO_new_ssl(tls, 0), bio_.release()));
@@ -64,16 +68,21 @@ class Connection final : public httplib::Stream {
   // Takes what has arrived of the request. Returns whether more is to come.
   bool receive() {
     std::array<char, 4096> piece{};
-    while (!has_request() && request_.size() < kMaxRequestBytes) {
+    while (!has_request() && (head_bytes_ > 0 || request_.size() < kMaxRequestBytes)) {
       ERR_clear_error();  // of the other connections of this thread
       const int count = BIO_read(bio_.get(), piece.data(), static_cast<int>(piece.size()));
       if (count <= 0) return BIO_should_retry(bio_.get());
       request_.append(piece.data(), static_cast<std::size_t>(count));
+      if (head_bytes_ == 0) read_head();
     }
     return false;
   }
 
-  bool has_request() const { return request_.find("\r\n\r\n") != std::string::npos; }
+  bool has_request() const {
+    return head_bytes_ > 0 && request_.size() >= head_bytes_ + body_bytes_;
+  }
+
+  std::string body() const { return request_.substr(head_bytes_, body_bytes_); }
 
   bool is_late() const { return SteadyClock::now() > request_deadline_; }
 
@@ -116,6 +125,21 @@ class Connection final : public httplib::Stream {
   const std::string& peer() const { return peer_; }
 
  private:
+  void read_head() {
+    constexpr std::string_view kEnd = "\r\n\r\n";
+    const auto end = request_.find(kEnd);
+    if (end == std::string::npos) return;
+    head_bytes_ = end + kEnd.size();
+    constexpr std::string_view kLength = "content-length:";
+    for (const auto& line : base::split(base::lower(request_.substr(0, end)), '\n')) {
+      if (!line.starts_with(kLength)) continue;
+      const auto length =
+          base::parse_int(base::trim(std::string_view(line).substr(kLength.size())));
+      if (length && *length > 0 && std::cmp_less_equal(*length, max_body_bytes_))
+        body_bytes_ = static_cast<std::size_t>(*length);
+    }
+  }
+
   // Waits until the last call can be repeated. Returns false if it has failed, or if time is up.
   bool wait(base::Time deadline) const {
     if (!BIO_should_retry(bio_.get())) return false;
@@ -128,11 +152,14 @@ class Connection final : public httplib::Stream {
   }
 
   base::Descriptor socket_;
+  const std::size_t max_body_bytes_;
   const std::atomic<base::Time>& stopped_;
   std::unique_ptr<BIO, decltype(&BIO_free_all)> bio_;
   base::Time request_deadline_ = SteadyClock::now() + kRequestTimeout;
   std::string peer_ = peer_of(*socket_);
   std::string request_;
+  std::size_t head_bytes_ = 0;  // 0 until the headers are complete
+  std::size_t body_bytes_ = 0;
   std::size_t bytes_read_ = 0;
 };
 
@@ -178,7 +205,8 @@ void respond(const HttpServer::Handler& handler,
   HttpRequest request{.method = from.method,
                       .path = from.path,
                       .parameters = {from.params.begin(), from.params.end()},
-                      .peer = from.remote_addr};
+                      .peer = from.remote_addr,
+                      .body = from.body};
   for (const auto& [name, value] : from.headers)
     request.headers.emplace(base::lower(name), value);
   auto response = handler(request);
@@ -206,7 +234,8 @@ std::string value_or_empty(const std::map<std::string, std::string>& values,
 
 class HttpServer::Listener final : private httplib::Server {
  public:
-  Listener(TlsContext tls, HttpServer::Handler handler) : tls_(std::move(tls)) {
+  Listener(TlsContext tls, std::size_t max_body_bytes, HttpServer::Handler handler)
+      : tls_(std::move(tls)), max_body_bytes_(max_body_bytes) {
     // The default is SO_REUSEPORT, with which a second natsctl would get half of the requests.
     set_socket_options([](int socket) {
       const int on = 1;
@@ -266,7 +295,8 @@ class HttpServer::Listener final : private httplib::Server {
       std::erase(waiting, nullptr);
       const int socket = ::accept4(*socket_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
       if (socket >= 0)
-        waiting.push_back(std::make_shared<Connection>(socket, tls_.get(), stopped_));
+        waiting.push_back(
+            std::make_shared<Connection>(socket, tls_.get(), max_body_bytes_, stopped_));
       if (waiting.size() > kMaxWaiting) make_room(waiting);
     }
     workers.shutdown();
@@ -274,11 +304,15 @@ class HttpServer::Listener final : private httplib::Server {
 
   void serve(Connection& connection) {
     bool is_closed = false;
-    const auto ignore_ranges = [](httplib::Request& request) { request.ranges.clear(); };
-    process_request(connection, connection.peer(), 0, "", 0, true, is_closed, ignore_ranges);
+    const auto prepare = [&](httplib::Request& request) {
+      request.ranges.clear();
+      request.body = connection.body();
+    };
+    process_request(connection, connection.peer(), 0, "", 0, true, is_closed, prepare);
   }
 
   TlsContext tls_;
+  const std::size_t max_body_bytes_;
   base::Descriptor socket_;
   int port_ = 0;
   std::atomic<base::Time> stopped_ = kNever;
@@ -295,7 +329,8 @@ std::string HttpRequest::header(const std::string& name) const {
 
 base::Result<std::unique_ptr<HttpServer>> HttpServer::start(const Settings& settings,
                                                             Handler handler) {
-  auto listener = std::make_unique<Listener>(TRY(tls_context(settings)), std::move(handler));
+  auto listener = std::make_unique<Listener>(
+      TRY(tls_context(settings)), settings.max_body_bytes, std::move(handler));
   TRY(listener->listen_on(settings.address));
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(listener)));
 }

@@ -18,6 +18,7 @@ struct HttpRequest {
   std::map<std::string, std::string> parameters = {};
   std::map<std::string, std::string> headers = {};  // with names in lower case
   std::string peer = {};                            // the IP address of the client
+  std::string body = {};
 
   // These return an empty text if there is none of that name.
   std::string parameter(const std::string& name) const;
@@ -37,7 +38,7 @@ struct HttpResponse {
 // An HTTP server that tolerates hostile clients. cpp-httplib parses the requests and writes the
 // responses. Its own listener would give a thread to each idle client, and wait for them when it stops.
 //
-// - A connection carries one request without a body, which must be small and arrive within seconds.
+// - A connection carries one request, which must be small and arrive within seconds.
 // - A connection gets a thread only when its request is complete. Until then, kMaxWaiting are kept.
 //   One more replaces the oldest of the host that has the most.
 // - kMaxConnections are served at a time, on threads with a low priority.
@@ -51,6 +52,7 @@ class HttpServer {
     plan::Address address = {};    // port 0: any free one
     std::string certificate = {};  // PEM files; empty: no TLS
     std::string key = {};
+    std::size_t max_body_bytes = 0;  // a request with a larger body is served without it
   };
 
   using Handler = std::function<HttpResponse(const HttpRequest&)>;  // called by many threads

@@ -66,9 +66,9 @@ Words HelmRelease::upgrade_command() const {
 
 void HelmRelease::wait_until_ready() const {
   const auto ready = [&] {
-    const Words pods = {"pod/nats-0", "pod/nats-1", "pod/nats-2"};
     Words words = {"kubectl", "wait", "--for=condition=Ready", "--timeout=10s"};
-    words.insert(words.end(), pods.begin(), pods.end());
+    for (auto pods = stateful_set()["spec"]["replicas"].integer(); pods > 0; --pods)
+      words.push_back(fmt::format("pod/nats-{}", pods - 1));
     return lab.exec(words).exit_code == 0;
   };
   support::eventually("the Pods are ready", ready, std::chrono::minutes(4));

@@ -248,44 +248,6 @@ TEST_SUITE("kubernetes: upgrades") {
     CHECK_MESSAGE(other.exit_code == 0, other.text);
   }
 
-  TEST_CASE(
-      "the hook of the example rolls out a new image with a changed config, although it is "
-      "killed") {
-    kubernetes::require_private_cluster();
-    const auto hook = *base::read_file(support::in_project("examples/helm-hook/values.yml"));
-    const Cluster cluster(
-        replaced(replaced(hook, "REGISTRY", "localhost"), "config-edited", "no-rollback"), {});
-    cluster.lab.image("localhost/natsctl:0.1.0",
-                      {"natsctl=" + support::in_build("natsctl"),
-                       "kubectl=" + cluster.lab.program(),
-                       "sh=/bin/busybox",
-                       "cat=/bin/busybox",
-                       "rm=/bin/busybox"});
-    auto running = std::async(std::launch::async, [&] {
-      return cluster.helm_upgrade(
-          fmt::format("{{ container: {{ image: {{ tag: {} }} }}, config: {{ "
-                      "merge: {{ max_payload: 2000000 }} }} }}",
-                      new_server().version));
-    });
-    cluster.wait_for_deletion();
-    const auto id =
-        cluster.lab.kubectl({"get", "pods", "-ljob-name", "-o=jsonpath={..containerID}"});
-    cluster.lab.exec(
-        {"ctr", "-n", "k8s.io", "task", "kill", "-s", "KILL", id.substr(id.rfind('/') + 1)});
-    const auto done = running.get();
-    REQUIRE_MESSAGE(done.exit_code == 0,
-                    (done.text + cluster.lab.kubectl({"logs", "-ljob-name", "--tail=50"})));
-    CHECK(cluster.lab.get("job", "natsctl-restart")["status"]["failed"].integer() == 1);
-    cluster.check_all_run(new_server());
-    CHECK(cluster.stateful_set()["metadata"]["generation"].integer() ==
-          2);  // only Helm wrote the spec
-    for (const auto& [pod, uid] : cluster.uids()) {
-      const auto varz = cluster.lab.kubectl(
-          {"get", "--raw", fmt::format("/api/v1/namespaces/shop/pods/{}:8222/proxy/varz", pod)});
-      CHECK((*Json::parse(varz))["max_payload"].integer() == 2000000);
-    }
-  }
-
   TEST_CASE("a run pauses when the owner reverts the template, and can be resumed") {
     const Cluster cluster;
     cluster.write_plan();
@@ -454,7 +416,7 @@ TEST_SUITE("kubernetes: upgrades") {
     const auto inside = run({"restart", "--run", "true"});
     CHECK_MESSAGE(inside.has("cannot-run-command"), inside.text);
     const auto replaced = run({"replace", "nats-1"});
-    CHECK_MESSAGE(replaced.has("only processes and systemd units"), replaced.text);
+    CHECK_MESSAGE(replaced.has("loses its highest Pod first"), replaced.text);
     CHECK(cluster.replaced_pods() == 0);
 
     const auto machine = cluster.lab.get("pod", "nats-1")["spec"]["nodeName"].text();

@@ -54,6 +54,9 @@ TEST_SUITE("platform: boundary") {
       const auto text = base::read_file(entry.path());
       REQUIRE(text);
       for (const auto& line : base::split(*text, '\n')) {
+        // It exists for one platform, and so has nothing to ask.
+        if (*file.begin() == "controller" && line.starts_with("#include \"platform/kubernetes/"))
+          continue;
         if (asks_for_platform(line)) FAIL_CHECK(file.string() << ": " << line);
       }
     }

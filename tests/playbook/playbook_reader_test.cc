@@ -178,7 +178,8 @@ TEST_SUITE("playbook: playbook reader") {
     CHECK_FALSE(playbook::load_playbook("temp-nod", gates::condition_words(), problems));
     CHECK(base::to_text(problems) ==
           "unknown playbook 'temp-nod'; did you mean 'temp-node'? built-in playbooks: canary, "
-          "config, downgrade, repair, replace, restart, rolling, temp-node, tls-rotate; or specify "
+          "config, downgrade, eviction, repair, replace, restart, rolling, temp-node, tls-rotate; "
+          "or specify "
           "a file "
           "such as ./my-playbook.yaml\n");
   }

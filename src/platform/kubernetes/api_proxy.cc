@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/api_proxy.h"
 
+#include "base/environment.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/process.h"
@@ -22,7 +23,7 @@ using base::Result;
 
 constexpr std::size_t kMaxApiResponseBytes = 64 * 1024 * 1024;
 constexpr base::nanoseconds kMaxReadAge = std::chrono::seconds(2);
-constexpr const char* kOwnNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
+const plan::fs::path kServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 net::TunnelProcess::Program proxy_program(const plan::ExecutorSpec& spec) {
   return {.name = "kubectl proxy",
@@ -75,6 +76,7 @@ Result<ApiProxy::Location> ApiProxy::location() {
   Location found{.prefix = {}, .name_space = spec_.name_space};
   for (const auto& cluster : config["clusters"].items()) {
     const auto url = cluster["cluster"]["server"].text();
+    found.has_kubeconfig = true;
     found.prefix = url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
   }
   if (found.prefix.ends_with('/')) found.prefix.pop_back();
@@ -82,7 +84,8 @@ Result<ApiProxy::Location> ApiProxy::location() {
     if (found.name_space.empty())
       found.name_space = context["context"]["namespace"].text("default");
   }
-  if (found.name_space.empty()) found.name_space = base::read_or_empty(kOwnNamespaceFile);
+  if (found.name_space.empty())
+    found.name_space = base::read_or_empty(kServiceAccount / "namespace");
   if (found.name_space.empty()) found.name_space = "default";
   location_ = found;
   return found;
@@ -90,12 +93,27 @@ Result<ApiProxy::Location> ApiProxy::location() {
 
 // Each request has its own connection, because a lease may be renewed in the middle of another one.
 // kubectl keeps its connection to the API server.
-Result<net::HttpResponse> ApiProxy::request(net::HttpRequest request) {
-  const auto socket = TRY(process_.open());
+Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
+  const auto where = TRY(location());
+  request.path.insert(0, where.prefix);
+  net::HttpClient::Server server{.max_response_bytes = kMaxApiResponseBytes};
+  const auto port = base::parse_int(base::environment_variable("KUBERNETES_SERVICE_PORT"));
+  // The kubelet replaces the token before it expires.
+  const auto token = base::read_file(kServiceAccount / "token");
+  if (where.has_kubeconfig || !spec_.kubectl.empty() || !spec_.context.empty() || !port || !token) {
+    server.socket = TRY(process_.open());
+  } else {
+    server.host = base::environment_variable("KUBERNETES_SERVICE_HOST");
+    server.port = static_cast<int>(*port);
+    server.tls.emplace().ca = kServiceAccount / "ca.crt";
+    request.headers["Authorization"] = "Bearer " + std::string(base::trim(*token));
+  }
+  return net::HttpClient(std::move(server)).request(request);
+}
+
+Result<net::HttpResponse> ApiProxy::request(const net::HttpRequest& request) {
   const auto path = request.path.substr(0, request.path.find('?'));
-  request.path.insert(0, TRY(location()).prefix);
-  auto response = net::HttpClient({.socket = socket, .max_response_bytes = kMaxApiResponseBytes})
-                      .request(request);
+  auto response = TRY(send(request));
   const std::lock_guard guard(mutex_);
   reads_.erase(path);
   if (request.method == "GET" && response.status / 100 == 2)

@@ -15,7 +15,9 @@
 #include <vector>
 
 // The way to the API server: a `kubectl proxy` on a local socket. A request through it takes
-// milliseconds, far less than the start of another kubectl. Thread-safe.
+// milliseconds, far less than the start of another kubectl. In a Pod without a kubeconfig, requests go
+// directly to the API server, which spares the controller the memory of that process. Thread-safe.
+// Source: kubernetes.io/docs/tasks/run-application/access-api-from-pod
 namespace platform {
 
 // Returns kubectl with the options that select the cluster, the user and the namespace.
@@ -27,6 +29,7 @@ class ApiProxy {
   struct Location {
     std::string prefix;  // the path in the URL of the API server
     std::string name_space;
+    bool has_kubeconfig = false;
   };
 
   // All users of the same cluster and namespace share one object, until natsctl exits. Does no I/O.
@@ -39,13 +42,15 @@ class ApiProxy {
   base::Result<Location> location();
 
   // Adds the prefix to the path. Only a failure to start kubectl is an error.
-  base::Result<net::HttpResponse> request(net::HttpRequest request);
+  base::Result<net::HttpResponse> request(const net::HttpRequest& request);
 
   // Returns the body of a successful GET of this path in the last two seconds, unless this process has
   // written there since.
   std::optional<std::string> recent(const std::string& path);
 
  private:
+  base::Result<net::HttpResponse> send(net::HttpRequest request);
+
   struct Read {
     base::Time expires;
     std::string body;

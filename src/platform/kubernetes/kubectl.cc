@@ -137,10 +137,14 @@ Result<Json> Kubectl::send_json(const net::HttpRequest& request, Age age) {
   return json;
 }
 
+Result<std::string> Kubectl::name_space() {
+  return TRY(proxy_->location()).name_space;
+}
+
 Result<std::string> Kubectl::path_of(const std::string& kind, const std::string& name) {
   const auto resource = base::lower(kind) + "s";
   const auto group = group_of(resource);
-  const auto own_namespace = TRY(proxy_->location()).name_space;
+  const auto own_namespace = TRY(name_space());
   return fmt::format("{}/v1/namespaces/{}/{}{}",
                      group.empty() ? "/api" : "/apis/" + group,
                      base::url_encode(own_namespace),
@@ -283,7 +287,7 @@ Result<base::WallTime> Kubectl::change_time(const Json& object) {
 
 Result<bool> Kubectl::is_allowed(const Permission& permission) {
   const auto parts = base::split(permission.resource, '/');
-  const auto own_namespace = TRY(proxy_->location()).name_space;
+  const auto own_namespace = TRY(name_space());
   const auto attributes = Json::object({{"namespace", own_namespace},
                                         {"verb", permission.verb},
                                         {"group", group_of(parts.front())},

@@ -104,6 +104,9 @@ class Kubectl {
   // Returns the complete command line of a kubectl with these arguments.
   std::vector<std::string> command_line(const std::vector<std::string>& args) const;
 
+  // Returns the namespace of all these requests.
+  base::Result<std::string> name_space();
+
   // For display: "namespace shop (context prod)".
   const std::string& scope() const { return scope_; }
 

@@ -26,22 +26,6 @@ using base::Result;
 constexpr const char* kDefaultClusterDomain = "cluster.local";
 constexpr int kDefaultMonitorPort = 8222;
 
-// Returns the container named "nats", as in the official chart, else one with a NATS image.
-std::string server_container(const Json& spec) {
-  std::string result;
-  for (const auto& container : spec["containers"].items()) {
-    const auto image = container["image"].text();
-    auto name = container["name"].text();
-    if (name == "nats") return name;
-    const auto last = image.substr(image.rfind('/') + 1);
-    const bool is_server_image = last.starts_with("nats:") || last.starts_with("nats@") ||
-                                 last.starts_with("nats-server:") ||
-                                 last.starts_with("nats-server@");
-    if (is_server_image && result.empty()) result = name;
-  }
-  return result;
-}
-
 // Returns the binary and the arguments, as far as the Pod's spec defines them.
 std::vector<std::string> server_command(const Pod& pod, const Json& container) {
   auto command = container["command"].texts();

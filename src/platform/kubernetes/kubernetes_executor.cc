@@ -12,6 +12,7 @@
 #include "net/reachability.h"
 #include "plan/image_reference.h"
 #include "platform/audit.h"
+#include "platform/kubernetes/controller_status.h"
 #include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/owner.h"
 #include "platform/kubernetes/permissions.h"
@@ -118,6 +119,8 @@ Result<Facts> KubernetesExecutor::facts() {
   if (found)
     facts.persistent_directories = persistent_directories(*found, node_.executor.container);
   if (found) facts.machine = found->node_name;
+  facts.is_outdated = found && found->revision != stateful_set.revision;
+  facts.is_ready = found && found->ready;
   if (!found || !found->running) return facts;
   RunningServer server{.id = process_of(*found),
                        .binary = kImagePrefix + found->image,
@@ -288,6 +291,16 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   return left;
 }
 
+Result<std::optional<Removal>> KubernetesExecutor::removal_by_owner() {
+  return std::optional(removal_of(TRY(client_.set()), pod_));
+}
+
+std::string KubernetesExecutor::describe_controller() {
+  const auto stateful_set = client_.set(Age::recent);
+  if (!stateful_set || !is_for_controller(*stateful_set)) return {};
+  return "Controller: " + read_controller_status(*stateful_set).text();
+}
+
 Result<void> KubernetesExecutor::forget() {
   const auto found = TRY(client_.pod());
   if (found && found->running) {
@@ -397,9 +410,10 @@ Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
   const auto pod = TRY(pod_of_server(spec.server));
   TRY(delete_pod(pod, spec.signal, spec.stop_timeout));
   if (!pod.terminating) {
-    client_.add_event(stateful_set,
-                      "ReplacingPod",
-                      fmt::format("Pod {} is replaced by one with {}", pod_, stateful_set.image));
+    add_event(kubectl_,
+              stateful_set,
+              {"ReplacingPod",
+               fmt::format("Pod {} is replaced by one with {}", pod_, stateful_set.image)});
   }
   return {};
 }
@@ -446,10 +460,8 @@ Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
   const auto stateful_set = TRY(wait_for_controller());
   if (ordinal_of(pod_) >= stateful_set.replicas) TRY(client_.scale_up());
   if (const auto found = TRY(client_.pod()); found && !found->terminating) {
-    // In a crash loop, the server runs for moments.
-    const bool is_down = !found->running || (found->restarts > 0 && !found->ready);
     // A new Pod also ends the kubelet's backoff, which may be long.
-    if (found->exited || (is_down && found->image != stateful_set.image))
+    if (found->exited || (!found->ready && found->revision != stateful_set.revision))
       TRY(kubectl_.remove(found->object));
   }
   return wait_for_next_pod();
@@ -598,7 +610,8 @@ Result<base::CommandResult> KubernetesExecutor::try_image(
                       .container = container_,
                       .image = image,
                       .args = args,
-                      .node_name = server_pod ? server_pod->node_name : ""});
+                      .node_name = server_pod ? server_pod->node_name : "",
+                      .target_uid = server_pod ? server_pod->uid : ""});
   }
   return trials_.run(stateful_set, trials);
 }

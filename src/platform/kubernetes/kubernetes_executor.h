@@ -66,6 +66,8 @@ class KubernetesExecutor final : public Executor {
   void end_change() override;
   std::string find_foreign_change() override;
   base::Result<void> finish_change() override;
+  base::Result<std::optional<Removal>> removal_by_owner() override;
+  std::string describe_controller() override;
   std::vector<std::string> manual_follow_ups() override;
   std::string last_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;

@@ -91,4 +91,27 @@ std::string how_to_keep_image(const StatefulSet& set,
       former_image);
 }
 
+Removal removal_of(const StatefulSet& set, const std::string& pod) {
+  const int ordinal = ordinal_of(pod);
+  Removal removal{
+      .request = fmt::format("lower the replicas of StatefulSet {} to {}", set.name, ordinal),
+      .has_begun = set.replicas <= ordinal};
+  if (ordinal < set.replicas - 1)
+    removal.obstacle = fmt::format(
+        "A StatefulSet loses its highest Pod first, which is {}-{}.", set.name, set.replicas - 1);
+  const auto& spec = set.object["spec"];
+  std::vector<std::string> claims;
+  for (const auto& claim : spec["volumeClaimTemplates"].items())
+    claims.push_back(claim["metadata"]["name"].text() + "-" + pod);
+  if (!claims.empty() &&
+      spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"].text() != "Delete") {
+    removal.remains = fmt::format(
+        "Its volume remains. Delete it before you raise the count again:\n  kubectl delete pvc -n "
+        "{} {}",
+        base::shell_word(set.object["metadata"]["namespace"].text()),
+        base::shell_line(claims));
+  }
+  return removal;
+}
+
 }  // namespace platform

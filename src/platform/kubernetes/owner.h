@@ -2,6 +2,7 @@
 #pragma once
 
 #include "plan/plan.h"
+#include "platform/deployment.h"
 #include "platform/kubernetes/pod.h"
 
 #include <string>
@@ -27,5 +28,8 @@ std::string how_to_keep_image(const StatefulSet& set,
                               const std::string& former_image,
                               const plan::ExecutorSpec& spec,
                               const base::Json& helm_release);
+
+// A StatefulSet loses its highest Pod when its owner lowers the count.
+Removal removal_of(const StatefulSet& set, const std::string& pod);
 
 }  // namespace platform

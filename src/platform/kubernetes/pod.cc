@@ -255,6 +255,34 @@ const Json& container_in(const Json& spec, const std::string& name) {
   return kNull;
 }
 
+std::string server_container(const Json& spec) {
+  std::string result;
+  for (const auto& container : spec["containers"].items()) {
+    const auto image = container["image"].text();
+    auto name = container["name"].text();
+    if (name == "nats") return name;
+    const auto last = image.substr(image.rfind('/') + 1);
+    const bool is_server_image = last.starts_with("nats:") || last.starts_with("nats@") ||
+                                 last.starts_with("nats-server:") ||
+                                 last.starts_with("nats-server@");
+    if (is_server_image && result.empty()) result = name;
+  }
+  return result;
+}
+
+Json evictable(Json metadata,
+               const std::string& kind,
+               const std::string& name,
+               const std::string& uid) {
+  auto owners = metadata["ownerReferences"];
+  owners.push(Json::object(
+      {{"apiVersion", "v1"}, {"kind", kind}, {"name", name}, {"uid", uid}, {"controller", true}}));
+  if (!uid.empty()) metadata.set("ownerReferences", owners);
+  metadata.set("annotations",
+               Json::object({{"cluster-autoscaler.kubernetes.io/safe-to-evict", "true"}}));
+  return metadata;
+}
+
 std::vector<std::string> persistent_directories(const Pod& pod, const std::string& container) {
   const auto& spec = pod.object["spec"];
   std::set<std::string> ephemeral_volumes;

@@ -115,6 +115,16 @@ bool has_lame_duck_prestop(const base::Json& container);
 // Returns a container of a Pod's or template's spec; null if it does not exist.
 const base::Json& container_in(const base::Json& spec, const std::string& name);
 
+// Returns the container named "nats", as in the official chart, else one with a NATS image.
+std::string server_container(const base::Json& spec);
+
+// Returns the metadata with which `kubectl drain` and the Cluster Autoscaler evict a Pod that nothing would
+// replace. Both ask for a controlling owner. A StatefulSet would disown a Pod that lacks its labels.
+base::Json evictable(base::Json metadata,
+                     const std::string& kind,
+                     const std::string& name,
+                     const std::string& uid);
+
 // Returns the mount points of volumes that outlive the Pod.
 std::vector<std::string> persistent_directories(const Pod& pod, const std::string& container);
 

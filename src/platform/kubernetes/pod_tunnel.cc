@@ -29,8 +29,9 @@ class PodTunnel final : public net::Tunnel {
 
   Result<base::Descriptor> connect(const plan::Address& address) override {
     const auto proxy = TRY(proxy_->process().open());
-    const auto [prefix, name_space] = TRY(proxy_->location());
-    const auto pod = fmt::format("{}/api/v1/namespaces/{}/pods/{}", prefix, name_space, spec_.pod);
+    const auto where = TRY(proxy_->location());
+    const auto pod =
+        fmt::format("{}/api/v1/namespaces/{}/pods/{}", where.prefix, where.name_space, spec_.pod);
     auto api = net::connect_local(proxy);
     if (!api) return Error(ErrorCode::io, "kubectl proxy has ended");
     auto socket = forward_port(*std::move(api), pod, address.port);

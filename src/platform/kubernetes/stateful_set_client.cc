@@ -21,7 +21,6 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-constexpr const char* kRunAnnotation = "natsctl/run";
 // conflicts with other changes, such as those of the status
 constexpr int kMaxPatchAttempts = 20;
 constexpr base::nanoseconds kPatchRetryInterval = std::chrono::milliseconds(50);
@@ -154,14 +153,12 @@ Result<void> StatefulSetClient::change_set(
       const base::CleanupScope cleanup;
       TRY(restore_owners(before));
     }
-    if (!wanted.reason.empty()) add_event(before, wanted.reason, wanted.message);
+    if (!wanted.reason.empty()) add_event(kubectl_, before, {wanted.reason, wanted.message});
     return {};
   });
 }
 
-void StatefulSetClient::add_event(const StatefulSet& set,
-                                  const std::string& reason,
-                                  const std::string& message) {
+void add_event(Kubectl& kubectl, const StatefulSet& set, const Event& event) {
   const auto now = base::wall_now();
   const auto time = base::format_time(std::chrono::floor<std::chrono::seconds>(now));
   const auto& meta = set.object["metadata"];
@@ -172,17 +169,17 @@ void StatefulSetClient::add_event(const StatefulSet& set,
                                      {"uid", meta["uid"]}});
   const auto event_name = fmt::format("{}.{:x}", set.name, now.time_since_epoch().count());
   static_cast<void>(
-      kubectl_.create(Json::object({{"apiVersion", "v1"},
-                                    {"kind", "Event"},
-                                    {"metadata", Json::object({{"name", event_name}})},
-                                    {"involvedObject", subject},
-                                    {"type", "Normal"},
-                                    {"reason", reason},
-                                    {"message", message},
-                                    {"source", Json::object({{"component", kFieldManager}})},
-                                    {"firstTimestamp", time},
-                                    {"lastTimestamp", time},
-                                    {"count", 1}})));
+      kubectl.create(Json::object({{"apiVersion", "v1"},
+                                   {"kind", "Event"},
+                                   {"metadata", Json::object({{"name", event_name}})},
+                                   {"involvedObject", subject},
+                                   {"type", event.is_warning ? "Warning" : "Normal"},
+                                   {"reason", event.reason},
+                                   {"message", event.message},
+                                   {"source", Json::object({{"component", kFieldManager}})},
+                                   {"firstTimestamp", time},
+                                   {"lastTimestamp", time},
+                                   {"count", 1}})));
 }
 
 // A patch takes over every field that it changes. Only one that changes no field can undo that.

@@ -14,6 +14,17 @@
 
 namespace platform {
 
+constexpr const char* kRunAnnotation = "natsctl/run";
+
+struct Event {
+  std::string reason;  // "RunStarted"
+  std::string message;
+  bool is_warning = false;
+};
+
+// Adds an Event to the StatefulSet, if the user may. Nothing depends on it.
+void add_event(Kubectl& kubectl, const StatefulSet& set, const Event& event);
+
 // Reads and changes the Pod of one node and its StatefulSet. Every change is idempotent, and is
 // retried after a concurrent one. The fields of the StatefulSet keep their owners, so that Helm and
 // other users of server-side apply meet no conflict. `kubectl` and `node` must outlive this object.
@@ -57,9 +68,6 @@ class StatefulSetClient final : public RecordStore {
   base::Result<void> update_template_image(const std::string& image);
   // Adds a replica if the StatefulSet was scaled down and has lost exactly this Pod.
   base::Result<void> scale_up();
-
-  // Adds an Event to the StatefulSet, if the user may. A run does not depend on it.
-  void add_event(const StatefulSet& set, const std::string& reason, const std::string& message);
 
  private:
   struct Change {

@@ -77,10 +77,12 @@ Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
   spec.set("containers", Json(Json::Array{container}));
   if (const auto* grace = template_spec.find("terminationGracePeriodSeconds"))
     spec.set("terminationGracePeriodSeconds", *grace);
-  return Json::object({{"apiVersion", "v1"},
-                       {"kind", "Pod"},
-                       {"metadata", meta_of(set, temporary)},
-                       {"spec", spec}});
+  return Json::object(
+      {{"apiVersion", "v1"},
+       {"kind", "Pod"},
+       {"metadata",
+        evictable(meta_of(set, temporary), "Secret", temporary.name, temporary.secret_uid)},
+       {"spec", spec}});
 }
 
 }  // namespace platform

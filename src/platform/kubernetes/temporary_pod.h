@@ -23,6 +23,7 @@ struct TemporaryPod {
   std::vector<std::string> args = {};
   std::filesystem::path dir = {};       // its directory in the Pod
   std::vector<std::string> files = {};  // files from the Secret in that directory
+  std::string secret_uid = {};
   std::chrono::seconds lifetime{};
   // No Kubernetes node may have room for a further large server. So the Pod has the limits of a member,
   // but requests little, unless a LimitRange forbids that.

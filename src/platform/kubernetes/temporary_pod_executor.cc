@@ -189,6 +189,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   const auto secret = TRY(find("secret"));
   for (const auto& [file, text] : (*secret)["data"].fields())
     server_pod.files.push_back(file);
+  server_pod.secret_uid = (*secret)["metadata"]["uid"].text();
   const auto stateful_set = TRY(set());
   PodStartTimeout timeout;
   const auto is_deleted = [&]() -> Result<bool> {

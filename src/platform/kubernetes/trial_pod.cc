@@ -55,13 +55,12 @@ Json trial_pod(const StatefulSet& set, const Trial& trial) {
   // Equal trials have the same name.
   const auto digest = base::sha256(fmt::format("{} {}", ::getpid(), spec.dump()));
   const auto name = fmt::format("natsctl-trial-{}-{}", trial.target_pod, digest.substr(0, 6));
-  return Json::object(
-      {{"apiVersion", "v1"},
-       {"kind", "Pod"},
-       {"metadata",
-        Json::object(
-            {{"name", name}, {"labels", Json::object({{kTrialLabel, trial.target_pod}})}})},
-       {"spec", spec}});
+  const auto meta =
+      Json::object({{"name", name}, {"labels", Json::object({{kTrialLabel, trial.target_pod}})}});
+  return Json::object({{"apiVersion", "v1"},
+                       {"kind", "Pod"},
+                       {"metadata", evictable(meta, "Pod", trial.target_pod, trial.target_uid)},
+                       {"spec", spec}});
 }
 
 std::vector<std::string> version_arguments(const StatefulSet& set, const std::string& container) {

@@ -21,7 +21,8 @@ struct Trial {
   std::string container;   // name of the container in the template
   std::string image;
   std::vector<std::string> args;
-  std::string node_name = {};  // the Kubernetes node to run on; empty: selected by the scheduler
+  std::string node_name = {};   // the Kubernetes node to run on; empty: selected by the scheduler
+  std::string target_uid = {};  // empty if that Pod does not exist
   // A quota demands the kinds of resources that a member has. But the Kubernetes node of a large server
   // may have no room for a second one, so a trial asks for less, unless a LimitRange forbids that.
   enum class Size { small, member };

@@ -33,6 +33,8 @@ struct Operation {
   // Also for a resumed run.
   void (*prepare_session)(Session&) = nullptr;
   base::Result<void> (*prepare_playbook)(playbook::Playbook&, const PlanSource&) = nullptr;
+  // Brings back servers whose absence the checks would refuse. Returns like `settle`.
+  int (*heal)(Session&, const playbook::Playbook&, bool yes) = nullptr;
   // Lets the cluster recover from the last step of an unfinished run, before the checks see it. Returns 0
   // to go on, otherwise the exit code.
   int (*settle)(Session&, const run::RunRecord&, bool yes, const RunOptions&) = nullptr;

@@ -7,7 +7,9 @@
 #include "output/console.h"
 #include "output/overview.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/platform.h"
 #include "playbook/render.h"
+#include "upgrade/broken_pods.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/unfinished_run.h"
 
@@ -23,6 +25,13 @@ base::Result<void> add_maintenance_steps(playbook::Playbook& playbook, const Pla
       base::ErrorCode::invalid,
       "--run, --run-local and --reboot need a playbook that restarts every server, and " +
           playbook.name + " does not");
+}
+
+base::Result<void> verify_has_template(const Session& session, const Review& review) {
+  if (!session.source.only_outdated ||
+      platform::traits_of(review.plan.nodes.front().executor).starts_from_template)
+    return {};
+  return base::Error(base::ErrorCode::invalid, "--outdated is for the Pods of a StatefulSet");
 }
 
 // Returns the distinct changes on the hosts of the nodes that get another release.
@@ -86,7 +95,9 @@ std::string result_of_change(const Review& review) {
 Operation rolling_change() {
   return {.playbook = {},
           .prepare_playbook = add_maintenance_steps,
+          .heal = replace_broken_pods,
           .settle = complete_last_restart,
+          .verify_names = verify_has_template,
           .screen = screen_of_change,
           .question = question_of_change,
           .result = result_of_change};

@@ -1,5 +1,5 @@
 config:
-  cluster: { noAdvertise: true }
+  cluster: { noAdvertise: true, replicas: 3 }
   jetstream: { enabled: false }
   merge: {}
 container:
@@ -8,4 +8,3 @@ container:
   merge: {}
 statefulSet:
   merge: {}
-extraResources: []

@@ -12,7 +12,10 @@ cluster:
   name: nats
   port: 6222
   no_advertise: {{ .Values.config.cluster.noAdvertise }}
-  routes: ["nats://nats-0.nats-headless:6222", "nats://nats-1.nats-headless:6222", "nats://nats-2.nats-headless:6222"]
+  routes:
+  {{- range until (int .Values.config.cluster.replicas) }}
+  - nats://nats-{{ . }}.nats-headless:6222
+  {{- end }}
 {{- end }}
 
 {{- define "server" }}
@@ -44,7 +47,7 @@ kind: StatefulSet
 metadata: { name: nats, labels: { helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }} } }
 spec:
   serviceName: nats-headless
-  replicas: 3
+  replicas: {{ .Values.config.cluster.replicas }}
   podManagementPolicy: Parallel
   selector: { matchLabels: { app.kubernetes.io/name: nats } }
   template:
@@ -86,7 +89,3 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: nats }
 spec: { maxUnavailable: 1, selector: { matchLabels: { app.kubernetes.io/name: nats } } }
-{{- range .Values.extraResources }}
----
-{{ toYaml . }}
-{{- end }}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/decision.h"
+
+#include "base/first_few.h"
+#include "playbook/maintenance.h"
+#include "upgrade/acceptance.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace controller {
+
+namespace {
+
+using enum platform::ControllerState;
+
+bool is_serving(const platform::Pod& pod) {
+  return pod.ready && !pod.terminating;
+}
+
+// Returns why no run can begin. One that replaces a broken Pod can (upgrade/broken_pods.h).
+std::string describe_unready_pod(const Workload& workload) {
+  const auto is_broken = [&](const platform::Pod& pod) {
+    return !pod.uid.empty() && pod.revision != workload.set.revision && !pod.ready &&
+           !pod.terminating && !platform::is_starting(pod);
+  };
+  const auto pod = std::ranges::find_if_not(workload.pods, is_serving);
+  if (pod == workload.pods.end() || std::ranges::any_of(workload.pods, is_broken)) return {};
+  if (pod->message.empty() || pod->terminating || platform::is_starting(*pod))
+    return pod->name + " is not ready.";
+  return fmt::format(
+      "{} is not ready: {}. If the template is the cause, revert it.", pod->name, pod->message);
+}
+
+std::string find_unknown_id(const std::vector<std::string>& entries) {
+  if (entries.empty()) return {};
+  static const auto catalog = upgrade::finding_catalog();
+  for (const auto& entry : entries) {
+    auto id = findings::id_of(entry);
+    if (std::ranges::find(catalog, id, &findings::Description::id) == catalog.end()) return id;
+  }
+  return {};
+}
+
+Decision roll_out(const Workload& workload, Job job) {
+  // Only the failure of the present template needs a person.
+  const auto& record = workload.record;
+  if (record && (record->playbook == playbook::kEviction ||
+                 workload.status.run_revision != workload.set.revision))
+    job.accept.push_back("unfinished-run:" + record->run);
+  const auto outdated = workload.outdated_pods();
+  if (outdated.empty()) return {waiting, "The last run is being completed.", std::move(job)};
+  return {
+      rolling_out,
+      fmt::format(
+          "{} will get the template with {}.", base::first_few(outdated, 5), workload.set.image),
+      std::move(job)};
+}
+
+}  // namespace
+
+bool is_still(platform::ControllerState state, const Workload& workload) {
+  return workload.status.state == state &&
+         workload.status.desired == platform::desired_state_of(workload.set);
+}
+
+Decision decide(const Workload& workload, const std::string& evicted) {
+  if (auto reason = workload.why_not_served(); !reason.empty()) return {waiting, std::move(reason)};
+  Job job{.accept = platform::accepted_risks(workload.set)};
+  if (const auto id = find_unknown_id(job.accept); !id.empty())
+    return {refused,
+            fmt::format("The annotation {} has the unknown ID '{}'. natsctl explain lists all IDs.",
+                        platform::kAcceptAnnotation,
+                        id)};
+  const Decision as_before{workload.status.state, workload.status.reason};
+  const bool has_failed = is_still(failed, workload);
+  if (auto reason = describe_unready_pod(workload); !reason.empty())
+    return has_failed || is_still(refused, workload) ? as_before
+                                                     : Decision{waiting, std::move(reason)};
+  if (workload.record || !workload.outdated_pods().empty())
+    return has_failed ? as_before : roll_out(workload, std::move(job));
+  if (evicted.empty())
+    return has_failed
+               ? as_before
+               : Decision{current,
+                          fmt::format("All Pods have the template with {}.", workload.set.image)};
+  job.evicted = evicted;
+  return {evicting, evicted + " is being prepared for its eviction.", std::move(job)};
+}
+
+}  // namespace controller

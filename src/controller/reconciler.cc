@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/reconciler.h"
+
+#include "base/contains.h"
+#include "base/printable.h"
+#include "base/text.h"
+#include "base/wait.h"
+#include "findings/acceptances.h"
+#include "net/download.h"
+#include "output/console.h"
+#include "output/notification.h"
+#include "platform/kubernetes/stateful_set_client.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace controller {
+
+namespace {
+
+using base::Json;
+using State = platform::ControllerState;
+
+// What the servers change inside is not visible in Kubernetes, so a run is also repeated after a time.
+constexpr auto kFirstDelay = std::chrono::seconds(10);
+constexpr int kMaxDoublings = 7;  // 21 minutes
+constexpr auto kNotifyTimeout = std::chrono::seconds(5);
+constexpr std::size_t kMaxCauseBytes = 600;  // an Event has 1,024
+
+void log_line(const std::string& stateful_set, const std::string& text) {
+  const auto now = std::chrono::floor<std::chrono::seconds>(base::wall_now());
+  output::print_line(
+      fmt::format("{} {}: {}", base::format_time(now), stateful_set, base::printable_line(text)));
+}
+
+platform::ControllerStatus status_with(const Workload& workload, State state, std::string reason) {
+  return {state,
+          std::move(reason),
+          platform::desired_state_of(workload.set),
+          workload.status.run_revision};
+}
+
+std::string how_to_accept(const std::vector<std::string>& risks) {
+  return fmt::format("add {} to the annotation {}",
+                     findings::value_that_accepts(risks, 3),
+                     platform::kAcceptAnnotation);
+}
+
+// Returns whether the run has stopped for a cause that is no fault of the template or of the cluster.
+bool is_transient(run::Reason reason) {
+  using enum run::Reason;
+  return run::exit_code_of(reason) == run::kPaused || reason == locked || reason == drift ||
+         reason == superseded || reason == lease_lost || reason == internal_error;
+}
+
+}  // namespace
+
+base::Result<std::vector<Workload>> Reconciler::step() {
+  const bool has_ended = active_ && active_->child->read([&](const std::string& text) {
+    log_line(active_->stateful_set, text);
+  });
+  auto workloads = TRY(list_workloads(kubectl_));
+  if (active_) {
+    const auto own = std::ranges::find_if(
+        workloads, [&](const auto& one) { return one.set.name == active_->stateful_set; });
+    const bool is_wanted = own != workloads.end() && !is_obsolete(*own);
+    if (is_wanted) has_ended ? finish(*own) : follow(*own);
+    if (!is_wanted) log_line(active_->stateful_set, "the run is no longer needed");
+    if (!is_wanted || has_ended) active_.reset();
+  }
+  evictions_.admit(active_ && active_->child->output().is_ready_for_eviction ? active_->evicted_uid
+                                                                             : "");
+  for (auto& workload : workloads) {
+    for (const auto& pod : workload.pods) {
+      if (evictions_.take_timeout(pod.uid))
+        announce(
+            workload,
+            "EvictionTimedOut",
+            fmt::format(
+                "The eviction of {} is no longer held up. {}", pod.name, workload.status.text()),
+            true);
+    }
+    if (workload.set.is_observed && (!active_ || active_->stateful_set != workload.set.name))
+      reconcile(workload);
+  }
+  return workloads;
+}
+
+// A newer template supersedes a run. So does the end of the requests for an eviction that has not happened.
+bool Reconciler::is_obsolete(const Workload& workload) const {
+  const auto& uid = active_->evicted_uid;
+  const auto stays = [&](const platform::Pod& pod) { return pod.uid == uid && !pod.terminating; };
+  return workload.set.revision != active_->revision ||
+         (!uid.empty() && std::ranges::any_of(workload.pods, stays) &&
+          !evictions_.waiting(uid, base::real_clock().now()));
+}
+
+void Reconciler::reconcile(Workload& workload) {
+  const auto now = base::real_clock().now();
+  const auto waiting = [&](const platform::Pod& pod) { return evictions_.waiting(pod.uid, now); };
+  const auto longest = std::ranges::max_element(workload.pods, {}, waiting);
+  const auto waited = longest == workload.pods.end() ? std::nullopt : waiting(*longest);
+  auto [state, reason, job] = decide(workload, waited ? longest->name : "");
+  if (!job) {
+    attempts_.erase(workload.set.name);
+    return set_status(workload, status_with(workload, state, reason));
+  }
+  auto input = platform::desired_state_of(workload.set) + " " + job->evicted;
+  for (const auto& pod : workload.pods)
+    input += " " + pod.uid;
+  auto& attempts = attempts_[workload.set.name];
+  if (attempts.input != input) attempts = {input};
+  // The eviction will come anyway, so it had better come with help.
+  const bool takes_risks = !job->evicted.empty() && *waited >= 0.5 && !attempts.risks.empty();
+  if (attempts.count == 0 && !is_still(State::refused, workload))
+    set_status(workload,
+               active_ ? status_with(workload,
+                                     State::waiting,
+                                     "StatefulSet " + active_->stateful_set + " has its turn.")
+                       : status_with(workload, state, reason));
+  if (active_ || (now < attempts.due && !(takes_risks && attempts.count < kMaxDoublings))) return;
+  if (takes_risks) {
+    job->accept.insert(job->accept.end(), attempts.risks.begin(), attempts.risks.end());
+    announce(workload,
+             "RisksTaken",
+             fmt::format("The eviction of {} goes ahead with {}.",
+                         job->evicted,
+                         findings::value_that_accepts(attempts.risks, 3)),
+             true);
+  }
+  if (const auto started = start(workload, *job, job->evicted.empty() ? "" : longest->uid);
+      !started)
+    log_line(workload.set.name, started.error().what);
+}
+
+base::Result<void> Reconciler::start(const Workload& workload,
+                                     const Job& job,
+                                     const std::string& evicted_uid) {
+  const auto& name = workload.set.name;
+  // The StatefulSet has all that the next run needs, so only the last journal is kept.
+  const auto directory = settings_.state_dir / "controller" / name;
+  std::error_code failure;
+  plan::fs::remove_all(directory, failure);
+  std::vector<std::string> arguments = {
+      "restart", "--yes", "--statefulset", name, "--state-dir", directory, "--outdated"};
+  if (!job.evicted.empty()) {
+    arguments.back() = "--by-eviction";
+    arguments.insert(arguments.end(), {"--only", job.evicted});
+  }
+  if (!job.accept.empty()) arguments.push_back("--accept=" + base::join(job.accept, ","));
+  arguments.insert(arguments.end(), settings_.arguments.begin(), settings_.arguments.end());
+  log_line(name, "natsctl " + base::join(arguments, " "));
+  auto child = TRY(ChildRun::start(std::move(arguments)));
+  active_ = Active{name,
+                   workload.set.revision,
+                   platform::desired_state_of(workload.set),
+                   job,
+                   evicted_uid,
+                   std::move(child)};
+  return {};
+}
+
+// A refusal stands until a repeated run has come to its first member.
+void Reconciler::follow(Workload& workload) {
+  const auto& output = active_->child->output();
+  auto status = workload.status;
+  if (!output.run.empty()) status.run_revision = active_->revision;
+  if (base::contains(workload.outdated_pods(), output.member)) {
+    status.state = State::rolling_out;
+    status.reason = fmt::format("{} gets the template with {}.", output.member, workload.set.image);
+    status.desired = active_->desired;
+  } else if (!output.member.empty() && output.member == active_->job.evicted) {
+    status.state = State::evicting;
+    status.reason = output.member + " is being prepared for its eviction.";
+  }
+  set_status(workload, status);
+}
+
+void Reconciler::finish(Workload& workload) {
+  const auto& output = active_->child->output();
+  auto& attempts = attempts_[workload.set.name];
+  attempts.due =
+      base::real_clock().now() + kFirstDelay * (1 << std::min(attempts.count, kMaxDoublings));
+  attempts.risks.insert(attempts.risks.end(), output.risks.begin(), output.risks.end());
+  const bool is_repeated = attempts.count++ > 0 || is_still(State::refused, workload);
+  auto status = workload.status;
+  if (!output.run.empty()) status.run_revision = active_->revision;
+  if (output.reason == run::Reason::succeeded) return set_status(workload, status);
+  status.desired = active_->desired;
+  status.state = State::waiting;
+  status.reason = base::shortened(output.text, kMaxCauseBytes);
+  if (!status.reason.ends_with('.') && !status.reason.ends_with(']')) status.reason += ".";
+  const bool is_refusal = run::exit_code_of(output.reason) <= run::kRefused;
+  if (is_transient(output.reason) || !active_->job.evicted.empty()) {
+    if (!is_refusal && !is_transient(output.reason))
+      announce(workload, "EvictionFailed", status.reason, true);
+  } else if (!is_refusal) {
+    status.state = State::failed;
+    auto risks = output.risks;
+    risks.push_back("unfinished-run:" + output.run);
+    status.reason += " Revert the template. Or, to go on, " + how_to_accept(risks) + ".";
+  } else if (is_repeated) {  // the first one may be the effect of a Pod that has only just started
+    status.state = State::refused;
+    status.reason += output.risks.empty() ? " Resolve this, or revert the template."
+                                          : " Avoid this, or " + how_to_accept(output.risks) + ".";
+    status.reason += " Until then, an eviction would start the refused template.";
+  }
+  set_status(workload, status);
+}
+
+// After a failed request, the next step finds the former status, and decides again.
+void Reconciler::set_status(Workload& workload, const platform::ControllerStatus& status) {
+  const auto before = std::exchange(workload.status, status);
+  if (before == status) return;
+  const auto annotations = Json::object({{"annotations", platform::to_annotations(status)}});
+  const auto patched =
+      kubectl_.patch("statefulset", workload.set.name, Json::object({{"metadata", annotations}}));
+  if (!patched)
+    return log_line(workload.set.name, "cannot write the status: " + patched.error().what);
+  if (status.state != State::waiting &&
+      (status.state != before.state || status.desired != before.desired)) {
+    announce(workload,
+             name_of(status.state),
+             status.reason,
+             status.state == State::refused || status.state == State::failed);
+  } else if (status.text() != before.text()) {
+    log_line(workload.set.name, status.text());
+  }
+}
+
+void Reconciler::announce(const Workload& workload,
+                          const std::string& event,
+                          const std::string& text,
+                          bool is_warning) {
+  const auto& set = workload.set;
+  log_line(set.name, event + ". " + text);
+  platform::add_event(kubectl_, set, {event, text, is_warning});
+  if (settings_.notify_url.empty()) return;
+  const auto name_space = set.object["metadata"]["namespace"].text();
+  const auto json = Json::object(
+      {{"text", output::for_chat(fmt::format("{}/{}: {}. {}", name_space, set.name, event, text))},
+       {"event", event},
+       {"namespace", name_space},
+       {"statefulset", set.name}});
+  const auto posted = net::post_json(settings_.notify_url, json.dump(), kNotifyTimeout);
+  if (!posted || *posted / 100 != 2)
+    log_line(set.name,
+             "the notification was not delivered: " +
+                 (posted ? fmt::format("HTTP status {}", *posted) : posted.error().what));
+}
+
+}  // namespace controller

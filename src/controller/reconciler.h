@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "controller/child_run.h"
+#include "controller/decision.h"
+#include "controller/evictions.h"
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace controller {
+
+// Carries out the decisions (decision.h), with one run at a time in the namespace, and reports the state of
+// each StatefulSet. Not thread-safe.
+class Reconciler {
+ public:
+  struct Settings {
+    std::vector<std::string> arguments;  // that every run gets
+    plan::fs::path state_dir;
+    std::string notify_url;  // empty: none
+  };
+
+  // The referenced objects must outlive it.
+  Reconciler(platform::Kubectl& kubectl, Evictions& evictions, Settings settings)
+      : kubectl_(kubectl), evictions_(evictions), settings_(std::move(settings)) {}
+
+  // Looks at the namespace and takes the next step. Returns what it has seen.
+  base::Result<std::vector<Workload>> step();
+
+  bool has_run() const { return active_.has_value(); }
+
+ private:
+  struct Active {
+    std::string stateful_set;
+    std::string revision;
+    std::string desired;  // see platform::desired_state_of()
+    Job job;
+    std::string evicted_uid;
+    std::unique_ptr<ChildRun> child;
+  };
+
+  // The runs that have found the same template, acceptances and Pods.
+  struct Attempts {
+    std::string input;
+    int count = 0;
+    base::Time due = {};
+    std::vector<std::string> risks = {};  // that have stopped them
+  };
+
+  void reconcile(Workload& workload);
+  base::Result<void> start(const Workload& workload,
+                           const Job& job,
+                           const std::string& evicted_uid);
+  bool is_obsolete(const Workload& workload) const;
+  void follow(Workload& workload);
+  void finish(Workload& workload);
+  void set_status(Workload& workload, const platform::ControllerStatus& status);
+  void announce(const Workload& workload,
+                const std::string& event,
+                const std::string& text,
+                bool is_warning);
+
+  platform::Kubectl& kubectl_;
+  Evictions& evictions_;
+  const Settings settings_;
+  std::optional<Active> active_;
+  std::map<std::string, Attempts> attempts_;  // by StatefulSet
+};
+
+}  // namespace controller

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/run_output.h"
+
+#include "base/json.h"
+#include "base/text.h"
+#include "findings/acceptances.h"
+#include "playbook/maintenance.h"
+#include "run/event.h"
+
+#include <algorithm>
+
+namespace controller {
+
+namespace {
+
+void read_findings(RunOutput& output, const base::Json& list) {
+  std::vector<std::string> errors;
+  std::vector<std::string> risks;
+  for (const auto& json : list.items()) {
+    const auto finding = findings::finding_from_json(json);
+    if (finding.severity == findings::Severity::note || json["accepted"].boolean()) continue;
+    (finding.severity == findings::Severity::error ? errors : risks)
+        .push_back(findings::to_line(finding));
+    if (finding.severity == findings::Severity::risk) output.risks.push_back(finding.id);
+  }
+  if (!errors.empty()) output.risks.clear();
+  if (!errors.empty() || !risks.empty())
+    output.text = base::join(errors.empty() ? risks : errors, " ");
+}
+
+std::string one_line(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  return text;
+}
+
+}  // namespace
+
+std::string RunOutput::add(const std::string& line) {
+  const auto json = base::Json::parse(line);
+  if (!json) return line;
+  if (const auto named = run::parse_reason((*json)["reason"].text())) {
+    reason = *named;
+    text = one_line((*json)["text"].text());
+    risks.clear();
+    read_findings(*this, (*json)["findings"]);
+    return text;
+  }
+  const auto event = run::event_from_json(*json);
+  if (!event) return {};
+  if (const auto* ending = event->ending()) {
+    reason = ending->reason;
+    risks = ending->risks;
+    auto sentences = ending->harm;
+    sentences.insert(sentences.begin(), event->text + ".");
+    text = one_line(base::join(sentences, " "));
+    return text;
+  }
+  run = event->run;
+  if (const auto* waiting = event->as<run::StepWaiting>()) {
+    is_ready_for_eviction = event->text == playbook::kReadyForEviction;
+    const auto& conditions = waiting->conditions;
+    if (!conditions.empty() &&
+        std::ranges::all_of(conditions, [](const auto& one) { return one.met; }))
+      return {};
+  } else if (event->is<run::StepStarted>()) {
+    is_ready_for_eviction = false;
+    member = event->node;
+    return event->step;
+  } else if (event->is<run::StepFinished>() || event->is<run::StepFailed>()) {
+    is_ready_for_eviction = false;
+  } else {
+    return {};
+  }
+  return event->text.empty() ? "" : event->step + ": " + one_line(event->text);
+}
+
+}  // namespace controller

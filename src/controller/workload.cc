@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/workload.h"
+
+#include "base/user_name.h"
+#include "platform/kubernetes/stateful_set_client.h"
+
+#include <fmt/format.h>
+
+namespace controller {
+
+std::string Workload::why_not_served() const {
+  if (set.image.empty()) return "No container is named nats, or has a nats image.";
+  if (set.strategy != platform::kOnDelete)
+    return "Kubernetes replaces the Pods by itself. Set the update strategy OnDelete.";
+  return other_user.empty() ? "" : "The run of " + other_user + " is not finished.";
+}
+
+std::vector<std::string> Workload::outdated_pods() const {
+  std::vector<std::string> names;
+  for (const auto& pod : pods) {
+    if (!pod.uid.empty() && pod.revision != set.revision) names.push_back(pod.name);
+  }
+  return names;
+}
+
+Workload read_workload(const base::Json& object,
+                       const base::Json& pods,
+                       const std::string& user,
+                       base::WallTime now) {
+  const auto container = platform::server_container(object["spec"]["template"]["spec"]);
+  Workload workload{.set = platform::read_stateful_set(object, container)};
+  const auto& set = workload.set;
+  workload.status = platform::read_controller_status(set);
+  for (int ordinal = 0; ordinal < set.replicas; ++ordinal) {
+    auto& pod =
+        workload.pods.emplace_back(platform::Pod{.name = fmt::format("{}-{}", set.name, ordinal)});
+    for (const auto& one : pods.items()) {
+      if (one["metadata"]["name"].text() == pod.name && platform::belongs_to(one, set.name))
+        pod = platform::read_pod(one, container);
+    }
+  }
+  // A run says what is wrong with an invalid document (run/leases.h).
+  const auto document =
+      base::Json::parse(object["metadata"]["annotations"][platform::kRunAnnotation].text());
+  if (!document) return workload;
+  if (auto record = run::record_from_json((*document)["record"]))
+    workload.record = *std::move(record);
+  const auto& lease = (*document)["lease"];
+  const auto expires = base::parse_time(lease["expires"].text());
+  const auto holder = expires && *expires > now ? lease["user"].text()
+                      : workload.record         ? workload.record->user
+                                                : user;
+  if (holder != user) workload.other_user = holder;
+  return workload;
+}
+
+base::Result<std::vector<Workload>> list_workloads(platform::Kubectl& kubectl) {
+  static const auto user = base::user_at_host();
+  const auto sets =
+      TRY(kubectl.list("statefulset", std::string(platform::kControllerLabel) + "=true"));
+  std::vector<Workload> workloads;
+  for (const auto& object : sets.items()) {
+    const auto pods = TRY(kubectl.list("pod", platform::read_stateful_set(object, {}).selector()));
+    workloads.push_back(read_workload(object, pods, user, base::wall_now()));
+  }
+  return workloads;
+}
+
+}  // namespace controller

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/controller_status.h"
+
+#include "base/text.h"
+#include "plan/image_reference.h"
+
+#include <algorithm>
+
+namespace platform {
+
+namespace {
+
+constexpr const char* kStateAnnotation = "natsctl/state";
+constexpr const char* kReasonAnnotation = "natsctl/reason";
+constexpr const char* kDesiredAnnotation = "natsctl/observed";
+constexpr const char* kRunRevisionAnnotation = "natsctl/last-run-revision";
+
+}  // namespace
+
+bool is_for_controller(const StatefulSet& set) {
+  return set.object["metadata"]["labels"][kControllerLabel].text() == "true";
+}
+
+std::vector<std::string> accepted_risks(const StatefulSet& set) {
+  const auto& annotations = set.object["metadata"]["annotations"];
+  const auto of_release =
+      std::string(kAcceptAnnotation) + "-for-" + plan::version_of_image(set.image);
+  std::vector<std::string> entries;
+  for (const auto& item : base::split(
+           annotations[kAcceptAnnotation].text() + "," + annotations[of_release].text(), ',')) {
+    if (!base::trim(item).empty()) entries.emplace_back(base::trim(item));
+  }
+  return entries;
+}
+
+std::string desired_state_of(const StatefulSet& set) {
+  auto parts = accepted_risks(set);
+  parts.insert(parts.begin(), set.revision);
+  return base::join(parts, ",");
+}
+
+std::string name_of(ControllerState state) {
+  return std::string(kControllerStates.at(static_cast<std::size_t>(state)));
+}
+
+std::string ControllerStatus::text() const {
+  return desired.empty() ? "None has seen this StatefulSet yet." : name_of(state) + ". " + reason;
+}
+
+ControllerStatus read_controller_status(const StatefulSet& set) {
+  const auto& annotations = set.object["metadata"]["annotations"];
+  const auto* const name =
+      std::ranges::find(kControllerStates, annotations[kStateAnnotation].text());
+  if (name == kControllerStates.end()) return {};
+  return {.state = static_cast<ControllerState>(name - kControllerStates.begin()),
+          .reason = annotations[kReasonAnnotation].text(),
+          .desired = annotations[kDesiredAnnotation].text(),
+          .run_revision = annotations[kRunRevisionAnnotation].text()};
+}
+
+base::Json to_annotations(const ControllerStatus& status) {
+  return base::Json::object({{kStateAnnotation, name_of(status.state)},
+                             {kReasonAnnotation, status.reason},
+                             {kDesiredAnnotation, status.desired},
+                             {kRunRevisionAnnotation, status.run_revision}});
+}
+
+}  // namespace platform

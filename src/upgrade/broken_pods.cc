@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "upgrade/broken_pods.h"
+
+#include "base/wait.h"
+#include "base/without_repeats.h"
+#include "checks/version_facts.h"
+#include "cluster/server_status.h"
+#include "config/config_files.h"
+#include "config/read_config.h"
+#include "output/console.h"
+#include "platform/platform.h"
+#include "rules/release_path.h"
+#include "rules/rule_reader.h"
+#include "upgrade/review.h"
+#include "upgrade/unfinished_run.h"
+
+namespace upgrade {
+
+namespace {
+
+// A server that runs may only be unhealthy because another one is.
+std::vector<const plan::Node*> find_broken_pods(const Session& session,
+                                                const cluster::Snapshot& now) {
+  std::vector<const plan::Node*> unhealthy;
+  for (const auto& node : session.plan.nodes) {
+    if (cluster::state_of(now.find(node.name)) != "healthy") unhealthy.push_back(&node);
+  }
+  std::vector<const plan::Node*> broken;
+  for (const auto* node : unhealthy) {
+    if (!platform::traits_of(node->executor).starts_from_template ||
+        !session.plan.is_selected(node->name))
+      continue;
+    const auto facts = session.executors.at(node->name)->facts();
+    if (facts && facts->is_outdated && !facts->is_ready && !facts->is_restarting &&
+        (!facts->running || unhealthy.size() == 1))
+      broken.push_back(node);
+  }
+  return broken;
+}
+
+base::Result<void> try_template(const Session& session, const plan::Node& node) {
+  auto& executor = *session.executors.at(node.name);
+  const auto release = session.plan.release_of(node);
+  TRY(executor.stage(release));
+  if (node.config.empty()) return {};
+  const auto program = TRY(executor.program(release.version));
+  const auto rejection = TRY(config::find_rejection(executor, node, program));
+  if (rejection.empty()) return {};
+  return base::Error(base::ErrorCode::refused,
+                     release.version + " rejects its config: " + rejection);
+}
+
+}  // namespace
+
+int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bool yes) {
+  const auto& plan = session.plan;
+  if (playbook.name != "restart" ||
+      !platform::traits_of(plan.nodes.front().executor).starts_from_template)
+    return run::kSuccess;
+  const auto now = session.poller->poll_now();
+  const auto broken = find_broken_pods(session, now);
+  if (broken.empty()) return run::kSuccess;
+  const auto found = rules::evaluate_upgrade(
+      rules::built_in_rules(), checks::version_facts(plan, now, config::read_server_configs(plan)));
+  if (!findings::blocking(found, plan.policy.accept).empty())
+    return print_verdict(session.settings, found, plan.policy.accept);
+  const base::ProgressScope scope(base::without_repeats(output::print_error));
+  for (const auto* node : broken) {
+    output::print_error(node->name + " is not ready, and has an earlier template");
+    if (const int exit_code =
+            yes ? run::kSuccess : output::ask_to_confirm("Replace " + node->name + "?"))
+      return exit_code;
+    const auto replaced = [&]() -> base::Result<void> {
+      TRY(try_template(session, *node));
+      TRY(session.executors.at(node->name)->start(platform::start_spec(*node)));
+      return {};
+    }();
+    if (!replaced)
+      return output::fail(session.settings.output, run::Reason::not_ready, replaced.error().what);
+  }
+  for (const auto* node : broken)
+    wait_until_healthy(session, node->name);
+  return run::kSuccess;
+}
+
+}  // namespace upgrade

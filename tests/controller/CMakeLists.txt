@@ -1,0 +1,1 @@
+tests(controller_tests DEPENDS controller test_support)

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/admission.h"
+#include "controller/decision.h"
+#include "controller/run_output.h"
+#include "playbook/maintenance.h"
+#include "run/event.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+using base::Json;
+using State = platform::ControllerState;
+using Entries = std::vector<std::string>;
+
+// Three ready Pods with the present template.
+struct Namespace {
+  Namespace() {
+    set_annotations("{}");
+    for (auto& pod : workload().pods)
+      pod = {.name = pod.name,
+             .uid = "uid of " + pod.name,
+             .revision = "new",
+             .running = true,
+             .ready = true};
+  }
+
+  controller::Workload& workload() { return workloads.front(); }
+
+  void set_annotations(const std::string& annotations) {
+    const auto object = Json::parse(fmt::format(
+        R"({{"metadata":{{"name":"nats","namespace":"shop","annotations":{}}},"status":{{"updateRevision":"new"}},
+             "spec":{{"replicas":3,"updateStrategy":{{"type":"OnDelete"}},
+                      "template":{{"spec":{{"containers":[{{"name":"nats","image":"nats:2.14.5-alpine"}}]}}}}}}}})",
+        annotations));
+    const auto pods = workload().pods;
+    workload() = controller::read_workload(*object, {}, "natsctl@controller", base::wall_now());
+    if (!pods.empty()) workload().pods = pods;
+  }
+
+  void set_lease(const std::string& user, base::nanoseconds left) {
+    const auto lease =
+        Json::object({{"user", user}, {"expires", base::format_time(base::wall_now() + left)}});
+    set_annotations(
+        Json::object({{"natsctl/run", Json::object({{"lease", lease}}).dump()}}).dump());
+  }
+
+  void set_state(State state) {
+    workload().status = {state, "Why.", platform::desired_state_of(workload().set), "new"};
+  }
+
+  controller::Decision decide(const std::string& evicted = {}) {
+    return controller::decide(workload(), evicted);
+  }
+
+  Json review(const std::string& fields) {
+    const auto request =
+        Json::parse(R"({"request":{"uid":"7","namespace":"shop",)" + fields + "}}");
+    const auto count_streams = [&](const platform::Pod& pod) -> base::Result<std::int64_t> {
+      if (!streams.contains(pod.name)) return base::Error(base::ErrorCode::io, "no response");
+      return streams.at(pod.name);
+    };
+    auto response =
+        controller::answer_review(*request, {workloads, evictions, now, count_streams})["response"];
+    CHECK(response["uid"].text() == "7");
+    return response;
+  }
+
+  bool admits(const std::string& pod, const std::string& more = {}) {
+    const auto response =
+        review(fmt::format(R"("subResource":"eviction","name":"{}"{})", pod, more));
+    CHECK(response["status"]["code"].integer(429) == 429);
+    return response["allowed"].boolean();
+  }
+
+  Json scale_to(int count) {
+    return review(fmt::format(
+        R"("name":"nats","object":{{"spec":{{"replicas":{}}}}},"oldObject":{{"spec":{{"replicas":3}}}})",
+        count));
+  }
+
+  std::vector<controller::Workload> workloads{1};
+  controller::Evictions evictions{10min};
+  base::Time now;
+  std::map<std::string, std::int64_t> streams = {{"nats-0", 2}, {"nats-1", 2}, {"nats-2", 0}};
+};
+
+}  // namespace
+
+TEST_SUITE("controller: decisions") {
+  TEST_CASE_FIXTURE(Namespace, "only an outdated Pod or an unfinished run needs a rollout") {
+    CHECK(decide().state == State::current);
+    CHECK_FALSE(decide().job);
+    SUBCASE("outdated") {
+      workload().pods[1].revision = "old";
+    }
+    SUBCASE("unfinished") {
+      workload().record.emplace();
+    }
+    REQUIRE(decide("nats-0").job);
+    CHECK(decide("nats-0").job->evicted.empty());
+  }
+
+  TEST_CASE_FIXTURE(
+      Namespace,
+      "a Pod that is not ready makes it wait, unless an earlier template has broken it") {
+    workload().pods[0].revision = "old";
+    workload().pods[1] = {.name = "nats-1",
+                          .uid = "1",
+                          .revision = "new",
+                          .message = "no image",
+                          .reason = "ErrImagePull"};
+    CHECK(decide().state == State::waiting);
+    CHECK_FALSE(decide().job);
+    workload().pods[1].revision = "bad";
+    CHECK(decide().job);
+    workload().pods[1].terminating = true;
+    CHECK_FALSE(decide().job);
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "a failed rollout waits for another template or acceptance") {
+    workload().pods[0].revision = "old";
+    workload().record = {.run = "R", .playbook = "restart", .failed_step = "nats-1/wait"};
+    set_state(State::failed);
+    CHECK(decide().state == State::failed);
+    CHECK_FALSE(decide().job);
+    workload().status.desired += ",revoked";
+    REQUIRE(decide().job);
+    CHECK(decide().job->accept.empty());
+    workload().set.revision = "newer";
+    CHECK(decide().job->accept == Entries{"unfinished-run:R"});
+  }
+
+  TEST_CASE_FIXTURE(Namespace,
+                    "what the preparation of an eviction has left is cleaned up without a person") {
+    set_state(State::waiting);
+    workload().record = {
+        .run = "R", .playbook = playbook::kEviction, .failed_step = "nats-1/restart-node"};
+    REQUIRE(decide().job);
+    CHECK(decide().job->accept == Entries{"unfinished-run:R"});
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "an acceptance for one release applies to no other") {
+    set_annotations(
+        R"({"natsctl/accept":"config-edited, stream-offline:LOGS","natsctl/accept-for-2.14.5":"no-rollback",
+                        "natsctl/accept-for-2.12.15":"skip-releases"})");
+    REQUIRE(decide("nats-0").job);
+    CHECK(decide("nats-0").job->accept ==
+          Entries{"config-edited", "stream-offline:LOGS", "no-rollback"});
+    set_annotations(R"({"natsctl/accept":"no-rolback"})");
+    CHECK(decide("nats-0").state == State::refused);
+    CHECK_FALSE(decide("nats-0").job);
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "it leaves the run of a person and a rolling update alone") {
+    workload().pods[0].revision = "old";
+    set_lease("natsctl@controller", 1min);
+    CHECK(decide().job);
+    set_lease("alice@laptop", -1min);
+    CHECK(decide().job);
+    SUBCASE("a person") {
+      set_lease("alice@laptop", 1min);
+    }
+    SUBCASE("Kubernetes") {
+      workload().set.strategy = "RollingUpdate";
+    }
+    CHECK_FALSE(decide().job);
+    CHECK(admits("nats-1"));
+  }
+}
+
+TEST_SUITE("controller: admission") {
+  TEST_CASE_FIXTURE(Namespace, "an eviction waits until its Pod is prepared") {
+    CHECK_FALSE(admits("nats-0"));
+    CHECK_FALSE(admits("nats-1"));
+    evictions.admit("uid of nats-1");
+    CHECK_FALSE(admits("nats-0"));
+    CHECK(admits("nats-1"));
+    workload().pods[1].uid = "its successor";
+    CHECK_FALSE(admits("nats-1"));
+  }
+
+  TEST_CASE_FIXTURE(
+      Namespace, "dry runs, other Pods and members that are not ready are admitted without help") {
+    CHECK(admits("nats-0", R"(,"dryRun":true)"));
+    CHECK(admits("nats-0", R"(,"object":{"deleteOptions":{"dryRun":["All"]}})"));
+    for (const auto* pod : {"natsctl-nats-temp", "nats-box", "nats-3", "web-0", ""})
+      CHECK(admits(pod));
+    workload().pods[0].ready = false;
+    CHECK(admits("nats-0"));
+    CHECK_FALSE(evictions.waiting("uid of nats-0", now));
+  }
+
+  TEST_CASE_FIXTURE(Namespace,
+                    "an eviction is admitted after the time limit, which is reported once") {
+    const auto start = now;
+    for (; !admits("nats-0"); now += 5s)
+      REQUIRE_FALSE(evictions.take_timeout("uid of nats-0"));
+    CHECK(now - start == 10min);
+    CHECK(evictions.take_timeout("uid of nats-0"));
+    CHECK_FALSE(evictions.take_timeout("uid of nats-0"));
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "forged requests get ten minutes of help in an hour, at any rate") {
+    for (const auto interval : {1s, 29s, 31s, 120s}) {
+      now += 2h;
+      base::nanoseconds helped{};
+      for (auto time = 0s; time < 1h; ++time, now += 1s) {
+        if (time % interval == 0s) admits("nats-0");
+        if (evictions.waiting("uid of nats-0", now)) helped += 1s;
+      }
+      CHECK(helped <= 11min);
+      CHECK(helped >= 9min);
+    }
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "a lower count is refused while it would remove streams") {
+    for (const int count : {0, 2, 3, 5})
+      CHECK(scale_to(count)["allowed"].boolean());
+    CHECK_FALSE(scale_to(1)["allowed"].boolean());
+    CHECK(scale_to(1)["status"]["message"].text().ends_with(
+        "natsctl replace nats-2 --statefulset nats --namespace shop"));
+    streams.erase("nats-1");
+    CHECK(scale_to(1)["allowed"].boolean());
+    CHECK(scale_to(1)["warnings"].items().size() == 1);
+  }
+}
+
+TEST_SUITE("controller: the output of a run") {
+  TEST_CASE("an eviction is admitted only while the run waits for it") {
+    controller::RunOutput output;
+    const auto add = [&](std::string text, run::EventData data) {
+      output.add(to_json(run::Event{.run = "R",
+                                    .step = "nats-0/await-eviction",
+                                    .node = "nats-0",
+                                    .text = std::move(text),
+                                    .data = std::move(data)})
+                     .dump());
+      return output.is_ready_for_eviction;
+    };
+    CHECK_FALSE(add("", run::StepStarted{}));
+    CHECK_FALSE(add("nats-1 is not healthy", run::StepWaiting{}));
+    CHECK(add(playbook::kReadyForEviction, run::StepWaiting{}));
+    CHECK(add("", run::ClusterSampled{}));
+    CHECK_FALSE(add("", run::StepFinished{}));
+    CHECK(output.reason == run::Reason::internal_error);
+    add("done", run::RunFinished{{.reason = run::Reason::succeeded}});
+    CHECK(output.reason == run::Reason::succeeded);
+  }
+
+  TEST_CASE("risks can be accepted only if there is no error") {
+    const std::string risk =
+        R"({"reason":"findings","findings":[{"id":"a","severity":"risk","what":"A.","accepted":true},{"id":"b","severity":"risk","what":"B."})";
+    controller::RunOutput output;
+    output.add(risk + "]}");
+    CHECK(output.reason == run::Reason::findings);
+    CHECK(output.risks == Entries{"b"});
+    output.add(risk + R"(,{"id":"c","severity":"error","what":"C."}]})");
+    CHECK(output.risks.empty());
+    CHECK(output.text == "C. [c]");
+  }
+}
