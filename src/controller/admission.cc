@@ -32,9 +32,13 @@ Json review_eviction(const Json& request, const Workload& workload, const Admiss
     // The cluster does without any other Pod already.
     if (pod.name != request["name"].text() || !pod.ready || pod.terminating) continue;
     if (admission.evictions.request(pod.uid, admission.now)) break;
+    const auto& status = workload.status;
     return denied(
         kTooManyRequests,
-        fmt::format("NATS cannot do without {} yet. {}", pod.name, workload.status.text()));
+        fmt::format("NATS cannot do without {} yet. {}",
+                    pod.name,
+                    status.state == platform::ControllerState::current ? "natsctl prepares that."
+                                                                       : status.text()));
   }
   return admitted();
 }

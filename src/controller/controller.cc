@@ -124,8 +124,9 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
     return output::fail(std::move(first).error().in("cannot list the StatefulSets and their Pods"),
                         run::kRefused);
   if (first->empty())
-    output::print_line(
-        fmt::format("no StatefulSet has the label {}=true yet", platform::kControllerLabel));
+    output::print_line(fmt::format("no StatefulSet in {} has the label {}=true yet",
+                                   kubectl.scope(),
+                                   platform::kControllerLabel));
   workloads.set(*std::move(first));
   const auto servers = start_servers(options, workloads, evictions);
   if (!servers) return output::fail(servers.error(), run::kUsageError);
@@ -164,7 +165,9 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
     return is_seen && base::contains(std::vector{current, refused, failed}, workload.status.state);
   });
   const auto text = workload.status.text();
-  if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+  if (settings.graceful().stop_requested())
+    return output::fail(
+        settings.output, run::Reason::interrupted, "no longer waiting; the controller goes on");
   if (!has_ended)
     return output::fail(settings.output, run::Reason::usage_error, has_ended.error().what);
   if (!*has_ended)

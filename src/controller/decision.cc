@@ -20,7 +20,7 @@ bool is_serving(const platform::Pod& pod) {
 }
 
 // Returns why no run can begin. One that replaces a broken Pod can (upgrade/broken_pods.h).
-std::string describe_unready_pod(const Workload& workload) {
+std::optional<Decision> find_unready_pod(const Workload& workload) {
   const auto is_broken = [&](const platform::Pod& pod) {
     return !pod.uid.empty() && pod.revision != workload.set.revision && !pod.ready &&
            !pod.terminating && !platform::is_starting(pod);
@@ -28,9 +28,13 @@ std::string describe_unready_pod(const Workload& workload) {
   const auto pod = std::ranges::find_if_not(workload.pods, is_serving);
   if (pod == workload.pods.end() || std::ranges::any_of(workload.pods, is_broken)) return {};
   if (pod->message.empty() || pod->terminating || platform::is_starting(*pod))
-    return pod->name + " is not ready.";
-  return fmt::format(
-      "{} is not ready: {}. If the template is the cause, revert it.", pod->name, pod->message);
+    return Decision{waiting, pod->name + " is not ready."};
+  if ((pod->exited || platform::is_image_error(*pod)) && !workload.outdated_pods().empty())
+    return Decision{
+        refused,
+        fmt::format(
+            "Revert the template, since {} does not start with it: {}.", pod->name, pod->message)};
+  return Decision{waiting, fmt::format("{} is not ready: {}.", pod->name, pod->message)};
 }
 
 std::string find_unknown_id(const std::vector<std::string>& entries) {
@@ -70,14 +74,14 @@ Decision decide(const Workload& workload, const std::string& evicted) {
   Job job{.accept = platform::accepted_risks(workload.set)};
   if (const auto id = find_unknown_id(job.accept); !id.empty())
     return {refused,
-            fmt::format("The annotation {} has the unknown ID '{}'. natsctl explain lists all IDs.",
-                        platform::kAcceptAnnotation,
-                        id)};
+            fmt::format(
+                "No risk has the ID '{0}'. Correct it in the annotation {1} or {1}-for-VERSION.",
+                id,
+                platform::kAcceptAnnotation)};
   const Decision as_before{workload.status.state, workload.status.reason};
   const bool has_failed = is_still(failed, workload);
-  if (auto reason = describe_unready_pod(workload); !reason.empty())
-    return has_failed || is_still(refused, workload) ? as_before
-                                                     : Decision{waiting, std::move(reason)};
+  if (auto unready = find_unready_pod(workload))
+    return has_failed || is_still(refused, workload) ? as_before : *std::move(unready);
   if (workload.record || !workload.outdated_pods().empty())
     return has_failed ? as_before : roll_out(workload, std::move(job));
   if (evicted.empty())

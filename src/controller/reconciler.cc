@@ -69,6 +69,7 @@ base::Result<std::vector<Workload>> Reconciler::step() {
     if (!is_wanted) log_line(active_->stateful_set, "the run is no longer needed");
     if (!is_wanted || has_ended) active_.reset();
   }
+  release_unlabeled(workloads);
   evictions_.admit(active_ && active_->child->output().is_ready_for_eviction ? active_->evicted_uid
                                                                              : "");
   for (auto& workload : workloads) {
@@ -87,6 +88,24 @@ base::Result<std::vector<Workload>> Reconciler::step() {
   return workloads;
 }
 
+// Their last state would stay, and no longer be true.
+void Reconciler::release_unlabeled(const std::vector<Workload>& workloads) {
+  std::erase_if(attempts_, [&](const auto& seen) {
+    if (std::ranges::any_of(workloads, [&](const auto& one) { return one.set.name == seen.first; }))
+      return false;
+    const auto object = kubectl_.get("statefulset", seen.first);
+    if (!object) return true;
+    auto workload = read_workload(*object, {}, {}, {});
+    const auto reason = fmt::format(
+        "The label {} is gone. With the update strategy OnDelete, nothing replaces the Pods.",
+        platform::kControllerLabel);
+    set_status(workload, status_with(workload, State::waiting, reason));
+    if (workload.set.strategy == platform::kOnDelete)
+      announce(workload, "LabelRemoved", reason, true);
+    return true;
+  });
+}
+
 // A newer template supersedes a run. So does the end of the requests for an eviction that has not happened.
 bool Reconciler::is_obsolete(const Workload& workload) const {
   const auto& uid = active_->evicted_uid;
@@ -103,7 +122,7 @@ void Reconciler::reconcile(Workload& workload) {
   const auto waited = longest == workload.pods.end() ? std::nullopt : waiting(*longest);
   auto [state, reason, job] = decide(workload, waited ? longest->name : "");
   if (!job) {
-    attempts_.erase(workload.set.name);
+    attempts_[workload.set.name] = {};
     return set_status(workload, status_with(workload, state, reason));
   }
   auto input = platform::desired_state_of(workload.set) + " " + job->evicted;

@@ -49,6 +49,7 @@ class Reconciler {
     std::vector<std::string> risks = {};  // that have stopped them
   };
 
+  void release_unlabeled(const std::vector<Workload>& workloads);
   void reconcile(Workload& workload);
   base::Result<void> start(const Workload& workload,
                            const Job& job,
@@ -66,7 +67,7 @@ class Reconciler {
   Evictions& evictions_;
   const Settings settings_;
   std::optional<Active> active_;
-  std::map<std::string, Attempts> attempts_;  // by StatefulSet
+  std::map<std::string, Attempts> attempts_;  // for each StatefulSet that it has seen
 };
 
 }  // namespace controller

@@ -51,7 +51,11 @@ std::string RunOutput::add(const std::string& line) {
     reason = ending->reason;
     risks = ending->risks;
     auto sentences = ending->harm;
-    sentences.insert(sentences.begin(), event->text + ".");
+    // A refusal has much the same line for each Pod.
+    const bool is_refusal = exit_code_of(reason) == run::kRefused;
+    sentences.insert(
+        sentences.begin(),
+        event->text.substr(0, is_refusal ? event->text.find('\n') : std::string::npos) + ".");
     text = one_line(base::join(sentences, " "));
     return text;
   }
@@ -62,15 +66,15 @@ std::string RunOutput::add(const std::string& line) {
     if (!conditions.empty() &&
         std::ranges::all_of(conditions, [](const auto& one) { return one.met; }))
       return {};
-  } else if (event->is<run::StepStarted>()) {
+    return event->step + " waits: " + one_line(event->text);
+  }
+  if (event->is<run::StepStarted>()) {
     is_ready_for_eviction = false;
     member = event->node;
     return event->step;
-  } else if (event->is<run::StepFinished>() || event->is<run::StepFailed>()) {
-    is_ready_for_eviction = false;
-  } else {
-    return {};
   }
+  if (!event->is<run::StepFinished>() && !event->is<run::StepFailed>()) return {};
+  is_ready_for_eviction = false;
   return event->text.empty() ? "" : event->step + ": " + one_line(event->text);
 }
 

@@ -113,8 +113,10 @@ TEST_SUITE("controller: decisions") {
                           .revision = "new",
                           .message = "no image",
                           .reason = "ErrImagePull"};
-    CHECK(decide().state == State::waiting);
+    CHECK(decide().state == State::refused);
     CHECK_FALSE(decide().job);
+    workload().pods[1].reason = "Unschedulable";
+    CHECK(decide().state == State::waiting);
     workload().pods[1].revision = "bad";
     CHECK(decide().job);
     workload().pods[1].terminating = true;

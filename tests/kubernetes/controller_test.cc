@@ -312,6 +312,8 @@ TEST_SUITE("kubernetes: controller") {
     served.change(with_tag(version));
     served.wait_until_ready();
     CHECK(count_replaced(before, served) == 1);
+    served.lab.kubectl({"label", "statefulset/nats", "natsctl/controller-"});
+    served.wait_for_state("Waiting");
     served.check_nothing_lost_or_left();
   }
 
