@@ -11,9 +11,11 @@
 #include "tests/kubernetes/helm_release.h"
 #include "tests/project_paths.h"
 #include "tests/support/replace_part.h"
+#include "web/http_server.h"
 
 #include <future>
 #include <list>
+#include <mutex>
 #include <thread>
 
 #include <doctest/doctest.h>
@@ -29,6 +31,7 @@ constexpr const char* kTwoAccounts = R"(
 config:
   cluster: {{ replicas: {} }}
   merge:
+    log_file: /logs/nats.log
     accounts:
       SHOP: {{ jetstream: enabled, users: [{{ user: shop, password: pw }}] }}
       LOGS: {{ jetstream: enabled, users: [{{ user: logs, password: pw }}] }}
@@ -151,6 +154,11 @@ class Served : public kubernetes::HelmRelease {
     return !lab.kubectl({"get", "events", "--field-selector=reason=" + reason, "-o=name"}).empty();
   }
 
+  bool has_notified(const std::string& text) const {
+    const std::lock_guard lock(mutex_);
+    return notifications_.find(text) != std::string::npos;
+  }
+
   bool has_temp_node() const {
     return lab.exec({"kubectl", "get", "pod", "natsctl-nats-temp"}).exit_code == 0;
   }
@@ -201,7 +209,21 @@ class Served : public kubernetes::HelmRelease {
            (setup.eviction_timeout.empty() ? "" : example);
   }
 
-  void install_controller(const std::string& eviction_timeout) const {
+  // Returns the URL. The Pods reach this process at the address of their node.
+  std::string listen_for_notifications() {
+    const auto node = lab.kubectl({"get", "nodes", "-o=jsonpath={..addresses[0].address}"});
+    auto started = web::HttpServer::start({.address = {node, 0}, .max_body_bytes = 10'000},
+                                          [this](const web::HttpRequest& request) {
+                                            const std::lock_guard lock(mutex_);
+                                            notifications_ += request.body;
+                                            return web::HttpResponse();
+                                          });
+    REQUIRE(started);
+    chat_ = *std::move(started);
+    return fmt::format("http://{}:{}/chat", node, chat_->port());
+  }
+
+  void install_controller(const std::string& eviction_timeout) {
     const std::string image = "localhost/natsctl:0.1.0";
     if (const auto archive = base::environment_variable("NATSCTL_IMAGE"); !archive.empty()) {
       REQUIRE(lab.exec({"ctr", "-n", "k8s.io", "images", "import", archive}).exit_code == 0);
@@ -221,6 +243,7 @@ class Served : public kubernetes::HelmRelease {
                   support::in_project("packaging/chart"),
                   "--wait",
                   "--timeout=2m",
+                  "--set=env[0].name=NATSCTL_NOTIFY,env[0].value=" + listen_for_notifications(),
                   "--set=image=" + image + ",webhook.evictionTimeout=" + eviction_timeout});
     REQUIRE_MESSAGE(installed.exit_code == 0, (installed.text + log()));
     CHECK_MESSAGE(!installed.has("PodSecurity"), installed.text);
@@ -229,6 +252,9 @@ class Served : public kubernetes::HelmRelease {
   }
 
   std::list<Stream> streams_;
+  mutable std::mutex mutex_;
+  std::string notifications_;
+  std::unique_ptr<web::HttpServer> chat_;
 };
 
 std::string with_tag(const std::string& tag) {
@@ -314,6 +340,33 @@ TEST_SUITE("kubernetes: controller") {
     CHECK(count_replaced(before, served) == 1);
     served.lab.kubectl({"label", "statefulset/nats", "natsctl/controller-"});
     served.wait_for_state("Waiting");
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a rollout fails at the first Pod that does not start, and the revert heals it") {
+    Served served;
+    const auto release = support::Release::real("newest");
+    // It passes the trial, but lacks the directory of the log.
+    served.lab.image(kubernetes::image_of(release) + "-bare",
+                     {"nats-server=" + release.binary.string()});
+    const auto before = served.uids();
+    const auto failed = served.change(with_tag(release.version + "-bare"), run::kFailed);
+    CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
+    CHECK(failed.has("Revert the template"));
+    Served::until("the failure is posted",
+                  [&] { return served.has_notified("shop/nats: Failed."); });
+    served.change(with_tag(release.version));
+    CHECK(count_replaced(before, served) == 1);
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a risk holds an eviction up for half of the time limit") {
+    Served served({.eviction_timeout = "90s"});
+    served.lab.kubectl({"create", "quota", "no-temporary-node", "--hard=pods=4"});
+    served.evict({e2e::JetStreamClient(served.urls_of("logs")).leader("LINES")});
+    served.wait();
+    CHECK_MESSAGE(served.has_notified("goes ahead with stream-offline"), served.log());
+    CHECK_FALSE(served.has_event("EvictionTimedOut"));
     served.check_nothing_lost_or_left();
   }
 
