@@ -135,9 +135,11 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
   base::Wait wait;
   static_cast<void>(base::wait_until(wait, [&] {
     auto seen = reconciler.step();
-    if (seen) workloads.set(*std::move(seen));
-    if (!seen && seen.error().code != base::ErrorCode::canceled)
+    if (seen) {
+      workloads.set(*std::move(seen));
+    } else if (seen.error().code != base::ErrorCode::canceled) {
       output::print_error(seen.error().what);
+    }
     wait.interval = reconciler.has_run() ? kBusyInterval : kIdleInterval;
     return false;
   }));
