@@ -456,6 +456,10 @@ struct Disruption {
 
 // Returns the rollout and the drain.
 std::array<Disruption, 2> measure_disruptions(Served& served, bool has_controller) {
+  // A server without clients would leave lame duck mode at once.
+  std::list<e2e::JetStreamClient> idle_clients;
+  while (idle_clients.size() < 12)
+    idle_clients.emplace_back(served.urls_of("shop"));
   const auto measure = [&](const std::function<void()>& work) {
     const auto start = std::chrono::steady_clock::now();
     work();
