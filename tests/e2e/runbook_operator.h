@@ -20,27 +20,27 @@ class RunbookOperator {
   // Runs a script with `bash -e`, and requires that it succeeds.
   using Shell = std::function<void(const std::string& script)>;
 
-  // On 2.9, a stream needs two replicas to be kept online.
+  // Two replicas are for 2.9, where scaling is unsafe, so that the runbook must leave the stream alone.
   RunbookOperator(std::vector<std::string> urls, Shell shell, int replicas = 2)
       : client(urls), urls_(std::move(urls)), shell_(std::move(shell)), replicas_(replicas) {
     client.make_stream("ORDERS", replicas_);
     client.publish_many("ORDERS.new", kFirstMessages, 10);
   }
 
-  // Does all steps while a client publishes. Checks that the stream has three replicas while the servers
-  // restart, and is on its own server afterwards, with every message.
+  // Does all steps while a client publishes. Checks that a single replica becomes three while the servers
+  // restart, and is on its own server afterwards. No message may be missing.
   void upgrade(const std::string& runbook) {
     const auto leader = info()["cluster"]["leader"].text();
     const auto end = runbook.find("## After the last server");
     REQUIRE(end != std::string::npos);
     Traffic traffic(urls_, "ORDERS.new");
     shell_(support::script_of_upgrade(runbook.substr(0, end)));
-    CHECK(info()["config"]["num_replicas"].integer() == 3);
+    CHECK(info()["config"]["num_replicas"].integer() == (replicas_ == 1 ? 3 : replicas_));
     shell_(support::script_of_setup(runbook) + support::script_of_upgrade(runbook.substr(end)));
     const int confirmed = traffic.finish();
     const auto after = info();
     CHECK(after["config"]["num_replicas"].integer() == replicas_);
-    CHECK(after["cluster"]["leader"].text() == leader);
+    if (replicas_ == 1) CHECK(after["cluster"]["leader"].text() == leader);
     CHECK(after["state"]["messages"].integer() >= kFirstMessages + confirmed);
   }
 
