@@ -35,7 +35,11 @@ struct TlsOptions {
 //   CHECK(alice.line() == "MSG greetings 1 5");
 class Wire {
  public:
+#ifdef SANITIZED  // an instrumented server on a busy host can take many seconds for one response
+  static constexpr std::chrono::milliseconds kWaitTimeout = std::chrono::minutes(1);
+#else
   static constexpr std::chrono::milliseconds kWaitTimeout = std::chrono::seconds(10);
+#endif
 
   explicit Wire(int port);
 
