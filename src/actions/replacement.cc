@@ -176,16 +176,39 @@ class Evacuation {
   std::optional<base::Time> refused_since_;
 };
 
+// A removed server turns its JetStream off. Its probes restart it, and it rejoins after five minutes. So this
+// may be needed again.
+Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
+  const auto now = context.poller.poll_now();
+  const auto* sample = now.find(name);
+  if (sample == nullptr || !sample->varz || cluster::has_left_meta_group(now, name)) return {};
+  TRY(Evacuation(context, name).run());
+  auto part = context.step;
+  part.node = name;
+  auto its = context_for(context, part);
+  std::optional<cluster::MetaPeer> peer;
+  TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
+    TRY(step_down().apply(its));
+    TRY(Evacuation(context, name).run());  // it may have got a new stream
+    peer = cluster::find_follower(context.poller.latest(), name);
+    return peer ? Result<void>()
+                : Error(ErrorCode::timeout, "waiting for another leader of the meta group");
+  }));
+  return remove_meta_peer(context, *peer);
+}
+
 Result<void> move_all_streams(Context& context) {
-  return Evacuation(context, playbook::replacement_of(context.step).leaving).run();
+  const auto servers = playbook::replacement_of(context.step);
+  for (const auto& name : servers.ahead)
+    TRY(take_out_of_meta_group(context, name));
+  return Evacuation(context, servers.leaving).run();
 }
 
 // ---- cancel-moves
 
 // A move whose new server has died never ends, and a stream with one replica has no leader meanwhile.
 // That server may be down, so this does not wait for the reports of all.
-Result<void> cancel_all_moves(Context& context) {
-  const auto server = playbook::replacement_of(context.step).leaving;
+Result<void> cancel_moves_from(Context& context, const std::string& server) {
   GroupKeys canceled;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
     context.poller.renew_jetstream();
@@ -208,6 +231,12 @@ Result<void> cancel_all_moves(Context& context) {
   }));
   if (!canceled.empty())
     context.add_note(fmt::format("{} stays on {}", name_groups(canceled), server));
+  return {};
+}
+
+Result<void> cancel_all_moves(Context& context) {
+  for (const auto& server : playbook::replacement_of(context.step).all())
+    TRY(cancel_moves_from(context, server));
   return {};
 }
 
@@ -262,12 +291,16 @@ Result<void> wait_for_removal(Context& context,
     if (!emptied && !TRY(has_begun())) return emptied.error();
     return false;
   };
-  TRY(context.wait_until({.progress = fmt::format("{} is empty; now {}", node.name, request),
-                          .interval = std::chrono::seconds(1)},
-                         keep_empty));
-  const auto server = TRY(facts_of(context, node)).running;
-  if (!server) return {};
-  return wait_for_exit(its, node, server->id, drain_limit(context.plan, node));
+  const auto servers = playbook::replacement_of(context.step);
+  const auto progress = fmt::format(
+      "{} {} empty; now {}", servers.names(), servers.ahead.empty() ? "is" : "are", request);
+  TRY(context.wait_until({.progress = progress, .interval = std::chrono::seconds(1)}, keep_empty));
+  for (const auto& name : servers.all()) {
+    const auto* pod = context.plan.find(name);
+    const auto server = pod != nullptr ? TRY(facts_of(context, *pod)).running : std::nullopt;
+    if (server) TRY(wait_for_exit(its, *pod, server->id, drain_limit(context.plan, *pod)));
+  }
+  return {};
 }
 
 Result<void> stop_for_good(Context& context, const plan::Node& node) {
@@ -312,10 +345,13 @@ Result<void> retire(Context& context) {
   const auto name = playbook::replacement_of(context.step).leaving;
   if (const auto* node = context.plan.find(name)) TRY(stop_for_good(context, *node));
   if (!TRY(wait_for_meta_group(context, name))) return {};
-  const auto peer = find_stopped_peer(context, name);
-  if (!peer) return {};
-  TRY(check_holds_nothing(context, *peer));
-  return remove_meta_peer(context, *peer);
+  for (const auto& server : playbook::replacement_of(context.step).all()) {
+    const auto peer = find_stopped_peer(context, server);
+    if (!peer) continue;
+    TRY(check_holds_nothing(context, *peer));
+    TRY(remove_meta_peer(context, *peer));
+  }
+  return {};
 }
 
 // ---- reinstate-server

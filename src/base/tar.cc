@@ -3,7 +3,10 @@
 
 #include <cstdint>
 #include <cstdlib>
+#include <numeric>
 #include <string_view>
+
+#include <fmt/core.h>
 
 namespace base {
 
@@ -18,7 +21,9 @@ struct Field {
 };
 
 constexpr Field kName{0, 100};
+constexpr Field kMode{100, 8};
 constexpr Field kSize{124, 12};
+constexpr Field kChecksum{148, 8};
 constexpr Field kType{156, 1};
 constexpr Field kLink{157, 100};
 constexpr char kIsLink = '2';
@@ -59,6 +64,26 @@ Result<TarFile> read_tar(const std::string& archive, const std::string& name) {
     at += padded(size);
   }
   return Error(ErrorCode::protocol, "no such file in the archive");
+}
+
+std::string tar_entry(const std::string& path, const std::string& text) {
+  std::string header(kBlock, '\0');
+  const auto set = [&](const Field& field, const std::string& value) {
+    value.copy(header.data() + field.at, field.size);
+  };
+  set(kName, path);
+  set(kMode, "0000644");
+  set(kSize, fmt::format("{:011o}", text.size()));
+  set(kType, "0");
+  set(kChecksum, std::string(kChecksum.size, ' '));
+  const auto add = [](unsigned sum, unsigned char byte) { return sum + byte; };
+  set(kChecksum, fmt::format("{:07o}", std::accumulate(header.begin(), header.end(), 0U, add)));
+  return header + text + std::string((kBlock - text.size() % kBlock) % kBlock, '\0');
+}
+
+std::string end_of_tar() {
+  std::string blocks(2 * kBlock, '\0');
+  return blocks;
 }
 
 }  // namespace base

@@ -19,4 +19,9 @@ struct TarFile {
 // ErrorCode::protocol if there is none, for example for a directory or invalid data.
 Result<TarFile> read_tar(const std::string& archive, const std::string& name = {});
 
+// Returns the entry for a file that everybody may read. `path` is relative, and has at most 99 bytes. An
+// archive is a sequence of entries, followed by end_of_tar().
+std::string tar_entry(const std::string& path, const std::string& text);
+std::string end_of_tar();
+
 }  // namespace base

@@ -21,6 +21,9 @@ std::string_view trim(std::string_view text);
 // "a", "b" with ", " -> "a, b"
 std::string join(const std::vector<std::string>& pieces, std::string_view separator);
 
+// Replaces each occurrence of `from`, which must not be empty.
+std::string replace_all(std::string text, std::string_view from, std::string_view to);
+
 // Converts ASCII letters only. This suffices for everything NATS compares case-insensitively
 // (protocol verbs, config keys).
 std::string lower(std::string_view text);

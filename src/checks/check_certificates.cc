@@ -69,7 +69,7 @@ class CertificateCheck {
 
  private:
   void check_certificate(Listener listener, const TlsOptions& tls, const std::string& file) {
-    const auto pem = running_.executor.read_file(file);
+    const auto pem = read(file);
     if (!pem) return;  // -t reports it
     const auto next = net::certificate_in(*pem);
     if (!next) return;
@@ -119,15 +119,18 @@ class CertificateCheck {
       if (net::is_signed_by(pem, base::read_or_empty(auth_.ca))) return {};
       return "is not signed by an authority in " + auth_.ca.string();
     }
-    if (has_same_issuer || net::is_signed_by(pem, std::nullopt)) return {};
+    if (has_same_issuer || is_trusted_already(tls, pem) || net::is_signed_by(pem, std::nullopt))
+      return {};
     return fmt::format("is signed by another authority than the present one, or lacks its chain{}",
-                       listener == Listener::clients ? ". The plan has no auth.ca" : "");
+                       listener == Listener::clients
+                           ? ". natsctl was not told which authorities the clients trust"
+                           : "");
   }
 
   // Returns why a server with these options rejects the certificate of a client or another server.
   std::string find_server_objection(const TlsOptions& tls, const std::string& pem) const {
     if (tls.ca_file.empty() || tls.insecure) return {};
-    const auto authorities = running_.executor.read_file(tls.ca_file);
+    const auto authorities = read(tls.ca_file);
     if (!authorities || net::is_signed_by(pem, *authorities)) return {};
     return "is not signed by an authority in " + tls.ca_file;
   }
@@ -136,8 +139,13 @@ class CertificateCheck {
     if (tls.ca_file.empty() || (!tls.verifies && !connects_to_peers(listener))) return;
     if (listener == Listener::clients && !auth_.cert.empty())
       report_invalid(auth_.cert, find_server_objection(tls, base::read_or_empty(auth_.cert)));
+    // The peers are the members, and check_certificate() compares the certificate of each with this file.
+    if (listener == Listener::cluster && running_.input.plan.excluded_servers.empty() &&
+        std::ranges::none_of(tls.certificates,
+                             [&](const auto& file) { return may_be_another_certificate(file); }))
+      return;
     if (!may_be_another_certificate(tls.ca_file)) return;
-    const auto pem = running_.executor.read_file(tls.ca_file);
+    const auto pem = read(tls.ca_file);
     if (!pem) return;  // -t reports it
     const auto served = served_tls(listener, tls);
     if (!served)
@@ -149,20 +157,27 @@ class CertificateCheck {
                               "Restore it, unless no peer uses it any more."));
   }
 
+  base::Result<std::string> read(const std::string& file) const {
+    return config::read_next_file(running_.executor, running_.config, file);
+  }
+
   bool may_have_changed(const std::string& file) const {
-    if (file.empty()) return false;
-    const auto changed = running_.executor.change_time(file);
-    return !changed || *changed > running_.varz.config_load_time;
+    return !file.empty() &&
+           config::may_have_changed(
+               {running_.node, running_.varz, running_.executor}, running_.config, file);
+  }
+
+  // In the rotation of an authority, the server has loaded the new one before it gets a certificate of that.
+  bool is_trusted_already(const TlsOptions& tls, const std::string& pem) const {
+    if (tls.ca_file.empty() || may_have_changed(tls.ca_file)) return false;
+    const auto authorities = read(tls.ca_file);
+    return authorities && net::is_signed_by(pem, *authorities);
   }
 
   // An edited config may name another file than before.
   bool may_be_another_certificate(const std::string& file) {
     if (may_have_changed(file)) return true;
-    if (!may_be_edited_) {
-      const config::ServerOnHost server{
-          running_.node, running_.varz, running_.executor, &running_.host};
-      may_be_edited_ = config::find_pending_edit(server, running_.config).has_value();
-    }
+    if (!may_be_edited_) may_be_edited_ = running_.pending_edit().has_value();
     return *may_be_edited_;
   }
 

@@ -268,8 +268,11 @@ void check_single_servers(findings::Findings& found, const Input& input) {
     const bool is_only_server = sample && sample->varz && cluster::route_peers(*sample).empty() &&
                                 plan.nodes_of_cluster(cluster).size() == 1;
     if (is_only_server && !gets_temp && is_restarted(input, node.name))
-      found.push_back(cluster::kSingleServer.at(
-          node.name, "It is the only server of its cluster.", "Add a server to the cluster."));
+      found.push_back(
+          cluster::kSingleServer.at(node.name,
+                                    "It is the only server of its cluster.",
+                                    "Choose a quiet time. Do not add a cluster block to a server "
+                                    "with streams, which it would delete."));
   }
 }
 
@@ -328,6 +331,7 @@ findings::Findings check_cluster(const Input& input) {
   check_identity(found, input);
   check_duplicates(found, input);
   check_mesh(found, input);
+  if (input.occasion == Occasion::before_reload) return found;  // no server stops
   check_client_capacity(found, input);
   check_cluster_name(found, input);
   check_advertising(found, input);

@@ -7,6 +7,7 @@
 #include "cluster/client_library.h"
 #include "cluster/interest.h"
 #include "config/access.h"
+#include "config/differences.h"
 #include "config/flows.h"
 #include "config/server_settings.h"
 #include "net/nats_connection.h"
@@ -173,18 +174,10 @@ std::string text_or_none(const std::string& value) {
 void add_changed_settings(ConfigChanges& changes,
                           const RunningNode& running,
                           const std::vector<std::string>& accounts) {
-  auto settings = config::settings_of(running.sample);
-  if (const auto store = settings.find("jetstream.store_dir"); store != settings.end())
-    store->second = config::absolute_path(running.node, store->second).string();
-  settings["accounts"] = config::accounts_text(accounts, settings["system_account"]);
-  for (const auto& [key, on_disk] : config::settings_in(running.config)) {
-    if (!settings.contains(key) || settings.at(key) == on_disk) continue;
-    const auto& present = settings.at(key);
-    const bool only_advertises =
-        key == "listen" && present == running.config.address(config::Listener::clients).text();
+  for (const auto& [key, present, on_disk] :
+       config::changed_settings(running.node, running.sample, accounts, running.config)) {
     ConfigChange change{
-        only_advertises ? "client_advertise" : key,
-        fmt::format("changes it from {} to {}", text_or_none(present), text_or_none(on_disk))};
+        key, fmt::format("changes it from {} to {}", text_or_none(present), text_or_none(on_disk))};
     for (const auto& harmful : kHarmfulChanges) {
       if (harmful.key == change.key && harmful.applies(present, on_disk))
         change.harm = harmful.harm;
@@ -242,6 +235,58 @@ void add_hidden_streams(ConfigChanges& changes, const RunningNode& running) {
   }
 }
 
+using LoginsOf = std::optional<config::Logins> (config::ServerConfig::*)() const;
+
+// Returns the users who get another password from the new files, as far as neither is a hash.
+std::set<std::string> users_with_new_password(const RunningNode& running, LoginsOf logins_of) {
+  std::set<std::string> users;
+  if (running.config.new_files().empty()) return users;
+  const auto config = config::read_server_config(running.node);
+  const auto present = config ? (*config.*logins_of)() : std::nullopt;
+  const auto next = (running.config.*logins_of)();
+  if (!present || !next) return users;
+  for (const auto& [user, password] : next->passwords) {
+    if (!user.empty() && present->passwords.contains(user) &&
+        present->passwords.at(user) != password)
+      users.insert(user);
+  }
+  return users;
+}
+
+// A leaf node stays connected through a reload, and is rejected at its next reconnect. Before 2.11, /connz
+// lists it only with its account.
+base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode& running) {
+  const auto logins = running.config.logins_of_leaf_nodes();
+  if (!running.sample.leafz || !logins || !logins->needed || logins->token) return {};
+  std::set<std::string> accounts;
+  for (const auto& leaf : running.sample.leafz->leafs) {
+    if (leaf.is_spoke != true) accounts.insert(leaf.account);
+  }
+  if (accounts.empty() || !running.pending_edit()) return {};
+  const auto with_new_password =
+      users_with_new_password(running, &config::ServerConfig::logins_of_leaf_nodes);
+  std::vector<std::string> rejected;
+  for (const auto& account : accounts) {
+    const auto options = base::Json::object(
+        {{"auth", true}, {"acc", account}, {"limit", running.varz.max_connections}});
+    const auto response = TRY(running.input.poller->request(
+        running.node.name, cluster::MonitoringEndpoint::connz, options));
+    const auto connz = TRY(nats::Connz::from_json(response));
+    for (const auto& leaf : connz.connections) {
+      if (cluster::is_leaf_node(leaf) && !leaf.authorized_user.empty() &&
+          (with_new_password.contains(leaf.authorized_user) ||
+           !config::next_account(leaf, *logins)))
+        rejected.push_back(fmt::format(
+            "{} ({})", leaf.name.empty() ? "a leaf node" : "leaf node " + leaf.name, leaf.ip));
+    }
+  }
+  if (!rejected.empty())
+    changes.push_back({"authorization",
+                       "rejects the present login of " + base::first_few(rejected, 5),
+                       "They would be rejected when they next reconnect."});
+  return {};
+}
+
 // Omits user names, since some servers report a client's token as its user name.
 void add_lost_clients(ConfigChanges& changes,
                       const RunningNode& running,
@@ -250,16 +295,19 @@ void add_lost_clients(ConfigChanges& changes,
   if (!logins || logins->token) return;
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
+  const auto with_new_password = users_with_new_password(running, &config::ServerConfig::logins);
   for (const auto& client : clients) {
     if (!config::is_subject_to_logins(client, running.config)) continue;
-    const auto next = config::next_account(client, *logins);
+    const auto next = with_new_password.contains(client.authorized_user)
+                          ? std::nullopt
+                          : config::next_account(client, *logins);
     if (next == config::account_of(client)) continue;
     const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
     (next ? moved : rejected).push_back(fmt::format("{} ({})", name, client.ip));
   }
   if (!rejected.empty()) {
     changes.push_back({"authorization",
-                       "has no login for " + base::first_few(rejected, 5),
+                       "rejects the present login of " + base::first_few(rejected, 5),
                        "These clients are connected now, and would be rejected."});
   }
   if (!moved.empty()) {
@@ -311,6 +359,7 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
   add_changed_settings(changes, running, accounts);
   add_hidden_streams(changes, running);
   add_lost_clients(changes, running, clients);
+  TRY(add_lost_leaf_nodes(changes, running));
   add_changed_secret(changes, running, running.input.plan.auth);
   if (const auto& auth = running.input.plan.system_auth)
     add_changed_secret(changes, running, *auth);

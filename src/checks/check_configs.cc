@@ -5,18 +5,43 @@
 #include "checks/running_node.h"
 #include "config/access.h"
 #include "config/config_files.h"
-#include "net/dialer.h"
-#include "net/port_check.h"
 #include "platform/platform.h"
+#include "playbook/reload.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
 
+#include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 
 #include <fmt/core.h>
 
 namespace checks {
+
+const findings::Kind kConfigEdited(
+    {.id = "config-edited",
+     .severity = findings::Severity::risk,
+     .why = "The server will load the edit, and natsctl cannot see all that it changes.",
+     .explanation =
+         "Since 2.11, a server reports a digest of its config, and that of the files is another "
+         "one. A server does not show its secrets, its permissions and many other settings, so "
+         "natsctl cannot tell whether the edit changes them. A client that loses a permission may "
+         "go unnoticed, because the server stays healthy.\n\n"
+         "Harmful changes that monitoring does show are reported as `config-change`, which you "
+         "accept separately."});
+
+const findings::Kind kConfigMaybeEdited(
+    {.id = "config-maybe-edited",
+     .severity = findings::Severity::note,
+     .why = "natsctl cannot tell an edit from a file that was only written again.",
+     .explanation =
+         "A file of the config is newer than what the server has loaded, or its time is unknown. "
+         "Servers before 2.11 report no digest of their config. In a container or a Pod, natsctl "
+         "cannot compute the digest of a config with variables or includes.\n\n"
+         "natsctl still compares the files with all that the server shows, such as its limits and "
+         "the users of its clients, and reports harmful differences as `config-change`. The run "
+         "stops if a server rejects the logins of clients that were connected."});
 
 namespace {
 
@@ -40,7 +65,7 @@ const findings::Kind kConfigInvalid(
 const findings::Kind kConfigRejected(
     {.id = "config-rejected",
      .severity = findings::Severity::error,
-     .why = "The server would not start with that release.",
+     .why = "The server would not start with this config.",
      .explanation =
          "natsctl runs `nats-server -t` with the plan's release on each config. The "
          "running release must accept the config too, so that a rollback can start it."});
@@ -61,37 +86,27 @@ const findings::Kind kUsersDiffer(
                     "have the same ones. Their order and the spelling of keys do not matter. Two "
                     "bcrypt hashes count as equal, since each has its own salt."});
 
-const findings::Kind kConfigEdited(
-    {.id = "config-edited",
-     .severity = findings::Severity::risk,
-     .why = "The server will load the edit, and natsctl cannot see all that it changes.",
-     .explanation =
-         "Since 2.11, a server reports a digest of its config, and that of the files is another "
-         "one. A server does not show its secrets, its permissions and many other settings, so "
-         "natsctl cannot tell whether the edit changes them. A client that loses a permission may "
-         "go unnoticed, because the server stays healthy.\n\n"
-         "Harmful changes that monitoring does show are reported as `config-change`, which you "
-         "accept separately."});
-
-const findings::Kind kRouteLoginRejected(
-    {.id = "route-login-rejected",
+const findings::Kind kConfigNotWritable(
+    {.id = "config-not-writable",
      .severity = findings::Severity::error,
-     .why = "After its restart, the server could not join the cluster.",
-     .explanation =
-         "If a config may have been edited, natsctl tries its route password at another member. "
-         "That member's log shows the attempt. natsctl cannot try routes with TLS."});
+     .why = "natsctl cannot put the new files in place.",
+     .explanation = "With --config, natsctl replaces regular files on a host, or files that a "
+                    "container mounts. It keeps "
+                    "their owner and mode. A server could name any file as its config, so root "
+                    "replaces only files of the "
+                    "server's user, and those in the directory of a config that a systemd unit "
+                    "names with -c.\n\n"
+                    "On Kubernetes, change the ConfigMap with the tool that owns it."});
 
-const findings::Kind kConfigMaybeEdited(
-    {.id = "config-maybe-edited",
-     .severity = findings::Severity::note,
-     .why = "natsctl cannot tell an edit from a file that was only written again.",
-     .explanation =
-         "A file of the config is newer than what the server has loaded, or its time is unknown. "
-         "Servers before 2.11 report no digest of their config. In a container or a Pod, natsctl "
-         "cannot compute the digest of a config with variables or includes.\n\n"
-         "natsctl still compares the files with all that the server shows, such as its limits and "
-         "the users of its clients, and reports harmful differences as `config-change`. The run "
-         "stops if a server rejects the logins of clients that were connected."});
+const findings::Kind kFileNotUsed(
+    {.id = "file-not-used",
+     .severity = findings::Severity::risk,
+     .why = "natsctl will not copy it, so a part of your change may be missing.",
+     .explanation = "A directory for --config stands for the directory of each server's config. "
+                    "natsctl copies "
+                    "the config, the files that it includes, and its certificates, keys and "
+                    "authorities. They need the same names "
+                    "and subdirectories as on the host."});
 
 // Observed with 2.9.10, 2.10.27 and 2.15.1.
 findings::Findings find_start_errors(const std::string& node, const config::ServerConfig& config) {
@@ -118,11 +133,14 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
 // there is none yet.
 plan::fs::path binary_to_test(const RunningNode& running) {
   const auto& release = running.input.plan.release_of(running.node);
-  const bool has_foreign_paths = platform::traits_of(running.node.executor).has_foreign_paths;
-  if (!has_foreign_paths && !release.binary.empty()) return release.binary;
+  const auto traits = platform::traits_of(running.node.executor);
+  if (!traits.has_foreign_paths && !release.binary.empty()) return release.binary;
   if (const auto staged = release::find_staged(running.executor, release, running.node))
     return *staged;
-  if (has_foreign_paths) return {};
+  // The step that stages a template tries it.
+  if (traits.starts_from_template ||
+      (traits.has_foreign_paths && running.input.release_change != playbook::ReleaseChange::none))
+    return {};
   // A node needs no binary if it runs the release already.
   return running.host.running ? running.host.running->binary : plan::fs::path();
 }
@@ -130,7 +148,8 @@ plan::fs::path binary_to_test(const RunningNode& running) {
 findings::Findings check_release_accepts_config(const RunningNode& running) {
   const auto binary = binary_to_test(running);
   if (binary.empty()) return {};
-  const auto rejection = config::find_rejection(running.executor, running.node, binary);
+  const auto rejection =
+      config::find_rejection(running.executor, running.node, binary, running.config);
   const auto& version = running.input.plan.release.version;
   if (!rejection) {
     return {kConfigUntested.at(
@@ -140,34 +159,53 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
   if (rejection->empty()) return {};
   return {kConfigRejected.at(running.node.name,
                              fmt::format("{} rejects its config: {}.", version, *rejection),
-                             "Correct the config so that both releases accept it.")};
+                             running.varz.version == version
+                                 ? "Correct the config."
+                                 : "Correct the config so that both releases accept it.")};
 }
 
-// The password travels only where no other host can read it.
-findings::Findings check_route_login(const RunningNode& running) {
-  constexpr auto kTimeout = std::chrono::seconds(2);
-  const auto login = running.config.route_login();
-  const auto& plan = running.input.plan;
-  for (const auto* peer : plan.nodes_of_cluster(plan.cluster_of(running.node))) {
-    if (!login || peer->name == running.node.name || !peer->route) continue;
-    const auto address = net::qualified(peer->route, peer->executor);
-    const auto traits = platform::traits_of(peer->executor);
-    const bool is_here = !traits.is_behind_ssh && !traits.has_ephemeral_address;
-    const auto socket = is_here ? net::dial(address, kTimeout) : net::dial_through_tunnel(address);
-    if (!socket || !net::rejects_route_login(*socket, *login, kTimeout)) break;
-    return {kRouteLoginRejected.at(
-        running.node.name,
-        fmt::format("{} rejects the route password that this config has now.", peer->name),
-        "Restore that password, or first reload all servers with the new one.")};
+findings::Findings check_writable(const RunningNode& running) {
+  const auto& files = running.config.new_files();
+  if (files.empty()) return {};
+  const auto tried =
+      running.executor.change_files(platform::FileOperation::try_out,
+                                    files,
+                                    playbook::file_source_of(running.input.steps).change);
+  if (tried) return {};
+  return {
+      kConfigNotWritable.at(running.node.name,
+                            fmt::format("Its files cannot be replaced: {}.", tried.error().what),
+                            "Correct that, or put the files in place yourself and omit --config.")};
+}
+
+// Returns their paths within the operator's directory, which several nodes may share.
+std::set<std::string> find_unused_files(const Input& input) {
+  const auto source = playbook::file_source_of(input.steps).path;
+  std::map<std::string, bool> is_used;
+  for (const auto* node : source.empty() ? std::vector<const plan::Node*>() : input.nodes) {
+    const auto& config = input.configs.at(node->name);
+    const auto files = config::read_operators_files(*node, source);
+    if (!config || !files) return {};
+    auto named = config->tls_files();
+    named.insert(config->files().begin(), config->files().end());
+    for (const auto& entry : *files) {
+      const auto is_it = [&](const plan::fs::path& path) {
+        return path.lexically_normal() == entry.first;
+      };
+      is_used[entry.first.lexically_relative(node->config.parent_path()).string()] |=
+          std::ranges::any_of(named, is_it) || config->new_files().contains(entry.first);
+    }
   }
-  return {};
+  std::set<std::string> unused;
+  for (const auto& [file, used] : is_used) {
+    if (!used) unused.insert(file);
+  }
+  return unused;
 }
 
 findings::Findings check_edited_config(const RunningNode& running) {
-  const auto edit = config::find_pending_edit(
-      {running.node, running.varz, running.executor, &running.host}, running.config);
+  const auto edit = running.pending_edit();
   if (!edit) return {};
-  if (auto rejected = check_route_login(running); !rejected.empty()) return rejected;
   const auto files = base::first_few(edit->files, 3);
   const auto secured = config::protected_by_secrets(running.config);
   const auto review = fmt::format("Review the edit{}{}.",
@@ -184,15 +222,18 @@ findings::Findings check_edited_config(const RunningNode& running) {
 }  // namespace
 
 findings::Findings check_configs(const Input& input) {
+  const bool is_new = !playbook::file_source_of(input.steps).empty();
   findings::Findings found;
   for (const auto* node : input.nodes) {
     if (const auto& config = input.configs.at(node->name)) {
       findings::append(found, find_start_errors(node->name, *config));
     } else if (input.host(node->name)) {
-      found.push_back(
-          kConfigUnreadable.at(node->name,
-                               fmt::format("Its config cannot be read: {}.", config.error().what),
-                               "Restore or correct the file, or its path in the plan."));
+      found.push_back(kConfigUnreadable.at(
+          node->name,
+          fmt::format(
+              "Its {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
+          is_new ? "Correct the files of --config."
+                 : "Restore or correct the file, or its path in the plan."));
     }
   }
   return found;
@@ -224,7 +265,17 @@ findings::Findings check_release_accepts_configs(const Input& input) {
 }
 
 findings::Findings check_edited_configs(const Input& input) {
+  // The edit is what the operator has asked for.
+  if (playbook::is_reload(input.steps)) return {};
   return check_running_nodes(input, check_edited_config);
+}
+
+findings::Findings check_new_files(const Input& input) {
+  auto found = check_running_nodes(input, check_writable);
+  for (const auto& file : find_unused_files(input))
+    found.push_back(kFileNotUsed.at(
+        file, "No server's config uses this file.", "Correct its name, or remove it."));
+  return found;
 }
 
 }  // namespace checks

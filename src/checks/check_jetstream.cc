@@ -83,9 +83,14 @@ bool are_all_servers_seen(const Input& input) {
   });
 }
 
+bool is_on_one_of(const cluster::RaftGroupView& group, const std::vector<std::string>& servers) {
+  return std::ranges::any_of(
+      servers, [&](const auto& server) { return cluster::is_peer_of(group, server); });
+}
+
 void add_unhealthy_groups(findings::Findings& found, const Input& input) {
   const auto& now = input.now;
-  const auto leaving = playbook::replacement_of(input.steps).leaving;
+  const auto leaving = playbook::replacement_of(input.steps).all();
   gates::JetStreamContext jetstream;
   cluster::RaftGroupCache cache;
   jetstream.groups = cache.of(now, cluster::SampleSelection::latest);
@@ -93,7 +98,7 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
   for (const auto& [key, group] : *jetstream.groups) {
     if (gates::may_be_incomplete(jetstream, key)) continue;
     const auto* leader = group.leader();
-    const bool is_being_moved = leader && cluster::is_peer_of(group, leaving) &&
+    const bool is_being_moved = leader && is_on_one_of(group, leaving) &&
                                 std::ssize(leader->replicas()) >= group.expected_replicas();
     if (is_being_moved) continue;  // by an earlier attempt
     // Source: nats-server PR 8464

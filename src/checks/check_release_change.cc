@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/version_checks.h"
 #include "nats/version.h"
+#include "playbook/reload.h"
 
 #include <algorithm>
 
@@ -14,7 +15,7 @@ const findings::Kind kWrongPlaybook(
     {.id = "wrong-playbook",
      .severity = findings::Severity::error,
      .why = "The playbook is not made for this change of release.",
-     .explanation = "The playbooks `restart` and `config` keep the running release, and "
+     .explanation = "The playbooks `restart` and `reload` keep the running release, and "
                     "`downgrade` only goes to an older one. The plan's release.version must "
                     "agree with that. Only for a StatefulSet, `restart` goes to the release that "
                     "is pending in its template."});
@@ -46,9 +47,7 @@ const findings::Kind kDowngrade(
 // Returns whether a restart alone brings the node to the plan's image.
 bool restarts_with_release(const Input& input, const plan::Node& node) {
   const auto* host = input.host(node.name);
-  const bool may_only_reload = std::ranges::any_of(input.steps.list, [](const auto& step) {
-    return step.type().effect == playbook::Effect::reloads_config;
-  });
+  const bool may_only_reload = playbook::is_reload(input.steps);
   return host && !host->next_image.empty() && !may_only_reload &&
          host->next_image == input.plan.release_of(node).image;
 }

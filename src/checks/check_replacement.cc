@@ -2,6 +2,7 @@
 
 // The traps of a replacement. Sources: nats-server issues 3665, 4271, 7481 and 8432, and ADR-62; seen with
 // 2.10.27, 2.12.15 and 2.15.1.
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "checks/host_checks.h"
@@ -47,7 +48,8 @@ const findings::Kind kCannotReplace(
      .severity = findings::Severity::error,
      .why = "The replacement would stall, lock clients out, or lose data.",
      .explanation =
-         "natsctl replaces a process, a systemd unit or the highest Pod of a StatefulSet, while it "
+         "natsctl replaces a process, a systemd unit or the highest Pods of a StatefulSet, while "
+         "it "
          "still runs. Each of its streams needs "
          "equal replicas, and another server with its tags and the room. A successor must have "
          "joined the cluster under a name of its own, with the same accounts, and with the same or "
@@ -68,9 +70,11 @@ bool is_same_machine(const plan::Address& one, const plan::Address& other) {
 
 class ReplacementCheck {
  public:
-  explicit ReplacementCheck(const Input& input)
+  // Checks one of the servers that leave.
+  ReplacementCheck(const Input& input, const std::string& leaving)
       : input_(input),
-        names_(playbook::replacement_of(input.steps)),
+        all_(playbook::replacement_of(input.steps).all()),
+        names_{leaving, playbook::replacement_of(input.steps).successor},
         groups_(cluster::raft_groups(input.now)),
         node_(input.plan.find(names_.leaving)),
         old_(responding(names_.leaving)),
@@ -78,6 +82,13 @@ class ReplacementCheck {
 
   findings::Findings run() {
     check_other_peers();
+    if (node_ == nullptr && all_.back() != names_.leaving &&
+        input_.executors.contains(names_.leaving)) {
+      // It has left the meta group in an earlier attempt.
+      const auto removal = input_.executors.at(names_.leaving)->removal_by_owner();
+      if (removal && *removal && !(*removal)->remains.empty()) add_reference((*removal)->remains);
+      return found_;
+    }
     if (!old_) {
       check_stopped_server();
       return found_;
@@ -106,7 +117,8 @@ class ReplacementCheck {
 
   void check_other_peers() {
     for (const auto& gone : cluster::peers_outside_of(input_.now)) {
-      if (!gone.is_named(names_.leaving) && !input_.plan.is_member(gone.label()))
+      if (!gone.is_named(names_.leaving) && !base::contains(all_, gone.label()) &&
+          !input_.plan.is_member(gone.label()))
         refuse(gone.label(),
                "It is a peer of the meta group, and does not run.",
                platform::how_to_bring_back(input_.plan) +
@@ -146,8 +158,13 @@ class ReplacementCheck {
     const auto removal = input_.executors.at(node_->name)->removal_by_owner();
     if (!removal) return found_.push_back(host_unreachable(node_->name, removal.error()));
     removal_ = *removal;
-    if (removal_ && !removal_->obstacle.empty())
-      return refuse(node_->name, removal_->obstacle, "Remove that one first.");
+    if (removal_ && !std::ranges::all_of(removal_->along, [&](const auto& pod) {
+          return base::contains(all_, pod);
+        }))
+      return refuse(
+          node_->name,
+          "A StatefulSet loses its highest Pods first.",
+          fmt::format("Name them all: {},{}.", node_->name, base::join(removal_->along, ",")));
     if (const auto why = platform::why_no_retirement(*node_); !removal_ && !why.empty())
       return refuse(node_->name,
                     "natsctl replaces only processes, systemd units and Pods, and " + why + ".");
@@ -207,9 +224,13 @@ class ReplacementCheck {
   void check_meta_group() {
     const auto& meta = old_->jetstream->jsz.meta_cluster;
     if (!meta) return refuse(node_->name, "Its JetStream is not clustered, so no stream can move.");
-    if (meta->cluster_size <= 2)
+    const auto remaining =
+        meta->cluster_size - std::ranges::count_if(all_, [&](const auto& server) {
+          return !cluster::has_left_meta_group(input_.now, server);
+        });
+    if (remaining <= 1)
       refuse(node_->name, "The meta group has no quorum without it.", "Start a third server.");
-    if (meta->cluster_size == 3)
+    if (remaining == 2)
       found_.push_back(cluster::kJetStreamApiOffline.at(
           "", "The meta group will have only two servers.", "Start a successor first."));
     if (!input_.plan.system_auth && !gets_access(input_))
@@ -243,6 +264,10 @@ class ReplacementCheck {
     // An earlier attempt has begun to move it.
     if (std::ssize(stream.replicas) > stream.expected_replicas() || !stream.replica_on(node_->name))
       return;
+    if (all_.size() > 1 && std::cmp_greater(stream.expected_replicas(), input_.plan.nodes.size()))
+      return refuse(stream.path(),
+                    "It has more replicas than Pods would remain.",
+                    "Lower its replicas first.");
     const auto obstacle =
         placement_.reserve(stream, {stream.expected_replicas(), node_->name, names_.successor});
     if (!obstacle.empty())
@@ -304,6 +329,7 @@ class ReplacementCheck {
   }
 
   const Input& input_;
+  const std::vector<std::string> all_;
   const playbook::Replacement names_;
   const cluster::RaftGroups groups_;
   const plan::Node* node_;            // the server that leaves; nullptr if it was not found
@@ -317,7 +343,10 @@ class ReplacementCheck {
 }  // namespace
 
 findings::Findings check_replacement(const Input& input) {
-  return ReplacementCheck(input).run();
+  findings::Findings found;
+  for (const auto& leaving : playbook::replacement_of(input.steps).all())
+    findings::append(found, ReplacementCheck(input, leaving).run());
+  return found;
 }
 
 }  // namespace checks

@@ -2,6 +2,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "cluster/restart_risks.h"
+#include "config/differences.h"
 
 #include <algorithm>
 #include <map>
@@ -40,28 +41,40 @@ std::map<std::string, std::string> stores_without_volume(const Input& input) {
   return stores;
 }
 
+bool gets_other_store(const Input& input, const plan::Node& node) {
+  const auto& config = input.configs.at(node.name);
+  const auto* sample = input.now.find(node.name);
+  return config && sample != nullptr &&
+         std::ranges::count(config::changed_settings(node, *sample, {}, *config),
+                            "jetstream.store_dir",
+                            &config::ChangedSetting::key) > 0;
+}
+
 }  // namespace
 
 findings::Findings check_store(const Input& input) {
   findings::Findings found;
-  const auto stores = stores_without_volume(input);
-  if (stores.empty()) return found;
-  for (const auto& [node, store] : stores) {
+  std::map<std::string, std::string> causes;  // by node
+  for (const auto& [node, store] : stores_without_volume(input)) {
     found.push_back(kStoreNotOnVolume.at(
         node, "Its JetStream store " + store + " is not on a volume.", "Mount a volume there."));
+    causes[node] = fmt::format("{} of {}, which is not on a volume", store, node);
   }
+  for (const auto* node : input.nodes) {
+    if (gets_other_store(input, *node))
+      causes.try_emplace(node->name, "the store that " + node->name + " will no longer use");
+  }
+  if (causes.empty()) return found;
   const auto planned = planned_replicas(input);
   for (const auto& [key, group] : cluster::raft_groups(input.now)) {
     if (!group.consumer.empty() || group.storage() != cluster::Storage::one_disk) continue;
-    const auto store = stores.find(group.replicas.front().node);
+    const auto cause = causes.find(group.replicas.front().node);
     const bool is_kept_online = planned.obstacle_of(key, group) == "";
-    if (store == stores.end() || is_kept_online || !is_restarted(input, store->first)) continue;
-    found.push_back(cluster::kStoreLost.at(
-        group.path(),
-        fmt::format("Its only replica is in {} of {}, which is not on a volume.",
-                    store->second,
-                    store->first),
-        "Mount a volume there, or give the stream three replicas."));
+    if (cause == causes.end() || is_kept_online || !is_restarted(input, cause->first)) continue;
+    found.push_back(
+        cluster::kStoreLost.at(group.path(),
+                               "Its only replica is in " + cause->second + ".",
+                               "Keep that store on a volume, or give the stream three replicas."));
   }
   return found;
 }

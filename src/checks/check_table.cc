@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/check_table.h"
 
+#include "base/contains.h"
 #include "base/workers.h"
 #include "checks/cluster_checks.h"
 #include "checks/config_checks.h"
 #include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
+#include "cluster/gone_peers.h"
 #include "platform/audit.h"
 #include "platform/for_each_node_parallel.h"
+#include "playbook/replacement.h"
 #include "release/complete_releases.h"
 
 #include <algorithm>
@@ -22,17 +25,17 @@ const std::vector<Check>& check_table() {
   using enum Needs;
   static const std::vector<Check> table = {
       // The cluster
-      {check_cluster, snapshot, {before_run, before_repair, before_replacement}},
-      {check_members, servers, {before_run, before_repair, before_replacement}},
-      {check_logins, servers, {before_run, before_repair, before_replacement}},
+      {check_cluster, snapshot, {before_run, before_reload, before_repair, before_replacement}},
+      {check_members, servers, {before_run, before_reload, before_repair, before_replacement}},
+      {check_logins, servers, {before_run, before_reload, before_repair, before_replacement}},
       {check_monitoring, servers, {before_run}},
-      {check_interest, servers, {before_run}},
+      {check_interest, servers, {before_run, before_reload}},
       {check_clients, servers, {before_run}},
       {check_auth_callouts, servers, {before_run}},
 
       // JetStream
-      {check_jetstream, snapshot, {before_run, before_repair, before_replacement}},
-      {check_damage, snapshot, {before_run}},
+      {check_jetstream, snapshot, {before_run, before_reload, before_repair, before_replacement}},
+      {check_damage, snapshot, {before_run, before_reload}},
       {check_repair, servers, {before_repair}},
       {check_replacement, live_cluster, {before_replacement}},
       {check_streams, snapshot, {before_run, before_rollback}},
@@ -43,32 +46,49 @@ const std::vector<Check>& check_table() {
       {check_leaders, servers, {before_run}},
 
       // Compatibility of the releases
-      {check_release_change, snapshot, {before_run}},
+      {check_release_change, snapshot, {before_run, before_reload}},
       {check_pending_release, live_cluster, {before_run, before_node}},
       {check_versions, snapshot, {before_run, before_rollback}},
 
       // Configs
       {check_configs,
        snapshot,
-       {before_run, before_repair, before_replacement, before_node, before_rollback}},
-      {check_users, snapshot, {before_run}},
+       {before_run,
+        before_reload,
+        before_repair,
+        before_replacement,
+        before_node,
+        before_rollback}},
+      {check_users, snapshot, {before_run, before_reload}},
       {check_release_accepts_configs,
        live_cluster,
-       {before_run, before_path, before_node, before_rollback}},
+       {before_run, before_reload, before_path, before_node, before_rollback}},
       {check_edited_configs, live_cluster, {before_run, before_node, before_rollback}},
-      {check_config_changes, live_cluster, {before_run, before_node, before_rollback}},
-      {check_certificates, live_cluster, {before_run, before_node, before_rollback}},
-      {check_directories, live_cluster, {before_run}},
+      {check_config_changes,
+       live_cluster,
+       {before_run, before_reload, before_node, before_rollback}},
+      {check_certificates, live_cluster, {before_run, before_reload, before_node, before_rollback}},
+      {check_route_logins, live_cluster, {before_run, before_reload, before_node, before_rollback}},
+      {check_stored_streams,
+       live_cluster,
+       {before_run, before_reload, before_node, before_rollback}},
+      {check_new_files, live_cluster, {before_run, before_reload}},
+      {check_directories, live_cluster, {before_run, before_reload}},
       {check_resources, live_cluster, {before_run}},
 
       // Hosts
       {check_host_access,
        live_cluster,
-       {before_run, before_repair, before_replacement, before_node, before_rollback}},
-      {check_executors, live_cluster, {before_run, before_replacement}},
+       {before_run,
+        before_reload,
+        before_repair,
+        before_replacement,
+        before_node,
+        before_rollback}},
+      {check_executors, live_cluster, {before_run, before_reload, before_replacement}},
       {check_processes, live_cluster, {before_run}},
       {check_maintenance, live_cluster, {before_run}},
-      {check_commands, live_cluster, {before_run}},
+      {check_commands, live_cluster, {before_run, before_reload}},
       {check_disk_space, snapshot, {before_run}},
       {check_platforms, live_cluster, {before_run}},
       {check_drain_time, live_cluster, {before_run}},
@@ -140,7 +160,8 @@ struct CheckRequest {
 };
 
 findings::Findings check_live_cluster(const CheckRequest& request, const LiveCluster& live) {
-  const auto configs = config::read_server_configs(request.nodes);
+  const auto configs =
+      config::read_server_configs(request.nodes, playbook::file_source_of(request.steps));
   const auto hosts = inspect_hosts(request.nodes, live.executors);
   return run_checks({.occasion = request.occasion,
                      .plan = request.plan,
@@ -169,7 +190,13 @@ findings::Findings check_before_run(const plan::Plan& plan,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live) {
   const auto occasion = playbook::operation_of(steps).checks;
-  return check_live_cluster({occasion, plan, steps, all_members(plan), now, {}}, live);
+  // A Pod that an earlier attempt has removed from the meta group fails its health checks, and has no streams.
+  auto checked = plan;
+  std::erase_if(checked.excluded_nodes, [&](const plan::Node& node) {
+    return base::contains(playbook::replacement_of(steps).ahead, node.name) &&
+           cluster::has_left_meta_group(now, node.name);
+  });
+  return check_live_cluster({occasion, checked, steps, all_members(checked), now, {}}, live);
 }
 
 findings::Findings check_release_on_path(plan::Plan plan,

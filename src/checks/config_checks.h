@@ -6,6 +6,9 @@
 // The checks of what a server's next start or reload will do with the files on its host (I5).
 namespace checks {
 
+extern const findings::Kind kConfigEdited;
+extern const findings::Kind kConfigMaybeEdited;
+
 // Checks that each config can be read, and has none of the mistakes that `nats-server -t` misses.
 findings::Findings check_configs(const Input& input);
 
@@ -18,6 +21,22 @@ findings::Findings check_release_accepts_configs(const Input& input);
 
 // Reports config files that were, or may have been, edited after the server loaded them.
 findings::Findings check_edited_configs(const Input& input);
+
+// Returns whether the other members would reject the route login of an edited config, or it theirs. Returns
+// nothing if that is unknown. May log in at the route port of one member.
+std::optional<bool> changes_route_login(const plan::Plan& plan,
+                                        const plan::Node& node,
+                                        platform::Executor& executor,
+                                        const config::ServerConfig& config);
+
+// Checks that a changed route login is reloaded on all members at once, and is then the same on all.
+findings::Findings check_route_logins(const Input& input);
+
+// Checks that natsctl may replace the files of `natsctl reload --config`, and that the configs use all of them.
+findings::Findings check_new_files(const Input& input);
+
+// Checks that each server can still use its streams with an edited config.
+findings::Findings check_stored_streams(const Input& input);
 
 // Reports the differences between each config and its running server, as far as monitoring shows
 // them. Sends requests for accounts and clients.

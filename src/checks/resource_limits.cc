@@ -57,10 +57,11 @@ const findings::Kind kMemoryLimit(
 
 const findings::Kind kEncryptionKeyMissing(
     {.id = "encryption-key-missing",
-     .severity = findings::Severity::risk,
+     .severity = findings::Severity::error,
      .why = "The next start cannot read the stored streams.",
      .explanation = "The files of the server's streams are encrypted, but the config on disk has "
-                    "no `jetstream.key`. If you accept this, the server loses its copies."});
+                    "no `jetstream.key`. A server cannot decrypt its store for good, and does not "
+                    "start without the key."});
 
 const findings::Kind kOpenFilesLimit(
     {.id = "open-files-limit",
@@ -264,7 +265,7 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
                     bytes(*next.resources.max_memory)),
         "Raise the memory limit of the control group."));
   }
-  if (next.resources.has_encrypted_streams && !options.encrypted) {
+  if (next.resources.has_encrypted_streams && options.key.empty()) {
     found.push_back(
         kEncryptionKeyMissing.at(next.node.name,
                                  "Its streams are encrypted, but its config has no key.",

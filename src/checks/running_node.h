@@ -2,6 +2,7 @@
 #pragma once
 
 #include "checks/check.h"
+#include "config/config_files.h"
 #include "config/server_config.h"
 
 #include <functional>
@@ -14,9 +15,14 @@ struct RunningNode {
   const plan::Node& node;
   const cluster::Sample& sample;
   const nats::Varz& varz;
-  const config::ServerConfig& config;  // the one on disk, which its next start loads
+  const config::ServerConfig& config;  // the one that it loads next
   const platform::Facts& host;
   platform::Executor& executor;
+
+  // Returns what the server has not loaded yet. It costs commands on the host.
+  std::optional<config::PendingEdit> pending_edit() const {
+    return config::find_pending_edit({node, varz, executor, &host}, config);
+  }
 };
 
 // Calls `check` for each such node of the input, for several hosts at a time. Returns the findings

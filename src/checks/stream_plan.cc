@@ -5,6 +5,7 @@
 #include "cluster/replication.h"
 #include "config/temp_node_config.h"
 #include "playbook/maintenance.h"
+#include "playbook/reload.h"
 
 #include <algorithm>
 
@@ -18,7 +19,11 @@ bool is_restarted(const Input& input, const std::string& node) {
   const bool stops_members = std::ranges::any_of(input.steps.list, [](const playbook::Step& step) {
     return step.type().stops_server() && !step.type().concerns_temp_node();
   });
-  return stops_members && !is_up_to_date && input.plan.is_selected(node) &&
+  const bool is_spared = playbook::is_reload(input.steps) &&
+                         std::ranges::none_of(input.steps.list, [&](const playbook::Step& step) {
+                           return step.node == node && step.type().restarts_member();
+                         });
+  return stops_members && !is_up_to_date && !is_spared && input.plan.is_selected(node) &&
          std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
 }
 

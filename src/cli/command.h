@@ -47,6 +47,7 @@ Command check_command();
 Command explain_command();
 Command runbook_command();
 Command upgrade_command();
+Command reload_command();
 Command restart_command();
 Command repair_command();
 Command replace_command();

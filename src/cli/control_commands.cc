@@ -65,7 +65,7 @@ Command abort_command() {
 
 Command rollback_command() {
   return control_command("rollback",
-                         "Return every node that a run upgraded to its previous release",
+                         "Return to the previous release, or to the files before a reload",
                          run::ControlRequest::rollback);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The upgrade, restart, repair and replace commands.
+// The upgrade, reload, restart, repair and replace commands.
 #include "upgrade/upgrade.h"
 
 #include "cli/command.h"
@@ -25,6 +25,16 @@ void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
                "Rehearse on a local copy first, and stop unless that passes");
 }
 
+void add_reload_options(CLI::App& app, UpgradeOptions& options) {
+  options.source.playbook = playbook::kReload;
+  add_cluster_options(app, options.source);
+  app.add_option("--config",
+                 options.source.files.path,
+                 "New config, or a directory with it; {node} is each server's name")
+      ->transform([](const std::string& path) { return plan::fs::absolute(path).string(); })
+      ->type_name("PATH");
+}
+
 void add_repair_options(CLI::App& app, UpgradeOptions& all) {
   all.source.playbook = playbook::kRepair;
   add_cluster_options(app, all.source);
@@ -42,7 +52,12 @@ void add_repair_options(CLI::App& app, UpgradeOptions& all) {
 void add_replace_options(CLI::App& app, UpgradeOptions& options) {
   options.source.playbook = playbook::kReplace;
   auto& replacement = options.source.replacement;
-  app.add_option("SERVER", replacement.leaving, "The server that leaves")
+  app.add_option_function<std::string>(
+         "SERVER",
+         [&replacement](const std::string& names) {
+           playbook::name_leaving_servers(replacement, names);
+         },
+         "The server that leaves, or the highest Pods: nats-3,nats-4")
       ->type_name("")
       ->required();
   app.add_option(
@@ -101,6 +116,12 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
 Command upgrade_command() {
   return {"upgrade", "Upgrade the cluster, one node at a time", [](CLI::App& app) {
             return define_upgrade(app, add_upgrade_options);
+          }};
+}
+
+Command reload_command() {
+  return {"reload", "Apply changed configs and certificates", [](CLI::App& app) {
+            return define_upgrade(app, add_reload_options);
           }};
 }
 

@@ -25,6 +25,12 @@ struct MetaPeer {
 // Returns the peers of all meta groups that are no responding server of the snapshot. Pure.
 std::vector<MetaPeer> peers_outside_of(const Snapshot& now);
 
+// Returns the server as a peer of a meta group that another one leads, whether or not it responds. Pure.
+std::optional<MetaPeer> find_follower(const Snapshot& now, const std::string& name);
+
+// Returns whether the server is no longer in a meta group. Without a leader, only its own state tells. Pure.
+bool has_left_meta_group(const Snapshot& now, const std::string& name);
+
 // Returns whether a server of the snapshot leads the meta group of the domain. Pure.
 bool has_meta_leader(const Snapshot& now, const std::string& domain);
 

@@ -19,7 +19,6 @@ using nats::ConfigValue;
 namespace {
 
 constexpr int kDefaultLeafPort = 7422;
-constexpr const char* kRemovedSecret = "removed-by-natsctl";
 
 constexpr auto kPathKeys =
     std::to_array<std::string_view>({"cert_file", "key_file", "ca_file", "store_dir", "dir"});

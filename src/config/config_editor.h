@@ -14,6 +14,8 @@ namespace config {
 
 using Addresses = std::vector<nats::HostPort>;
 
+inline constexpr const char* kRemovedSecret = "removed-by-natsctl";  // see remove_secrets()
+
 struct KeyPair {
   std::string cert_file;
   std::string key_file;

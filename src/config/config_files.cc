@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/config_files.h"
 
+#include "base/base64.h"
+#include "base/box.h"
 #include "base/files.h"
 #include "base/process.h"
+#include "base/text.h"
+#include "config/config_editor.h"
 #include "config/read_config.h"
 #include "platform/one_look.h"
 #include "platform/platform.h"
 
 #include <algorithm>
 #include <iterator>
+#include <regex>
+
+#include <fmt/core.h>
 
 namespace config {
 
@@ -45,6 +52,11 @@ base::Result<base::CommandResult> test_config(platform::Executor& executor,
   return result.status == kCannotExecuteStatus ? base::CommandResult() : result;
 }
 
+std::string reason_of(const base::CommandResult& failed_test) {
+  const auto reason = redact_variables(failed_test.output);
+  return reason.empty() ? "exit status " + std::to_string(failed_test.status) : reason;
+}
+
 base::Result<platform::Facts> facts_of(const ServerOnHost& server) {
   if (server.host) return *server.host;
   return server.executor.facts();
@@ -76,8 +88,46 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
     platform::remember(node.executor, digest_question(node), digest_in(outcome.output));
     return std::string();
   }
-  const auto reason = redact_variables(outcome.output);
-  return reason.empty() ? "exit status " + std::to_string(outcome.status) : reason;
+  return reason_of(outcome);
+}
+
+// The paths in a config are absolute, so its files cannot be tested in another place as they are. The
+// binary gets one file instead, with the includes in place and with the paths of the new certificates.
+base::Result<std::string> find_rejection(platform::Executor& executor,
+                                         const plan::Node& node,
+                                         const plan::fs::path& binary,
+                                         const ServerConfig& config) {
+  if (config.new_files().empty()) return find_rejection(executor, node, binary);
+  const auto directory = "/tmp/natsctl-" + base::to_base64url(base::random_bytes(12)) + "/";
+  platform::Files files;
+  std::map<std::string, std::string> originals;
+  auto trial = config;
+  ConfigEditor(trial).replace_paths([&](const std::string& path) {
+    const auto text = config.new_files().find(plan::fs::path(path).lexically_normal());
+    if (text == config.new_files().end()) return path;
+    auto moved = fmt::format("{}{}.pem", directory, files.size());
+    files[moved] = text->second;
+    originals[moved] = path;
+    return moved;
+  });
+  auto command = test_command(node, binary);
+  command.argv.back() = directory + "test.conf";
+  files[command.argv.back()] = trial.text();
+  const auto outcome = TRY(executor.run_with_files(command, files));
+  if (outcome.ok()) return std::string();
+  auto reason =
+      std::regex_replace(reason_of(outcome), std::regex(command.argv.back() + R"(:\d+:\d+: )"), "");
+  for (const auto& [moved, path] : originals)
+    reason = base::replace_all(reason, moved, path);
+  return reason;
+}
+
+base::Result<std::string> read_next_file(platform::Executor& executor,
+                                         const ServerConfig& config,
+                                         const plan::fs::path& file) {
+  const auto text = config.new_files().find(file.lexically_normal());
+  if (text != config.new_files().end()) return text->second;
+  return executor.read_file(file);
 }
 
 std::string digest_in(const std::string& output) {
@@ -103,18 +153,31 @@ std::optional<bool> has_same_digest(const ServerOnHost& server) {
 
 std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
                                              const ServerConfig& config) {
+  PendingEdit replacement{.is_certain = true};
+  for (const auto& file : config.files()) {
+    if (config.new_files().contains(plan::fs::path(file).lexically_normal()))
+      replacement.files.push_back(file);
+  }
+  if (!replacement.files.empty()) return replacement;
   const auto is_same = has_same_digest(server);
   if (is_same.value_or(false)) return std::nullopt;
   PendingEdit edit{.is_certain = is_same.has_value()};
-  const auto loaded = server.varz.config_load_time;
   std::ranges::copy_if(config.files(), std::back_inserter(edit.files), [&](const auto& file) {
-    if (loaded == base::WallTime()) return true;
-    const auto time = server.executor.change_time(file);
-    return !time || *time > loaded;
+    return may_have_changed(server, config, file);
   });
   if (edit.is_certain && edit.files.empty())
     edit.files.assign(config.files().begin(), config.files().end());
   return edit.files.empty() ? std::nullopt : std::optional(edit);
+}
+
+bool may_have_changed(const ServerOnHost& server,
+                      const ServerConfig& config,
+                      const plan::fs::path& file) {
+  const auto loaded = server.varz.config_load_time;
+  if (loaded == base::WallTime() || config.new_files().contains(file.lexically_normal()))
+    return true;
+  const auto time = server.executor.change_time(file);
+  return !time || *time > loaded;
 }
 
 bool has_loaded_since(const cluster::NodeBaseline& before, const nats::Varz& varz) {

@@ -22,6 +22,17 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary);
 
+// The same for a config that may have new files, which are not on the host yet.
+base::Result<std::string> find_rejection(platform::Executor& executor,
+                                         const plan::Node& node,
+                                         const plan::fs::path& binary,
+                                         const ServerConfig& config);
+
+// Reads a file that the config names, as the server will find it.
+base::Result<std::string> read_next_file(platform::Executor& executor,
+                                         const ServerConfig& config,
+                                         const plan::fs::path& file);
+
 // "nats-server: configuration file a.conf is valid (sha256:82ba…)" -> "sha256:82ba…". Empty for a
 // release before 2.11 or any other output. Pure.
 std::string digest_in(const std::string& output);
@@ -47,9 +58,14 @@ struct PendingEdit {
   bool is_certain = false;
 };
 
-// Returns nothing if the server has loaded the config as it is on disk.
+// Returns nothing if the server has loaded the config, which then has no new files.
 std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
                                              const ServerConfig& config);
+
+// Returns false if it is certain that a file of the config, such as a certificate, is as the server has loaded it.
+bool may_have_changed(const ServerOnHost& server,
+                      const ServerConfig& config,
+                      const plan::fs::path& file);
 
 // Returns whether the server has loaded its config, by a start or a reload, since the baseline was
 // taken. Compares only times of the server's own clock. Pure.

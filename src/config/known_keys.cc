@@ -75,7 +75,7 @@ constexpr auto kKeyRows = std::to_array<KeyRow>({
      "ping_max write_deadline write_timeout lame_duck_duration lame_duck_grace_period "
      "disable_sublist_cache no_sublist_cache no_fast_producer_stall no_header_support "
      "proxy_protocol allow_non_tls no_auth_user default_sentinel system_account|system "
-     "no_system_account no_system no_sys_acc trusted_keys|trusted resolver_pinned_accounts"},
+     "no_system_account|no_system|no_sys_acc trusted_keys|trusted resolver_pinned_accounts"},
     {Block::server, "cluster gateway leafnodes|leaf websocket|ws mqtt", Block::listener},
     {Block::server, "tls resolver_tls", Block::tls},
     {Block::server, "jetstream", Block::jetstream},
@@ -318,11 +318,13 @@ bool has_only_jwts(const ConfigValue& value) {
 class KeyFilter {
  public:
   KeyFilter(const std::filesystem::path& directory, TlsFiles tls_files)
-      : prefix_((directory / "").string()), tls_files_(tls_files) {}
+      : prefix_((directory / "").string()), tls_files_(tls_files), confines_(true) {}
+
+  KeyFilter() = default;  // keeps all known keys
 
   Confinement run(ConfigValue& tree) {
     filter(tree, Block::server, "");
-    confine_resolver(tree);
+    if (confines_) confine_resolver(tree);
     return std::move(result_);
   }
 
@@ -348,7 +350,7 @@ class KeyFilter {
   }
 
   bool admits(Reach reach, const ConfigValue& value) {
-    if (reach == Reach::nothing) return true;
+    if (reach == Reach::nothing || !confines_) return true;
     if (reach == Reach::jwt) return has_only_jwts(value);
     if (reach == Reach::outside) return value == ConfigValue::boolean(false);
     const auto& file = value.as_text();
@@ -369,7 +371,8 @@ class KeyFilter {
   }
 
   const std::string prefix_;
-  const TlsFiles tls_files_;
+  const TlsFiles tls_files_ = TlsFiles::keep;
+  const bool confines_ = false;
   Confinement result_;
 };
 
@@ -377,6 +380,10 @@ class KeyFilter {
 
 void replace_aliases(ConfigValue& tree) {
   rename_keys(tree, Block::server);
+}
+
+void remove_unknown_keys(ConfigValue& tree) {
+  KeyFilter().run(tree);
 }
 
 Confinement confine(ConfigValue& tree, const std::filesystem::path& directory, TlsFiles tls_files) {

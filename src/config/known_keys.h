@@ -20,6 +20,9 @@ namespace config {
 // merged, and of other values the last one stays.
 void replace_aliases(nats::ConfigValue& tree);
 
+// Also removes variables. Lists keep all their items.
+void remove_unknown_keys(nats::ConfigValue& tree);
+
 // What confine() does with a certificate or a private key outside the directory.
 enum class TlsFiles { remove, keep };
 

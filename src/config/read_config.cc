@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/read_config.h"
 
+#include "base/digest.h"
+#include "base/files.h"
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "config/server_args.h"
@@ -59,6 +61,48 @@ class ServerProcessContext {
   std::optional<base::Result<platform::ServerContext>> context_;
 };
 
+// The files of a node's host as they will be when those of a source are in place.
+class NextFiles {
+ public:
+  NextFiles(const plan::Node& node, const playbook::FileSource& source, platform::Files of_operator)
+      : node_(node),
+        source_(source),
+        of_operator_(std::move(of_operator)),
+        read_(platform::reader_for(node)) {}
+
+  base::Result<std::string> read(const plan::fs::path& file) {
+    const auto next = TRY(find_new(file));
+    if (!next) return read_(file);
+    return *next;
+  }
+
+  // Returns nothing if the source lacks the file.
+  base::Result<std::optional<std::string>> find_new(const plan::fs::path& path) {
+    const auto file = path.lexically_normal();
+    std::optional<std::string> next;
+    if (of_operator_.contains(file)) next = of_operator_.at(file);
+    if (!source_.restores.empty())
+      next = TRY(read_if_present(platform::copy_of(node_, source_.restores, file)));
+    if (next && next != TRY(read_if_present(file))) differing[file] = *next;
+    return next;
+  }
+
+  platform::Files differing;  // from the present ones, of those that were asked for
+
+ private:
+  base::Result<std::optional<std::string>> read_if_present(const plan::fs::path& file) const {
+    auto text = read_(file);
+    if (text) return std::optional(*std::move(text));
+    if (text.error().code != base::ErrorCode::not_found) return text.error();
+    return std::optional<std::string>();
+  }
+
+  const plan::Node& node_;
+  const playbook::FileSource& source_;
+  const platform::Files of_operator_;
+  const nats::ReadText read_;
+};
+
 constexpr std::string_view kJwtStart = "eyJ";  // the start of every JWT, in base64
 
 // Extracts the JWT from the lines that nsc writes around it.
@@ -86,9 +130,60 @@ plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path)
   return ServerProcessContext(node).absolute(path);
 }
 
-base::Result<ServerConfig> read_server_config(const plan::Node& node) {
+base::Result<platform::Files> read_operators_files(const plan::Node& node,
+                                                   const std::string& path) {
+  constexpr std::size_t kMaxFiles = 1000;
+  const auto mistake = [](std::string what) {
+    return base::Error(base::ErrorCode::invalid, std::move(what));
+  };
+  if (node.config.empty()) return mistake(node.name + " runs without a config file");
+  const plan::fs::path from = base::replace_all(path, "{node}", node.name);
+  const auto config = node.config.lexically_normal();
+  std::error_code failure;
+  if (!plan::fs::is_directory(from, failure))
+    return platform::Files{{config, TRY(base::read_file(from))}};
+  platform::Files files;
+  plan::fs::recursive_directory_iterator entry(from, failure);
+  for (; !failure && entry != end(entry); entry.increment(failure)) {
+    if (entry->path().filename().string().starts_with('.')) {
+      entry.disable_recursion_pending();
+    } else if (entry->is_regular_file(failure)) {
+      files[config.parent_path() / entry->path().lexically_relative(from)] =
+          TRY(base::read_file(entry->path()));
+    }
+    if (files.size() > kMaxFiles)
+      return mistake(from.string() + " has too many files for a config");
+  }
+  if (failure) return mistake(from.string() + ": " + failure.message());
+  if (files.empty()) return mistake(from.string() + " has no files");
+  return files;
+}
+
+base::Result<std::string> identify_change(const plan::Plan& plan,
+                                          const playbook::FileSource& source) {
+  constexpr std::size_t kDigits = 16;
+  std::set<std::string> digests = {source.restores};
+  std::set<std::string> errors;
+  for (const auto& node : plan.nodes) {
+    const auto files =
+        source.path.empty() ? platform::Files() : read_operators_files(node, source.path);
+    if (!files) errors.insert(files.error().what);
+    for (const auto& [file, text] : files ? *files : platform::Files())
+      digests.insert(node.name + file.string() + base::sha256(text));
+  }
+  if (!errors.empty())
+    return base::Error(base::ErrorCode::invalid, base::join({errors.begin(), errors.end()}, "\n"));
+  return base::sha256(base::join({digests.begin(), digests.end()}, "\n")).substr(0, kDigits);
+}
+
+base::Result<ServerConfig> read_server_config(const plan::Node& node,
+                                              const playbook::FileSource& source) {
   ServerProcessContext process(node);
-  const auto read = platform::reader_for(node);
+  NextFiles files(
+      node,
+      source,
+      source.path.empty() ? platform::Files() : TRY(read_operators_files(node, source.path)));
+  const auto read = [&](const plan::fs::path& file) { return files.read(file); };
   const plan::fs::path argument = find_config_argument(node.args);
   const auto file = argument.empty() ? node.config : process.absolute(argument);
   auto tree = nats::ConfigValue::map();
@@ -109,6 +204,9 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node) {
     const auto jwt = text ? extract_jwt(*text) : "";
     return jwt.empty() ? value : jwt;
   });
+  for (const auto& tls_file : config.tls_files())
+    TRY(files.find_new(tls_file));
+  config.set_new_files(std::move(files.differing));
   return config;
 }
 
@@ -120,11 +218,12 @@ std::string redact_variables(std::string_view error) {
          "; quote the value within the variable: NAME='\"value\"'";
 }
 
-ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes) {
+ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes,
+                                  const playbook::FileSource& source) {
   ServerConfigs configs;
   std::mutex mutex;
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    auto config = read_server_config(node);
+    auto config = read_server_config(node, source);
     const std::lock_guard guard(mutex);
     configs.emplace(node.name, std::move(config));
   });

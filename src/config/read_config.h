@@ -4,6 +4,8 @@
 #include "base/result.h"
 #include "config/server_config.h"
 #include "plan/plan.h"
+#include "platform/config_files.h"
+#include "playbook/reload.h"
 
 #include <map>
 #include <string>
@@ -15,14 +17,24 @@ namespace config {
 
 // Reads the config file (the plan's, or the one after -c) as the node's server does, with includes,
 // the variables of the server's environment, and its arguments. Paths are made absolute, and an
-// operator given as a file is replaced by its JWT.
-base::Result<ServerConfig> read_server_config(const plan::Node& node);
+// operator given as a file is replaced by its JWT. The files of `source` take the place of those on the host.
+base::Result<ServerConfig> read_server_config(const plan::Node& node,
+                                              const playbook::FileSource& source = {});
+
+// Returns the operator's files for this node, by their paths on its host. A single file is the node's
+// config. The files of a directory belong into the directory of that config. ErrorCode::invalid: there are none.
+base::Result<platform::Files> read_operators_files(const plan::Node& node, const std::string& path);
+
+// Returns the value of FileSource::change. It differs whenever one of the operator's files does.
+base::Result<std::string> identify_change(const plan::Plan& plan,
+                                          const playbook::FileSource& source);
 
 // By node name.
 using ServerConfigs = std::map<std::string, base::Result<ServerConfig>>;
 
 // Reads the configs of several nodes in parallel.
-ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes);
+ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes,
+                                  const playbook::FileSource& source = {});
 ServerConfigs read_server_configs(const plan::Plan& plan);  // of all members
 
 // Resolves a relative path against the working directory of the node's server.

@@ -48,6 +48,8 @@ HostPort address_in(const ConfigValue& block, HostPort address, const AddressKey
     if (key != keys.address && key != keys.port) continue;
     if (const auto port = base::parse_int(text)) {
       address.port = static_cast<int>(*port);
+    } else if (text.ends_with(":-1")) {
+      address.port = -1;
     } else if (const auto parsed = HostPort::parse(text)) {
       address = {parsed->host.empty() ? address.host : parsed->host, parsed->port};
     }
@@ -55,19 +57,23 @@ HostPort address_in(const ConfigValue& block, HostPort address, const AddressKey
   return address;
 }
 
-void collect_certificates(const ConfigValue& value, std::vector<std::string>& files) {
-  if (const auto file = text_at(value, "cert_file"); !file.empty()) files.push_back(file);
+void collect_files(const ConfigValue& value,
+                   std::string_view key,
+                   std::vector<std::string>& files) {
+  if (const auto file = text_at(value, key); !file.empty()) files.push_back(file);
   for (const auto& item : value.items())
-    collect_certificates(item, files);
+    collect_files(item, key, files);
   for (const auto& field : value.fields())
-    collect_certificates(field.value, files);
+    collect_files(field.value, key, files);
 }
 
 std::optional<TlsOptions> tls_in(const ConfigValue& block) {
   const auto& tls = value_at(block, "tls");
   if (!tls.is(ConfigValue::Kind::map)) return std::nullopt;
-  TlsOptions options{.ca_file = text_at(tls, "ca_file"), .insecure = has_key(tls, "insecure")};
-  collect_certificates(tls, options.certificates);
+  TlsOptions options{.key_file = text_at(tls, "key_file"),
+                     .ca_file = text_at(tls, "ca_file"),
+                     .insecure = has_key(tls, "insecure")};
+  collect_files(tls, "cert_file", options.certificates);
   for (const auto* key : {"verify", "verify_and_map", "verify_cert_and_check_known_urls"})
     options.verifies = options.verifies || value_at(tls, key).as_boolean();
   // A text is a fallback, such as "auto", with which the server accepts both orders.
@@ -130,13 +136,24 @@ std::string ServerConfig::name() const {
 }
 
 std::string ServerConfig::cluster_name() const {
-  return text_at(tree_, "cluster.name");
+  return text_at(tree_, "cluster.name", text_at(tree_, "gateway.name"));
 }
 
-std::optional<nats::Url> ServerConfig::route_login() const {
-  const auto password = text_at(tree_, "cluster.authorization.password");
-  if (password.empty() || is_bcrypt_hash(password)) return std::nullopt;
-  return nats::Url{.user = text_at(tree_, "cluster.authorization.user"), .password = password};
+std::vector<nats::Url> ServerConfig::route_logins() const {
+  std::vector<nats::Url> logins;
+  const auto add = [&](const std::string& user, const std::string& password) {
+    const auto is_same = [&](const nats::Url& known) {
+      return known.user == user && known.password == password;
+    };
+    if (!password.empty() && !is_bcrypt_hash(password) && std::ranges::none_of(logins, is_same))
+      logins.push_back({.user = user, .password = password});
+  };
+  add(text_at(tree_, "cluster.authorization.user"),
+      text_at(tree_, "cluster.authorization.password"));
+  for (const auto& route : value_at(tree_, "cluster.routes").items()) {
+    if (const auto url = nats::Url::parse(route.as_text())) add(url->user, url->password);
+  }
+  return logins;
 }
 
 std::vector<std::string> ServerConfig::tags() const {
@@ -217,7 +234,14 @@ std::vector<TlsOptions> ServerConfig::tls_of_remotes() const {
 
 std::set<std::string> ServerConfig::certificate_files() const {
   std::vector<std::string> paths;
-  collect_certificates(tree_, paths);
+  collect_files(tree_, "cert_file", paths);
+  return {paths.begin(), paths.end()};
+}
+
+std::set<std::string> ServerConfig::tls_files() const {
+  std::vector<std::string> paths;
+  for (const auto* key : {"cert_file", "key_file", "ca_file"})
+    collect_files(tree_, key, paths);
   return {paths.begin(), paths.end()};
 }
 
@@ -294,13 +318,25 @@ std::optional<Logins> ServerConfig::logins() const {
   return result;
 }
 
+std::optional<Logins> ServerConfig::logins_of_leaf_nodes() const {
+  if (is_operator_mode() || value_at(tree_, "leafnodes.tls.verify_and_map").as_boolean())
+    return std::nullopt;
+  const auto& own = value_at(tree_, "leafnodes.authorization");
+  Logins result{.needed = true};
+  add_login(result, own, text_at(own, "account", nats::kGlobalAccount));
+  for (const auto& user : value_at(own, "users").items())
+    add_login(result, user, text_at(user, "account", nats::kGlobalAccount));
+  return result.accounts.empty() ? logins() : result;
+}
+
 JetStreamOptions ServerConfig::jetstream() const {
   if (!has_key(tree_, "jetstream")) return {};
   const auto& block = value_at(tree_, "jetstream");
   const std::filesystem::path store =
       text_at(block, "store_dir", text_at(tree_, "store_dir", kDefaultStore));
   return {.enabled = enables_jetstream(tree_),
-          .encrypted = !text_at(block, "key").empty(),
+          .key = text_at(block, "key"),
+          .previous_key = text_at(block, "prev_key"),
           .store_dir = store.lexically_normal().string(),
           .limits = {size_at(block, "max_file_store"), size_at(block, "max_memory_store")}};
 }

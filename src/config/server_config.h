@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
@@ -20,6 +21,8 @@
 //   config_editor.h     changes it
 //   access.h            compares the users of two configs
 //   server_settings.h   compares it with a running server, as does flows.h
+//   differences.h       lists what a new config changes
+//   store_key.h         tries its keys on the store of a server
 //   config_files.h      asks a host and a binary about its files
 //
 // Source: nats-server server/opts.go and server/const.go.
@@ -40,6 +43,7 @@ std::string block_of(Listener listener);
 
 struct TlsOptions {
   std::vector<std::string> certificates = {};  // files; the first one is the default
+  std::string key_file = {};                   // of a block with a single certificate
   std::string ca_file = {};
   bool verifies = false;         // peers need a certificate
   bool insecure = false;         // it does not verify the servers to which it connects
@@ -62,7 +66,8 @@ inline constexpr const char* kDefaultStore = "/tmp/nats/jetstream";
 
 struct JetStreamOptions {
   bool enabled = false;
-  bool encrypted = false;
+  std::string key = {};  // of an encrypted store
+  std::string previous_key = {};
   std::string store_dir = {};
   StorageLimits limits = {};
 };
@@ -90,6 +95,13 @@ class ServerConfig {
 
   // The config file and all files that it includes.
   const std::set<std::string>& files() const { return tree_.files(); }
+
+  // The files that were read from a playbook::FileSource, as far as they differ from those on the host.
+  const std::map<std::filesystem::path, std::string>& new_files() const { return new_files_; }
+
+  void set_new_files(std::map<std::filesystem::path, std::string> files) {
+    new_files_ = std::move(files);
+  }
 
   // Both are empty if the server generates one at its start.
   std::string name() const;
@@ -119,8 +131,8 @@ class ServerConfig {
   // Returns the address that it announces instead, if any.
   std::optional<nats::HostPort> advertised(Listener listener) const;
 
-  // Returns the user and the password of its routes; nothing if it has none, or only a hash.
-  std::optional<nats::Url> route_login() const;
+  // Returns each distinct user and password that it demands of routes or has in their URLs, except hashes.
+  std::vector<nats::Url> route_logins() const;
 
   // Returns the clusters to which it has configured gateways.
   std::vector<std::string> gateways() const;
@@ -128,6 +140,7 @@ class ServerConfig {
   std::optional<TlsOptions> tls(Listener listener) const;
   std::vector<TlsOptions> tls_of_remotes() const;   // of its connections to gateways and hubs
   std::set<std::string> certificate_files() const;  // of all blocks
+  std::set<std::string> tls_files() const;          // also their keys and authorities
 
   // ---- Accounts and users
 
@@ -148,6 +161,8 @@ class ServerConfig {
 
   // Absent if JWTs, certificates or an authorization service decide who may connect.
   std::optional<Logins> logins() const;
+  std::optional<Logins> logins_of_leaf_nodes()
+      const;  // the same, unless their listener has its own
 
   // ---- JetStream
 
@@ -160,6 +175,7 @@ class ServerConfig {
   friend class ConfigEditor;
 
   nats::ConfigValue tree_ = nats::ConfigValue::map();
+  std::map<std::filesystem::path, std::string> new_files_;
 };
 
 // Returns whether a password or a token in a config is a hash: "$2a$11$…".

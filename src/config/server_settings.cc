@@ -101,7 +101,9 @@ void add_access(Settings& settings, const ServerConfig& config) {
   settings["tls.verify"] = on_or_off(tls && tls->verifies);
   if (const auto logins = config.logins()) settings["authorization"] = on_or_off(logins->needed);
   if (config.is_operator_mode()) return;
-  settings["system_account"] = config.system_account();
+  const bool has_none = value_at(config.tree(), "no_system_account").as_boolean() &&
+                        !has_key(config.tree(), "system_account");
+  settings["system_account"] = has_none ? "" : config.system_account();
   settings["accounts"] = accounts_text(config.accounts(), config.system_account());
 }
 

@@ -2,6 +2,7 @@
 #include "controller/admission.h"
 
 #include "base/first_few.h"
+#include "base/text.h"
 #include "net/http_client.h"
 
 #include <fmt/format.h>
@@ -49,9 +50,11 @@ Json review_count(const Json& request, const Workload& workload, const Admission
   auto response = admitted();
   if (count == 0 || count >= request["oldObject"]["spec"]["replicas"].integer()) return response;
   std::vector<std::string> holders;
+  std::vector<std::string> leaving;
   std::vector<std::string> warnings;
   for (const auto& pod : workload.pods) {
     if (platform::ordinal_of(pod.name) < count) continue;
+    leaving.push_back(pod.name);
     const auto streams = admission.count_streams(pod);
     if (!streams)
       warnings.push_back(fmt::format("natsctl cannot see whether {} has streams", pod.name));
@@ -61,15 +64,12 @@ Json review_count(const Json& request, const Workload& workload, const Admission
   if (holders.empty()) return response;
   return denied(
       kForbidden,
-      fmt::format(
-          "The streams of {} would be lost. Remove one Pod at a time. This moves its streams, and "
-          "says "
-          "when to lower the replicas to {}: natsctl replace {} --statefulset {} --namespace {}",
-          base::first_few(holders, 3),
-          workload.set.replicas - 1,
-          workload.pods.back().name,
-          workload.set.name,
-          request["namespace"].text()));
+      fmt::format("The streams of {} would be lost. This moves them, and says when to lower the "
+                  "replicas: natsctl replace {} --statefulset {} --namespace {}",
+                  base::first_few(holders, 3),
+                  base::join(leaving, ","),
+                  workload.set.name,
+                  request["namespace"].text()));
 }
 
 }  // namespace

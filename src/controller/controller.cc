@@ -107,6 +107,10 @@ std::vector<std::string> arguments_for_runs(const std::vector<std::string>& argu
   return kept;
 }
 
+bool is_misuse(const base::Error& error) {
+  return error.code == base::ErrorCode::invalid || error.code == base::ErrorCode::not_found;
+}
+
 }  // namespace
 
 int run_controller(const upgrade::Settings& settings, const ControllerOptions& options) {
@@ -171,7 +175,10 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
     return output::fail(
         settings.output, run::Reason::interrupted, "no longer waiting; the controller goes on");
   if (!has_ended)
-    return output::fail(settings.output, run::Reason::usage_error, has_ended.error().what);
+    return output::fail(
+        settings.output,
+        is_misuse(has_ended.error()) ? run::Reason::usage_error : run::Reason::not_ready,
+        has_ended.error().what);
   if (!*has_ended)
     return output::fail(settings.output,
                         run::Reason::deadline_exceeded,

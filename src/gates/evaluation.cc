@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/evaluation.h"
 
+#include "base/contains.h"
 #include "base/text.h"
+#include "cluster/gone_peers.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/replacement.h"
 
@@ -50,9 +52,12 @@ std::vector<const plan::Node*> expected_nodes(const GateContext& context) {
     for (const auto& node : *list)
       nodes.push_back(&node);
   }
-  if (const auto leaving = playbook::replacement_of(context.step).leaving;
-      !leaving.empty() && !fresh_sample(context, leaving))
-    std::erase_if(nodes, [&](const auto* node) { return node->name == leaving; });
+  const auto replacement = playbook::replacement_of(context.step);
+  std::erase_if(nodes, [&](const plan::Node* node) {
+    const bool is_ahead = base::contains(replacement.ahead, node->name);
+    return (is_ahead && cluster::has_left_meta_group(context.now, node->name)) ||
+           ((is_ahead || node->name == replacement.leaving) && !fresh_sample(context, node->name));
+  });
   if (context.temp_node_expected && context.plan.temp_node)
     nodes.push_back(&context.plan.temp_node->node);
   return nodes;

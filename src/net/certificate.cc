@@ -111,15 +111,45 @@ void free_list(STACK_OF(X509) * list) {
   sk_X509_free(list);
 }
 
-void shake_hands(SSL* session, int socket, base::Time deadline) {
-  SSL_set_fd(session, socket);
-  for (int done = SSL_connect(session); done != 1; done = SSL_connect(session)) {
+// Repeats an operation of the session as long as it only lacks the socket. Returns whether it has succeeded.
+template <class Operation>
+bool complete(SSL* session, base::Time deadline, const Operation& operation) {
+  for (int done = operation(); done <= 0; done = operation()) {
     const int error = SSL_get_error(session, done);
     const bool needs_read = error == SSL_ERROR_WANT_READ;
     if ((!needs_read && error != SSL_ERROR_WANT_WRITE) ||
-        !wait_for_socket(socket, needs_read ? POLLIN : POLLOUT, deadline))
-      return;
+        !wait_for_socket(SSL_get_fd(session), needs_read ? POLLIN : POLLOUT, deadline))
+      return false;
   }
+  return true;
+}
+
+bool shake_hands(SSL* session, int socket, base::Time deadline) {
+  SSL_set_fd(session, socket);
+  return complete(session, deadline, [&] { return SSL_connect(session); });
+}
+
+std::optional<std::string> read_tls_line(SSL* session, base::Time deadline) {
+  constexpr std::size_t kMaxLine = 1 << 20;
+  std::string line;
+  for (char next = 0; next != '\n'; line += next) {
+    if (line.size() == kMaxLine ||
+        !complete(session, deadline, [&] { return SSL_read(session, &next, 1); }))
+      return std::nullopt;
+  }
+  return line;
+}
+
+bool use_identity(SSL* session, const std::string& identity) {
+  const BioOwner text(BIO_new_mem_buf(identity.data(), static_cast<int>(identity.size())));
+  char no_passphrase = 0;  // OpenSSL would ask at the terminal
+  const std::unique_ptr<EVP_PKEY, Deleter<EVP_PKEY, EVP_PKEY_free>> key(
+      PEM_read_bio_PrivateKey(text.get(), nullptr, nullptr, &no_passphrase));
+  const auto chain = certificates_in(identity);
+  if (!key || chain.empty() || SSL_use_certificate(session, chain.front().get()) != 1) return false;
+  for (std::size_t i = 1; i < chain.size(); ++i)
+    SSL_add1_chain_cert(session, chain[i].get());
+  return SSL_use_PrivateKey(session, key.get()) == 1;
 }
 
 // Called for each certificate of the chain, the server's own last. Stores the certificate during
@@ -207,6 +237,28 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
   for (int i = 0; i < sk_X509_NAME_num(authorities); ++i)
     served.authorities.insert(std::to_string(X509_NAME_hash(sk_X509_NAME_value(authorities, i))));
   return served;
+}
+
+std::optional<std::string> ask_over_tls(
+    const base::Descriptor& socket,
+    const std::string& identity,
+    const std::function<std::string(const std::string&)>& respond,
+    base::nanoseconds timeout) {
+  const auto deadline = deadline_in(timeout);
+  const ContextOwner context(SSL_CTX_new(TLS_client_method()));
+  const SessionOwner owner(SSL_new(context.get()));
+  auto* session = owner.get();
+  const bool is_open = use_identity(session, identity) && shake_hands(session, *socket, deadline);
+  const auto first = is_open ? read_tls_line(session, deadline) : std::nullopt;
+  const auto request = first ? respond(*first) : std::string();
+  const auto write = [&] {
+    return SSL_write(session, request.data(), static_cast<int>(request.size()));
+  };
+  auto response = !request.empty() && complete(session, deadline, write)
+                      ? read_tls_line(session, deadline)
+                      : std::nullopt;
+  ERR_clear_error();
+  return response;
 }
 
 }  // namespace net

@@ -6,6 +6,8 @@
 #include "base/units.h"
 #include "plan/plan.h"
 
+#include <functional>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -58,5 +60,14 @@ base::Result<ServedTls> served_tls(const plan::Address& listener,
 base::Result<ServedTls> served_tls(const base::Descriptor& socket,
                                    Handshake handshake,
                                    base::nanoseconds timeout = kHandshakeTimeout);
+
+// Talks to a listener that begins with a handshake, without verifying its certificate. `identity` has the
+// client's certificate and private key, as PEM. Returns the line with which the server responds to what
+// `respond` makes of its first line; nothing if that is empty, or after any failure.
+std::optional<std::string> ask_over_tls(
+    const base::Descriptor& socket,
+    const std::string& identity,
+    const std::function<std::string(const std::string&)>& respond,
+    base::nanoseconds timeout);
 
 }  // namespace net

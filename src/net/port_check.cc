@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "net/certificate.h"
 #include "net/dialer.h"
 #include "net/socket.h"
 
@@ -31,22 +32,33 @@ base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
   return nats::read_server_info(base::trim(std::string_view(*line).substr(kInfo.size())));
 }
 
-bool rejects_route_login(const base::Descriptor& socket,
-                         const nats::Url& login,
-                         base::nanoseconds timeout) {
-  const auto deadline = deadline_in(timeout);
-  const auto line = receive_until(*socket, "\n", deadline);
-  if (!line || !line->starts_with(kInfo)) return false;
-  const auto info = base::Json::parse(line->substr(kInfo.size()));
-  if (!info || (*info)["tls_required"] == base::Json(true)) return false;
-  const auto connect = base::Json::object({{"user", login.user},
-                                           {"pass", login.password},
-                                           {"name", "natsctl"},
-                                           {"verbose", false},
-                                           {"cluster", (*info)["cluster"].text()}});
-  if (!send_all(*socket, "CONNECT " + connect.dump() + "\r\nPING\r\n", deadline)) return false;
-  const auto response = receive_until(*socket, "\n", deadline);
-  return response && response->starts_with("-ERR 'Authorization Violation'");
+std::optional<bool> accepts_route_login(const base::Descriptor& socket,
+                                        const nats::Url& login,
+                                        const std::string& identity,
+                                        base::nanoseconds timeout) {
+  const auto log_in = [&](const std::string& line) -> std::string {
+    if (!line.starts_with(kInfo)) return {};
+    const auto info = base::Json::parse(line.substr(kInfo.size()));
+    if (!info || (identity.empty() && (*info)["tls_required"] == base::Json(true))) return {};
+    const auto connect = base::Json::object({{"user", login.user},
+                                             {"pass", login.password},
+                                             {"name", "natsctl"},
+                                             {"verbose", false},
+                                             {"cluster", (*info)["cluster"].text()}});
+    return "CONNECT " + connect.dump() + "\r\nPING\r\n";
+  };
+  const auto ask_without_tls = [&]() -> std::optional<std::string> {
+    const auto deadline = deadline_in(timeout);
+    const auto line = receive_until(*socket, "\n", deadline);
+    const auto request = line ? log_in(*line) : std::string();
+    if (request.empty() || !send_all(*socket, request, deadline)) return std::nullopt;
+    const auto response = receive_until(*socket, "\n", deadline);
+    return response ? std::optional(*response) : std::nullopt;
+  };
+  const auto response =
+      identity.empty() ? ask_without_tls() : ask_over_tls(socket, identity, log_in, timeout);
+  if (response && response->starts_with("-ERR 'Authorization Violation'")) return false;
+  return response && !response->starts_with("-ERR") ? std::optional(true) : std::nullopt;
 }
 
 }  // namespace net

@@ -8,6 +8,9 @@
 #include "nats/url.h"
 #include "plan/plan.h"
 
+#include <optional>
+#include <string>
+
 namespace net {
 
 // Returns whether the host actively refuses connections to the port. False if a process listens
@@ -20,10 +23,11 @@ base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                                  base::nanoseconds timeout);
 
 // Logs in at a route port as a server of the cluster does, and leaves before that becomes a route.
-// Returns whether the server has rejected the login. A port with TLS gets none.
-// Source: nats-server server/client.go, processConnect.
-bool rejects_route_login(const base::Descriptor& socket,
-                         const nats::Url& login,
-                         base::nanoseconds timeout);
+// `identity` is as for ask_over_tls(), and empty for routes without TLS. Returns whether the server has
+// accepted the login; nothing if it has not said so. Source: nats-server server/client.go, processConnect.
+std::optional<bool> accepts_route_login(const base::Descriptor& socket,
+                                        const nats::Url& login,
+                                        const std::string& identity,
+                                        base::nanoseconds timeout);
 
 }  // namespace net

@@ -116,7 +116,7 @@ struct EventText {
   std::string operator()(const run::RecoveryFinished& finished) const {
     if (!finished.recovered)
       return terminal.paint(Color::red, event.node + ": recovery failed: " + event.text);
-    const auto* result = finished.restarted ? ": recovered; it runs its previous release"
+    const auto* result = finished.restarted ? ": recovered; it runs as it did before"
                                             : ": its server was not stopped";
     return terminal.paint(Color::yellow, event.node + result);
   }

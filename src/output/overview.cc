@@ -8,6 +8,7 @@
 #include "cluster/snapshot_summary.h"
 #include "nats/version.h"
 #include "playbook/maintenance.h"
+#include "playbook/reload.h"
 #include "playbook/replacement.h"
 #include "playbook/table.h"
 #include "run/next_steps.h"
@@ -103,14 +104,17 @@ std::string describe_maintenance(const playbook::Steps& steps) {
   return base::join(parts, ", then ");
 }
 
-std::string host_rows(Texts changes, const Terminal& terminal) {
-  if (const auto count = changes.size(); count > kMaxHostChanges && !terminal.verbose) {
-    changes.resize(kMaxHostChanges - 1);
+std::string rows(std::string_view label,
+                 Texts changes,
+                 std::size_t most,
+                 const Terminal& terminal) {
+  if (const auto count = changes.size(); count > most && !terminal.verbose) {
+    changes.resize(most - 1);
     changes.push_back(fmt::format("and {} more (-v shows them)", count - changes.size()));
   }
   std::string text;
   for (const auto& change : changes)
-    text += row(text.empty() ? "hosts" : "", change, terminal);
+    text += row(text.empty() ? label : "", change, terminal);
   return text;
 }
 
@@ -202,7 +206,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, outlook.kept_online), terminal) +
-         host_rows(outlook.host_changes, terminal);
+         rows("hosts", outlook.host_changes, kMaxHostChanges, terminal);
 }
 
 std::string overview_of_repair(const plan::Plan& plan,
@@ -244,7 +248,9 @@ std::string overview_of_replacement(const plan::Plan& plan,
                                     const cluster::Snapshot& now,
                                     const ReplacementOutlook& outlook,
                                     const Terminal& terminal) {
-  const auto [leaving, successor] = playbook::replacement_of(preview.steps);
+  const auto servers = playbook::replacement_of(preview.steps);
+  const auto leaving = servers.names();
+  const auto& successor = servers.successor;
   const auto view = cluster::observe(plan, now);
   Texts remaining;
   for (const auto& node : plan.nodes)
@@ -256,7 +262,8 @@ std::string overview_of_replacement(const plan::Plan& plan,
                                  base::format_bytes(view.excluded_bytes),
                                  leaving);
   return first_line(name_clusters(plan),
-                    successor.empty() ? leaving + " leaves" : leaving + " → " + successor,
+                    successor.empty() ? leaving + (servers.ahead.empty() ? " leaves" : " leave")
+                                      : leaving + " → " + successor,
                     {"about " + playbook::about(preview.chosen.total)},
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
@@ -265,9 +272,67 @@ std::string overview_of_replacement(const plan::Plan& plan,
          row("then",
              (is_pod ? "you lower the replicas, which removes " + leaving
                      : leaving + " stops for good") +
-                 "; its store is not deleted",
+                 "; no store is deleted",
              terminal) +
          row("remain", base::first_few(remaining, kMaxOrderedNodes), terminal);
+}
+
+std::string overview_of_reload(const plan::Plan& plan,
+                               const playbook::Preview& preview,
+                               const cluster::Snapshot& now,
+                               const ReloadOutlook& outlook,
+                               const Terminal& terminal) {
+  constexpr std::size_t kMaxChanges = 10;
+  const auto& steps = preview.steps;
+  const auto view = cluster::observe(plan, now);
+  auto facts = size_of_cluster(plan, view, now);
+  facts.push_back("about " + playbook::about(preview.chosen.total));
+  const auto reloaded = playbook::reloaded_nodes(steps);
+  Texts restarted;
+  for (const auto& step : steps.list) {
+    if (step.type().restarts_member()) restarted.push_back(step.node);
+  }
+  Texts unchanged;
+  for (const auto& skipped : steps.skipped)
+    unchanged.push_back(skipped.node);
+  const auto source = playbook::file_source_of(steps);
+  const auto followed = [](const std::string& text, const std::string& more) {
+    return text.empty() ? text : text + more;
+  };
+  const auto& earlier = outlook.predecessor;
+  return first_line(name_clusters(plan),
+                    source.restores.empty() ? "reload" : "rollback of a reload",
+                    facts,
+                    terminal) +
+         row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
+         row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
+         rows("changes", outlook.changes, kMaxChanges, terminal) +
+         row("files",
+             followed(base::first_few(outlook.edited, kMaxListed),
+                      " may have changed; the old values are unknown, except those that monitoring "
+                      "shows"),
+             terminal) +
+         row("replaces", base::first_few(outlook.replaced, kMaxHostChanges), terminal) +
+         row("reloads",
+             followed(
+                 base::first_few(reloaded, kMaxOrderedNodes),
+                 playbook::reloads_together(steps) ? ", all at once for the route password" : ""),
+             terminal) +
+         row("restarts",
+             followed(order_of(restarted, view),
+                      outlook.restart_keys.empty()
+                          ? ""
+                          : ", for " + base::first_few(outlook.restart_keys, kMaxListed)),
+             terminal) +
+         row("leaves",
+             followed(base::first_few(unchanged, kMaxOrderedNodes), " unchanged"),
+             terminal) +
+         row("during", temporary_changes(plan, preview, outlook.kept_online), terminal) +
+         row("undo",
+             source.empty()        ? "none; with --config, natsctl would keep the old files"
+             : source.path.empty() ? ""
+                                   : "natsctl rollback",
+             terminal);
 }
 
 std::string overview_of_rollback(const run::RunState& state,

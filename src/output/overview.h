@@ -59,6 +59,21 @@ std::string overview_of_replacement(const plan::Plan& plan,
                                     const ReplacementOutlook& outlook,
                                     const Terminal& terminal);
 
+struct ReloadOutlook {
+  std::vector<std::string> changes;  // "max_payload: 1048576 → 2097152"
+  std::vector<std::string> edited;   // the files whose previous content natsctl does not know
+  std::vector<std::string> restart_keys;
+  std::vector<std::string> replaced;  // files
+  std::vector<std::string> kept_online;
+  std::optional<run::RunRecord> predecessor = {};
+};
+
+std::string overview_of_reload(const plan::Plan& plan,
+                               const playbook::Preview& preview,
+                               const cluster::Snapshot& now,
+                               const ReloadOutlook& outlook,
+                               const Terminal& terminal);
+
 std::string overview_of_rollback(const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal);

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "playbook/operation_type.h"
+#include "playbook/reload.h"
 #include "run/control_request.h"
 #include "run/ways_out.h"
 
@@ -32,10 +33,11 @@ std::string bar(std::size_t done, std::size_t all, std::size_t width) {
 std::string head_line(const ProgressState& progress, const Terminal& terminal) {
   const auto& state = progress.state;
   const auto* direction = state.request == run::ControlRequest::rollback ? "back from" : "to";
-  return fmt::format(
-      "{}  {}",
-      terminal.paint(Color::bold, fmt::format("{} {} {}", state.cluster, direction, state.release)),
-      terminal.paint(Color::dim, "run " + state.run));
+  const auto change =
+      playbook::is_reload(state.steps) ? "reload" : fmt::format("{} {}", direction, state.release);
+  return fmt::format("{}  {}",
+                     terminal.paint(Color::bold, state.cluster + " " + change),
+                     terminal.paint(Color::dim, "run " + state.run));
 }
 
 std::string time_line(const ProgressState& progress, base::WallTime now, const Terminal& terminal) {

@@ -13,6 +13,9 @@
 // The observed state of the cluster: input of compile() together with plan and playbook.
 namespace plan {
 
+// How a server gets to run with its config, for a playbook that applies one.
+enum class ConfigLoad { reload, restart, none };
+
 struct NodeView {
   bool reachable = false;
   std::string unreachable_reason = {};  // reason if not reachable, as a sentence
@@ -35,6 +38,7 @@ struct NodeView {
   // What its platform takes to stop and start a server, in addition to the server's own time.
   base::nanoseconds restart_time{};
   std::string machine = {};  // as platform::Facts::machine, if a run needs it
+  ConfigLoad config_load = ConfigLoad::reload;
 
   bool operator==(const NodeView&) const = default;
 };
@@ -75,6 +79,8 @@ struct ClusterView {
   LeftOver left_over = {};
   // The members' config lets a temporary node take their clients and give natsctl access at once.
   bool can_share_temp_node = true;
+  // The route password may change, so that a server with the new config cannot talk to one with the old.
+  bool reloads_together = false;
 
   bool operator==(const ClusterView&) const = default;
 };

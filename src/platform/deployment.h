@@ -18,10 +18,10 @@ struct ConfigSummary {
 
 // How a server leaves for good if only its owner can remove it.
 struct Removal {
-  std::string obstacle = {};  // why the owner cannot remove just this server; empty: it can
-  std::string request = {};   // what the owner has to do
-  bool has_begun = false;     // the owner has done that
-  std::string remains = {};   // a sentence about what is left afterwards; may be empty
+  std::vector<std::string> along = {};  // the servers that the owner would remove with it
+  std::string request = {};             // what the owner has to do
+  bool has_begun = false;               // the owner has done that
+  std::string remains = {};             // a sentence about what is left afterwards; may be empty
 };
 
 // What the owner of a server has set up around it: a unit, a Compose project or a StatefulSet. It must

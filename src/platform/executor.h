@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "platform/config_files.h"
 #include "platform/deployment.h"
 #include "platform/host_access.h"
 #include "platform/record_store.h"
@@ -22,7 +23,11 @@ namespace fs = std::filesystem;
 // determine it. tests/support/executor_contract.h tests this contract for every executor.
 //
 // Not thread-safe; different executors are independent.
-class Executor : public ServerControl, public Releases, public HostAccess, public Deployment {
+class Executor : public ServerControl,
+                 public Releases,
+                 public HostAccess,
+                 public ConfigFiles,
+                 public Deployment {
  public:
   // Returns the store of a member, which lives as long as this object. Others may have none.
   virtual RecordStore* records() { return nullptr; }

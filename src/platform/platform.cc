@@ -47,8 +47,8 @@ bool refuses_clients(const plan::Node& node, int reported_port, const Facts& fac
 
 std::string how_to_bring_back(const plan::Plan& plan) {
   return !plan.nodes.empty() && traits_of(plan.nodes.front().executor).starts_from_template
-             ? "Raise the replicas of its StatefulSet again, since the volume of its Pod still has "
-               "its streams."
+             ? "Raise the replicas of its StatefulSet again if they were lowered, since the volume "
+               "of its Pod still has its streams. Otherwise wait for that Pod."
              : "Start it.";
 }
 

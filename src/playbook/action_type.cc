@@ -141,16 +141,28 @@ const std::vector<ActionType>& action_types() {
        .arguments = {"if"},
        .duration = 1min,
        .maintains_host = true},
-      {.name = "reload-config",
-       .meaning = "reloads the configuration without a restart; `fallback: restart` if the "
-                  "playbook restarts the server when a reload is not enough, `force: yes` to "
-                  "reload an unchanged file, as for certificates",
+      {.name = "keep-config",
+       .meaning = "copies the files that `natsctl reload --config` will replace, on their hosts",
+       .effect = keeps_config,
+       .duration = 200ms},
+      {.name = "install-config",
+       .meaning = "replaces those files, so that the next start has the new ones",
        .effect = reloads_config,
-       .scope = each_node,
-       .arguments = {"fallback", "force"}},
-      {.name = "verify-certificate",
-       .meaning =
-           "verifies that the server presents the certificate in its file; reports its expiry",
+       .scope = each_node},
+      {.name = "reload-config",
+       .meaning = "does the same, reloads the server and verifies that it has its config, its "
+                  "certificate and its clients; "
+                  "outside of each-node, all servers reload at once, and go back together if their "
+                  "routes do not return",
+       .effect = reloads_config,
+       .duration = 700ms},
+      {.name = "restore-config",
+       .meaning = "puts the previous files back, and lets a server that has loaded the new ones "
+                  "load them again",
+       .effect = reloads_config,
+       .scope = each_node},
+      {.name = "verify-config",
+       .meaning = "verifies that the server has loaded its config and presents its certificate",
        .scope = each_node},
       {.name = "wait-for-reconnects",
        .meaning = "waits up to 30 s for the disconnected clients and leaf nodes; fails if the "

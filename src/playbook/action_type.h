@@ -30,8 +30,9 @@ enum class Effect {
   reinstates_server,
   stages_release,   // stores files next to those in use
   selects_release,  // changes which release the next start runs
-  reloads_config,
-  drains_server,  // moves the clients of a member that is about to restart
+  keeps_config,     // copies the config files in use
+  reloads_config,   // or replaces its files
+  drains_server,    // moves the clients of a member that is about to restart
   restarts_server,
   adds_server,  // one that ends by itself if natsctl is silent
   removes_server,
@@ -82,7 +83,8 @@ struct ActionType {
 
   // Whether no running server and no client notices the step.
   bool changes_only_files() const {
-    return effect == Effect::stages_release || effect == Effect::selects_release;
+    return effect == Effect::stages_release || effect == Effect::selects_release ||
+           effect == Effect::keeps_config;
   }
 
   // Whether what the step does on a host is beyond the knowledge of the executor.

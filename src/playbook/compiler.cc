@@ -2,10 +2,12 @@
 #include "playbook/compiler.h"
 
 #include "base/contains.h"
+#include "base/text.h"
 #include "plan/temp_node.h"
 #include "plan/variables.h"
 #include "playbook/maintenance.h"
 #include "playbook/node_order.h"
+#include "playbook/reload.h"
 #include "playbook/temp_node_choice.h"
 
 #include <algorithm>
@@ -49,7 +51,7 @@ class StepListBuilder {
     steps_.order = playbook_.order;
     for (const auto& phase : playbook_.phases) {
       if (phase.each_node) {
-        add_nodes(phase);
+        if (!view_.reloads_together) add_nodes(phase);
       } else {
         if (is_enabled(phase.steps.front())) add_cluster_step(phase.steps.front());
       }
@@ -58,7 +60,7 @@ class StepListBuilder {
     for (const auto& node : node_order_.nodes) {
       auto& list = steps_.recovery[node];
       for (const auto& step : playbook_.recover) {
-        if (!is_enabled(step)) continue;
+        if (!is_enabled(step, node)) continue;
         auto recovery_step = make(step, node);
         recovery_step.id = kUndoPrefix + recovery_step.id;
         list.push_back(std::move(recovery_step));
@@ -73,10 +75,32 @@ class StepListBuilder {
     const auto effect = step.type().effect;
     return effect == Effect::stages_release || effect == Effect::moves_leaders ||
            effect == Effect::balances_leaders || effect == Effect::balances_clients ||
-           effect == Effect::adds_replicas || effect == Effect::backs_up_streams;
+           effect == Effect::adds_replicas || effect == Effect::backs_up_streams ||
+           is_about_configs(step);
   }
 
-  bool is_enabled(const StepTemplate& step) const {
+  static bool is_about_configs(const StepTemplate& step) {
+    return step.type().effect == Effect::keeps_config || step.action == kReloadConfig;
+  }
+
+  bool needs_restart(const std::string& node) const {
+    const auto seen = view_.nodes.find(node);
+    return seen != view_.nodes.end() && seen->second.config_load == plan::ConfigLoad::restart;
+  }
+
+  // What an unfinished run has added for its restarts must be removed in any case.
+  bool has_restarts() const {
+    return left_over_.has_added_replicas || is_temp_node_running_ ||
+           std::ranges::any_of(node_order_.nodes,
+                               [&](const auto& node) { return needs_restart(node); });
+  }
+
+  // `node` is empty for a step of the whole cluster.
+  bool is_enabled(const StepTemplate& step, const std::string& node = {}) const {
+    if (step.when == kWhenRestart && !(node.empty() ? has_restarts() : needs_restart(node)))
+      return false;
+    if (step.when == kWhenReload && needs_restart(node)) return false;
+    if (step.when == kWhenTogether && !view_.reloads_together) return false;
     if (step.type().effect == Effect::balances_clients && !plan_.policy.rebalance) return false;
     const auto& jetstream = plan_.policy.jetstream;
     if (step.type().effect == Effect::balances_leaders && !jetstream.rebalance_leaders)
@@ -101,7 +125,9 @@ class StepListBuilder {
                              (is_temp_node_running_ && step.type().removes_temp_node());
       if (uses_temp_node_ && is_needed) add_temp_step(make(step, plan_.temp_node->node.name));
     } else if (!is_up_to_date() || !is_part_of_change(step)) {
-      add(make(step, ""));
+      auto made = make(step, "");
+      if (is_about_configs(step)) made.args[kNodes] = base::join(node_order_.nodes, ",");
+      add(std::move(made));
     }
   }
 
@@ -125,7 +151,7 @@ class StepListBuilder {
         restart == phase.steps.end())
       return;
     for (auto step = std::next(restart); step != phase.steps.end(); ++step) {
-      if (is_enabled(*step)) add(make(*step, node));
+      if (is_enabled(*step, node)) add(make(*step, node));
     }
     add_hooks(plan_.hooks.after_node, node, "after");
   }
@@ -166,7 +192,7 @@ class StepListBuilder {
       const auto& node = node_order_.nodes[i];
       add_hooks(plan_.hooks.before_node, node, "before");
       for (const auto& step : phase.steps) {
-        if (is_enabled(step)) add_step_of_turn(make(step, node), i);
+        if (is_enabled(step, node)) add_step_of_turn(make(step, node), i);
       }
       add_hooks(plan_.hooks.after_node, node, "after");
       if (i + 1 == canary && canary < node_order_.nodes.size()) add_canary_steps();

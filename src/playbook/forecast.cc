@@ -144,7 +144,6 @@ class Simulation {
                     .takes = type.duration + soak_time(step) +
                              time_for_size(plan_, view_, step, running_version_)};
     if (type.restarts_member()) running_version_ = plan_.release.version;
-    if (step.args.contains(kUnless)) return skip(std::move(row));
     if (is_access_only(step)) {
       has_access_ = true;
     } else if (type.adds_temp_node()) {
@@ -172,13 +171,6 @@ class Simulation {
     update_max_clients();
     result_.moved += row.moved;
     result_.total += row.takes;
-    result_.rows.push_back(std::move(row));
-  }
-
-  // Adds a step that will probably be skipped: most config changes need no restart.
-  void skip(ForecastRow row) {
-    row.takes = nanoseconds(0);
-    row.clients = load_;
     result_.rows.push_back(std::move(row));
   }
 

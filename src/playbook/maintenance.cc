@@ -29,7 +29,7 @@ bool add_maintenance(Playbook& playbook, const MaintenanceOptions& options) {
   if (options.empty()) return true;
   const auto turn = std::ranges::find_if(playbook.phases, [](const Phase& phase) {
     return std::ranges::any_of(phase.steps, [](const StepTemplate& step) {
-      return step.type().restarts_member() && !step.args.contains(kUnless);
+      return step.type().restarts_member() && step.when != kWhenRestart;
     });
   });
   if (turn != playbook.phases.end()) add_to_turn(turn->steps, options);

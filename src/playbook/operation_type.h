@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-// An operation is a kind of job that an operator asks for: a rolling change, a repair or a replacement.
+// An operation is a kind of job that an operator asks for: a rolling change, a reload, a repair or a replacement.
 // This is what checks, runs and outputs may know about it. They read a column, and never ask which
 // operation it is. As for actions, the code is elsewhere: upgrade/operations/operation.h. Pure.
 namespace playbook {
@@ -17,6 +17,7 @@ enum class Occasion {
   before_path,         // for each further release on the path of an upgrade
   before_node,         // directly before a node is changed, which may be days later
   before_rollback,     // `rollback`
+  before_reload,       // `reload`, if it restarts no server
   before_repair,       // `repair`
   before_replacement,  // `replace`
 };
@@ -31,6 +32,8 @@ struct OperationType {
   bool takes_turns = false;
   // Streams may get back old messages, so their counters at the start do not apply at the end.
   bool restores_messages = false;
+  // The failure of a member's change ends the run, after its recovery. The operator has to correct the input.
+  bool ends_on_failure = false;
   // Returns how far a stopped run has come, from the IDs of its completed steps and its pending undo.
   // Null: the turns of the members tell that.
   std::string (*describe_stop)(const Steps&,

@@ -18,10 +18,14 @@ inline constexpr const char* kVerify = "verify";
 inline constexpr const char* kWhenJetStream = "jetstream";
 inline constexpr const char* kWhenTemplate = "template";
 
-// Argument that skips a step and its gate if a condition holds when the step is due, and its only
-// value: the server has already loaded its current config file.
-inline constexpr const char* kUnless = "unless";
-inline constexpr const char* kConfigRead = "config-loaded";
+// Its further values select by plan::ConfigLoad. A step for the whole cluster runs with `restart` if any
+// member restarts. With `together`, all members reload in that step, and none has a turn.
+inline constexpr const char* kWhenReload = "reload";
+inline constexpr const char* kWhenRestart = "restart";
+inline constexpr const char* kWhenTogether = "together";
+
+inline constexpr const char* kWhenWords[] = {
+    kWhenJetStream, kWhenTemplate, kWhenReload, kWhenRestart, kWhenTogether};
 
 // Argument of the steps that add and remove a temporary node which takes no clients, and its only
 // value: the node gives natsctl access to the system account.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/playbook_reader.h"
 
+#include "base/contains.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "base/yaml.h"
@@ -219,14 +220,8 @@ class Reader {
     }
     if (const auto when = map.optional("when")) {
       step.when = when.text();
-      if (step.when != kWhenJetStream && step.when != kWhenTemplate) {
-        when.add_problem(fmt::format("expected '{}' or '{}'", kWhenJetStream, kWhenTemplate));
-      }
-    }
-    if (const auto unless = map.optional(kUnless)) {
-      step.args[kUnless] = unless.text();
-      if (unless.text() != kConfigRead)
-        unless.add_problem(fmt::format("expected '{}'", kConfigRead));
+      const std::vector<std::string> known(std::begin(kWhenWords), std::end(kWhenWords));
+      if (!base::contains(known, step.when)) report_unknown(when, "condition", step.when, known);
     }
     for (const auto& argument : step.type().arguments) {
       const auto value = map.optional(argument);

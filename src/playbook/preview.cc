@@ -51,6 +51,8 @@ Preview make_preview(const plan::Plan& plan,
   const bool all_done =
       !view.left_over.has_added_replicas &&
       result.steps.skipped.size() == plan.nodes.size() + plan.excluded_servers.size();
+  if (temp_step->when == kWhenRestart && !has_effect(result.steps, Effect::adds_server))
+    return result;
   if (access_only && !all_done) {
     result.steps.temp_node = plan.temp_node->node.name +
                              " takes no clients; it gives natsctl access to the system account";

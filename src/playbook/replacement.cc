@@ -2,20 +2,53 @@
 #include "playbook/replacement.h"
 
 #include "base/contains.h"
+#include "base/text.h"
+
+#include <algorithm>
 
 namespace playbook {
 
 namespace {
 
 constexpr const char* kSuccessorArgument = "successor";
+constexpr const char* kAheadArgument = "ahead";
+
+std::vector<std::string> list_of(const std::string& names) {
+  auto list = base::split(names, ',');
+  std::erase(list, "");
+  return list;
+}
 
 }  // namespace
+
+std::vector<std::string> Replacement::all() const {
+  auto servers = ahead;
+  if (!leaving.empty()) servers.push_back(leaving);
+  return servers;
+}
+
+std::string Replacement::names() const {
+  return base::join(all(), ", ");
+}
+
+void name_leaving_servers(Replacement& replacement, const std::string& names) {
+  auto list = list_of(names);
+  // The names of Pods differ only in their numbers.
+  std::ranges::sort(
+      list, std::greater(), [](const auto& name) { return std::pair(name.size(), name); });
+  list.erase(std::unique(list.begin(), list.end()), list.end());
+  if (list.empty()) return;
+  replacement.leaving = list.back();
+  replacement.ahead.assign(list.begin(), list.end() - 1);
+}
 
 void add_arguments(Playbook& playbook, const Replacement& replacement) {
   if (!replacement) return;
   for (auto& phase : playbook.phases) {
     for (auto& step : phase.steps) {
       step.args[kLeaving] = replacement.leaving;
+      if (!replacement.ahead.empty())
+        step.args[kAheadArgument] = base::join(replacement.ahead, ",");
       if (step.action == kPreflight && !replacement.successor.empty())
         step.args[kSuccessorArgument] = replacement.successor;
     }
@@ -23,7 +56,9 @@ void add_arguments(Playbook& playbook, const Replacement& replacement) {
 }
 
 Replacement replacement_of(const Step& step) {
-  return {step.argument(kLeaving), step.argument(kSuccessorArgument)};
+  return {step.argument(kLeaving),
+          step.argument(kSuccessorArgument),
+          list_of(step.argument(kAheadArgument))};
 }
 
 Replacement replacement_of(const Steps& steps) {
@@ -33,7 +68,7 @@ Replacement replacement_of(const Steps& steps) {
 std::string describe_stopped_replacement(const Steps& steps,
                                          const std::set<std::string>& done,
                                          const std::vector<std::string>& undo) {
-  const auto leaving = replacement_of(steps).leaving;
+  const auto leaving = replacement_of(steps).names();
   if (done.contains(step_id({}, "retire-server"))) return leaving + " has left the cluster.";
   return base::contains(undo, "reinstate-server")
              ? leaving + " holds no stream, and may be stopped."

@@ -20,9 +20,18 @@ inline constexpr const char* kLeaving = "leaving";  // the argument that every s
 struct Replacement {
   std::string leaving = {};    // empty: the run is no replacement
   std::string successor = {};  // empty: the remaining servers take over
+  // The higher Pods that go with it, highest first. JetStream would choose them as the destination of moves,
+  // so each leaves the meta group as soon as it is empty.
+  std::vector<std::string> ahead = {};
+
+  std::vector<std::string> all() const;  // in the order in which they are emptied
+  std::string names() const;             // "nats-4, nats-3"
 
   explicit operator bool() const { return !leaving.empty(); }
 };
+
+// Reads "n1" or "nats-3,nats-4".
+void name_leaving_servers(Replacement& replacement, const std::string& names);
 
 void add_arguments(Playbook& playbook, const Replacement& replacement);
 

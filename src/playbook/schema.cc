@@ -24,11 +24,9 @@ Json list_of(Json items) {
 Json step() {
   auto actions = Json::object();
   for (const auto& type : action_types()) {
-    auto when =
-        Json::object({{"enum", Json(std::vector<std::string>{kWhenJetStream, kWhenTemplate})}});
+    const std::vector<std::string> words(std::begin(kWhenWords), std::end(kWhenWords));
     auto settings = Json::object({{"gate", Json::object({{"type", "string"}})},
-                                  {"when", std::move(when)},
-                                  {kUnless, Json::object({{"const", kConfigRead}})}});
+                                  {"when", Json::object({{"enum", Json(words)}})}});
     for (const auto& argument : type.arguments)
       settings.set(argument,
                    Json::object({{"type", Json(std::vector<std::string>{"string", "number"})}}));

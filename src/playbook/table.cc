@@ -32,12 +32,11 @@ std::string clients_text(const Load& load, const std::string& node) {
 }
 
 std::string gate_text(const Step& step) {
-  auto unless = step.args.contains(kUnless) ? "unless " + step.args.at(kUnless) : std::string();
-  if (!step.gate) return unless;
+  if (!step.gate) return {};
   auto text = step.gate->name;
   if (step.gate->stable_for > base::nanoseconds(0))
     text += " for " + base::format_duration(step.gate->stable_for);
-  return unless.empty() ? text : text + ", " + unless;
+  return text;
 }
 
 // Formats "A 34, B 66".
@@ -147,14 +146,6 @@ std::vector<std::string> forecast_summary(const plan::Plan& plan, const Preview&
   if (moves_clients) sentences.push_back(drain_sentence(plan, preview.chosen));
   if (const auto& replication = preview.chosen.replication; !replication.empty())
     sentences.push_back("keep online: " + describe_replication(replication));
-  const auto& list = preview.steps.list;
-  const bool may_reload = std::any_of(
-      list.begin(), list.end(), [](const Step& step) { return step.args.contains(kUnless); });
-  if (may_reload) {
-    sentences.emplace_back(
-        "servers that load their new config by a reload are not restarted: their steps \"unless "
-        "config-loaded\" are skipped, which the forecast assumes");
-  }
   return sentences;
 }
 

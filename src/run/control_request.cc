@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/control_request.h"
 
+#include "playbook/reload.h"
 #include "run/journal.h"
 #include "run/next_steps.h"
 #include "run/ways_out.h"
@@ -52,6 +53,9 @@ std::string describe_idle_run(const RunState& state) {
 }
 
 std::optional<std::string> reject_rollback(const RunState& state, bool is_active) {
+  if (playbook::is_reload(state.steps))
+    return "cannot roll back while the run is live; first pause it with: " +
+           command_line(state.state_dir, {"pause", state.run});
   if (keeps_release(state.steps)) return "cannot roll back: this run changed no release";
   if (state.reason == Reason::superseded)
     return fmt::format("run {} has already finished: {}", state.run, state.message);

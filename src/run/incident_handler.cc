@@ -9,6 +9,7 @@
 #include "net/dialer.h"
 #include "plan/temp_node.h"
 #include "playbook/maintenance.h"
+#include "playbook/operation_type.h"
 #include "run/control_request.h"
 #include "run/drift.h"
 #include "run/next_steps.h"
@@ -58,6 +59,13 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
       return *std::move(early);
   } else if (state.undo == std::vector{type.undo} && !step.node.empty()) {
     TRY(undo_effects());  // a server that has not joined is of no use
+  }
+  const bool loads_config =
+      type.effect == playbook::Effect::reloads_config || type.restarts_member();
+  if (loads_config && playbook::operation_of(state.steps).ends_on_failure &&
+      state.node_in_progress().empty()) {
+    TRY(undo_effects());
+    return Outcome::finished(Reason::step_failed, failure.what).unless_accepted(failure.risks);
   }
   return pause_or_roll_back(failure);
 }

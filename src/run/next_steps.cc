@@ -139,7 +139,8 @@ bool changed_the_cluster(const RunState& state) {
   return state.predecessor || !state.undo.empty() ||
          std::ranges::any_of(state.steps.list, [&](const Step& step) {
            if (!step.node.empty()) return state.phase_of(step.node) != NodePhase::pending;
-           return step.type().effect == Effect::runs_command &&
+           return (step.type().effect == Effect::runs_command ||
+                   step.type().effect == Effect::reloads_config) &&
                   state.ever_touched.contains(step.id);
          });
 }

@@ -47,7 +47,7 @@ std::vector<playbook::Step> verifying_steps(const RunState& state, const std::st
 // have no gates, since they must not depend on the health of the cluster.
 std::vector<playbook::Step> undo_steps(const RunState& state);
 
-// Returns whether the run changes no release. Such a run cannot be rolled back, and another restart
+// Returns whether the run changes no release. Such a run has no rollback of its own, and another restart
 // would not help.
 bool keeps_release(const playbook::Steps& steps);
 

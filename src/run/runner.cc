@@ -21,6 +21,7 @@
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
+#include "playbook/reload.h"
 #include "playbook/reorder_nodes.h"
 #include "run/go_ahead.h"
 #include "run/harm.h"
@@ -229,8 +230,13 @@ Result<void> Runner::prepare_change(const Step& step, const std::stop_token& sto
   const bool has_observed = std::any_of(list.begin(), list.end(), [&](const Step& earlier) {
     return earlier.node == step.node && earlier.gate && executed_.contains(earlier.id);
   });
-  TRY(run_.steps.wait_for_other_nodes(
-      step, has_observed ? base::nanoseconds{} : run_.context.plan.policy.gates.stable_for, stop));
+  // A reload takes no server away.
+  if (step.action != playbook::kReloadConfig) {
+    TRY(run_.steps.wait_for_other_nodes(
+        step,
+        has_observed ? base::nanoseconds{} : run_.context.plan.policy.gates.stable_for,
+        stop));
+  }
   TRY(check_accepts_clients(step.node));
   TRY(check_config(step.node));
   TRY(run_.steps.wait_for_ready_peers(step, stop));

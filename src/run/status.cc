@@ -2,6 +2,7 @@
 #include "run/status.h"
 
 #include "playbook/operation_type.h"
+#include "playbook/reload.h"
 
 #include <array>
 
@@ -70,7 +71,7 @@ std::string subject_of(const RunState& state) {
       break;
   }
   const bool only_restarts = playbook::has_effect(state.steps, playbook::Effect::restarts_server) &&
-                             !playbook::has_effect(state.steps, playbook::Effect::reloads_config);
+                             !playbook::is_reload(state.steps);
   return fmt::format("The {} of {}",
                      only_restarts ? "restart" : playbook::operation_of(state.steps).noun,
                      state.cluster);

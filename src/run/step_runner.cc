@@ -3,7 +3,6 @@
 
 #include "actions/common/damaged_leaders.h"
 #include "actions/common/replicas.h"
-#include "actions/common/server.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -362,14 +361,6 @@ Result<void> StepRunner::record_data_at_stop(const std::string& node) {
 
 Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::stop_token& stop) {
   attempt_ = {};
-  const auto* node = context_.plan.find(step.node);
-  if (node != nullptr && step.args.contains(playbook::kUnless)) {
-    auto context = action_context(step, stop);
-    if (actions::has_loaded_config(context, *node)) {
-      attempt_.notes.emplace_back("skipped: the server has already loaded its config");
-      return {};
-    }
-  }
   TRY(guard_.before_effect(step));
   auto applied = apply(step, stop);
   if (step.type().needs_leases() && !step.type().changes_only_files())

@@ -9,6 +9,7 @@
 #include "findings/acceptances.h"
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
+#include "playbook/reload.h"
 #include "playbook/repair.h"
 #include "run/next_steps.h"
 #include "run/status.h"
@@ -42,6 +43,8 @@ Arguments with_sudo_password(const RunState& state, Arguments arguments) {
 }
 
 bool can_roll_back(const RunState& state) {
+  if (const auto files = playbook::file_source_of(state.steps); !files.path.empty())
+    return !playbook::nodes_with_new_config(state.steps, state.done).empty();
   const auto nodes = nodes_to_roll_back(state);
   return state.command == "upgrade" && !keeps_release(state.steps) &&
          state.request != ControlRequest::rollback && state.reason != Reason::drift &&

@@ -13,6 +13,7 @@
 #include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
 #include "upgrade/lookout.h"
+#include "upgrade/operations/operation.h"
 #include "upgrade/review.h"
 #include "upgrade/unfinished_run.h"
 #include "upgrade/upgrade.h"
@@ -119,6 +120,24 @@ std::optional<int> review_rollback(Session& session,
   return exit_code == run::kSuccess ? std::nullopt : std::optional(exit_code);
 }
 
+// Starts a run that undoes this one, and takes it over if it is unfinished.
+int undo_by_new_run(const Settings& settings,
+                    const run::RunState& state,
+                    const ControlOptions& options) {
+  auto source = operation_for(state.playbook).undo(state);
+  if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
+  auto& plan = source->of_run = load_plan_of_run(settings.store(), state);
+  if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
+  // The way back changes the same keys, with other effects.
+  std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
+    return findings::id_of(entry) == plan::kConfigChangeRisk;
+  });
+  if (state.phase != run::Phase::finished) plan->policy.accept.add("unfinished-run:" + state.run);
+  if (options.dry_run) return check_plan(settings, *source);
+  return upgrade_cluster(
+      settings, {.source = *source, .yes = options.yes, .run_options = options.run_options});
+}
+
 }  // namespace
 
 int resume_run(const Settings& settings, const ControlOptions& options) {
@@ -177,10 +196,12 @@ int send_or_execute(const Settings& settings,
     return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
   const bool is_running = store.is_active(*run);
+  const bool is_rollback = request == run::ControlRequest::rollback;
+  if (is_rollback && !is_running && operation_for(state.playbook).undo)
+    return undo_by_new_run(settings, state, options);
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
-  const bool is_rollback = request == run::ControlRequest::rollback;
   if (is_running && !is_rollback) return send_and_confirm(store, state, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;

@@ -4,7 +4,9 @@
 #include "base/text.h"
 #include "clients/client_balance.h"
 #include "output/console.h"
+#include "playbook/temp_node_choice.h"
 #include "upgrade/execute_run.h"
+#include "upgrade/temp_node.h"
 
 #include <fmt/format.h>
 
@@ -18,12 +20,16 @@ int run_step(Session& session, playbook::Step step, const std::string& verified)
   new_run.command = step.action;
   new_run.verified = verified;
   new_run.steps.list = {std::move(step)};
+  if (!session.poller->system()) {
+    if (!session.complete_releases()) return run::kRefused;
+    new_run.steps = with_access_node(session.plan, new_run.steps.list);
+  }
   return execute_run(session, new_run, {}).exit_code();
 }
 
-bool has_system_account(Session& session) {
-  session.poller->poll_now();
-  if (session.poller->system()) return true;
+bool can_get_system_account(Session& session) {
+  const auto view = session.view();
+  if (session.poller->system() || playbook::can_give_access(session.plan, view)) return true;
   output::print_error(
       "no system account access: set `system_auth` in the plan, or use --system-user or "
       "--system-creds");
@@ -41,7 +47,7 @@ int drain_node(const Settings& settings, const MoveOptions& options) {
                                     base::join(session->servers(), ", ")));
     return run::kUsageError;
   }
-  if (!has_system_account(*session)) return run::kRefused;
+  if (!can_get_system_account(*session)) return run::kRefused;
   playbook::Step step{.id = options.node + "/drain",
                       .action = "drain",
                       .node = options.node,
@@ -54,7 +60,7 @@ int drain_node(const Settings& settings, const MoveOptions& options) {
 int rebalance_clients(const Settings& settings, const MoveOptions& options) {
   const auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
-  if (!has_system_account(*session)) return run::kRefused;
+  if (!can_get_system_account(*session)) return run::kRefused;
   const playbook::Step step{.id = "cluster/rebalance-clients",
                             .action = "rebalance-clients",
                             .node = {},

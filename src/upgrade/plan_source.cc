@@ -342,6 +342,7 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
 }  // namespace
 
 LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFiles files) {
+  if (source.of_run) return {.plan = source.of_run};
   auto loaded = load_whole_plan(settings, source, files);
   const int exit_code = loaded.plan ? select_members(*loaded.plan, source.only) : run::kSuccess;
   return exit_code == run::kSuccess ? loaded : LoadedPlan{.exit_code = exit_code};

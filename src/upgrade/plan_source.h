@@ -6,6 +6,7 @@
 #include "plan/plan.h"
 #include "platform/discovery.h"
 #include "playbook/maintenance.h"
+#include "playbook/reload.h"
 #include "playbook/repair.h"
 #include "playbook/replacement.h"
 #include "upgrade/settings.h"
@@ -36,10 +37,15 @@ struct PlanSource {
   playbook::RepairOptions repair = {};     // its peers are no members
   playbook::Replacement replacement = {};  // the server that leaves is excluded
   playbook::MaintenanceOptions maintenance = {};
+  playbook::FileSource files = {};     // of a reload
   std::vector<std::string> only = {};  // see Plan::only
   bool only_outdated = false;          // see platform::Facts::is_outdated
 
-  discover::Purpose purpose = discover::Purpose::change;  // not an argument
+  // These are no arguments.
+  discover::Purpose purpose = discover::Purpose::change;
+  bool must_restart = false;  // a server has refused to reload
+  std::optional<plan::Plan> of_run =
+      {};  // the plan of the run to undo, instead of all of the above that find one
 
   bool is_file() const;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "config/differences.h"
 #include "findings/acceptances.h"
 #include "playbook/preview.h"
 #include "rules/advice.h"
@@ -18,6 +19,13 @@ namespace upgrade {
 
 extern const findings::Kind kNoTempNode;
 
+// What a server gets from `natsctl reload`.
+struct ConfigChange {
+  std::vector<config::Difference> differences = {};
+  std::vector<std::string> replaced = {};  // the files that natsctl puts in place
+  std::vector<std::string> edited = {};  // those that may have changed since the server loaded them
+};
+
 struct Review {
   // The plan of the first run: with the first release of the path, with the binary or image of each node,
   // and without a temporary node that cannot run.
@@ -29,6 +37,7 @@ struct Review {
   findings::Findings findings = {};                // of the whole path
   std::optional<run::RunRecord> predecessor = {};  // the unfinished run that the steps take over
   std::optional<run::RunRecord> paused_run = {};   // the one that they leave paused
+  std::map<std::string, ConfigChange> config_changes = {};  // by node
 
   std::vector<std::string> subjects_of(const findings::Kind& kind) const;
   bool has_error() const;

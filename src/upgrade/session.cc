@@ -102,7 +102,7 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
   session->found_down = std::move(loaded.down);
   session->source = source;
-  session->has_plan_file = source.is_file() || !source.save.empty();
+  session->has_plan_file = source.is_file() || !source.save.empty() || source.of_run;
   return {.session = std::move(session)};
 }
 
@@ -123,7 +123,7 @@ std::optional<playbook::Playbook> load_playbook(const Session& session) {
   auto playbook = load_playbook(session.plan);
   if (!playbook) return playbook;
   const auto prepare = operation_for(playbook->name).prepare_playbook;
-  const auto prepared = prepare ? prepare(*playbook, session.source) : base::Result<void>();
+  const auto prepared = prepare ? prepare(*playbook, session) : base::Result<void>();
   if (prepared) return playbook;
   output::print_error(prepared.error().what);
   return std::nullopt;

@@ -52,7 +52,7 @@ const findings::Kind kOtherRunFirst(
      .severity = findings::Severity::error,
      .why = "This command would take that run over without finishing it.",
      .explanation =
-         "A replacement cannot begin while an upgrade or a restart is half done. Finish "
+         "A reload or a replacement cannot begin while another change is half done. Finish "
          "that run, or end it. The servers that already have the new release keep it.\n\n"
          "A repair can run while another run is paused. If the repair stops halfway, "
          "repeat it before anything else."});

@@ -2,6 +2,7 @@
 #include "upgrade/upgrade.h"
 
 #include "actions/maintenance.h"
+#include "checks/config_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/plan_reader.h"
 #include "plan/temp_node.h"
@@ -35,6 +36,17 @@ const findings::Kind kShortDeadline(
      .explanation = "A path waits for three minutes on 2.11 and on 2.12, until the servers have "
                     "compacted their Raft logs. At the deadline it pauses at a safe point, and "
                     "`natsctl resume` continues it."});
+
+const findings::Kind kEditBlocksRoutes(
+    {.id = "edited-config-cannot-join",
+     .severity = findings::Severity::risk,
+     .why = "A member that restarts with that config may not join either.",
+     .explanation = "The temporary node gets a copy of a member's config as it is on disk. That "
+                    "config was edited, and "
+                    "the node has not joined. The cause may be a route password or a certificate "
+                    "that the running "
+                    "servers reject. It may also be a firewall that blocks only the ports of the "
+                    "temporary node."});
 
 findings::Findings check_deadline(const Review& review, const RunOptions& options) {
   const auto deadline = base::parse_duration(options.deadline);
@@ -89,6 +101,18 @@ bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary)
          !plan::is_watched_through_temp_node(plan);
 }
 
+findings::Findings suspect_edited_config(const Review& review) {
+  const auto& steps = review.preview.steps;
+  const bool is_edited = !review.subjects_of(checks::kConfigEdited).empty() ||
+                         !review.subjects_of(checks::kConfigMaybeEdited).empty() ||
+                         (playbook::is_reload(steps) && playbook::file_source_of(steps).empty());
+  if (!is_edited) return {};
+  return {
+      kEditBlocksRoutes.at({},
+                           "The temporary node has not joined with the edited config.",
+                           "Compare the cluster block and its certificates with those in use.")};
+}
+
 // A run, or the exit code if it was not started.
 using Hop = std::variant<RunSummary, int>;
 
@@ -129,6 +153,7 @@ struct Consent {
   bool yes = false;
   Rehearse rehearse = nullptr;
   bool must_rehearse = false;
+  findings::Findings of_last_attempt = {};  // which no check can find again
 };
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to go on.
@@ -182,6 +207,7 @@ Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
   }
   auto review = review_cluster(session, *playbook, unfinished);
   findings::append(review.findings, check_deadline(review, options));
+  findings::append(review.findings, consent.of_last_attempt);
   if (const auto exit_code = end_without_question(session, review)) return *exit_code;
   const auto reviewed_at = session.clock->now();
   auto hop = session.with(review.plan);
@@ -194,11 +220,18 @@ Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
     return run_next_hop(again, consent, std::move(options));
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
   auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
+  if (const auto adapt = operation_for(review).adapt; adapt && !summary.is_asked_to_stop) {
+    if (const auto next = adapt(again.source, run::fold(summary.events)); !next.empty()) {
+      output::print_error(next);
+      return run_next_hop(again, {.yes = yes}, std::move(options));
+    }
+  }
   if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
   output::print_error("going on without the temporary node");
   again.plan.temp_node->use = plan::TempNode::Use::never;
   session.poller->remove(again.plan.temp_node->node.name);
-  return run_next_hop(again, {.yes = yes}, std::move(options));
+  return run_next_hop(
+      again, {.yes = yes, .of_last_attempt = suspect_edited_config(review)}, std::move(options));
 }
 
 std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {

@@ -116,7 +116,7 @@ TEST_SUITE("checks: resource limits") {
     CHECK(fixture.advises("max_memory: 4000"));
   }
 
-  TEST_CASE("encrypted streams without a key in the config are a risk") {
+  TEST_CASE("encrypted streams without a key in the config are an error") {
     NextStartFixture fixture;
     fixture.resources.free_bytes = 1000 * kMegabyte;
     fixture.resources.has_encrypted_streams = true;

@@ -224,7 +224,7 @@ TEST_SUITE("controller: admission") {
       CHECK(scale_to(count)["allowed"].boolean());
     CHECK_FALSE(scale_to(1)["allowed"].boolean());
     CHECK(scale_to(1)["status"]["message"].text().ends_with(
-        "natsctl replace nats-2 --statefulset nats --namespace shop"));
+        "natsctl replace nats-1,nats-2 --statefulset nats --namespace shop"));
     streams.erase("nats-1");
     CHECK(scale_to(1)["allowed"].boolean());
     CHECK(scale_to(1)["warnings"].items().size() == 1);

@@ -58,7 +58,7 @@ struct Accounts {
   }
 
   e2e::CommandOutput apply_config() const {
-    return testbed->natsctl({"upgrade", "--yes", "--playbook", "config", testbed->plan()});
+    return testbed->natsctl({"reload", "--yes", testbed->plan()});
   }
 
   std::unique_ptr<net::NatsConnection> connect(const std::string& user,
@@ -172,7 +172,7 @@ TEST_SUITE("e2e: data flow") {
     support::eventually(
         "the consumer is named",
         [&] {
-          check = testbed.natsctl({"check", "--playbook", "config", testbed.plan()});
+          check = testbed.natsctl({"check", "--playbook", "reload", testbed.plan()});
           return support::finds(check.text, "stream-unhealthy", "APP/ORDERS/GHOST") &&
                  check.has("nats consumer rm");
         },
@@ -184,7 +184,7 @@ TEST_SUITE("e2e: data flow") {
     support::eventually(
         "B has rejoined JetStream",
         [&] {
-          return testbed.natsctl({"check", "--playbook", "config", testbed.plan()}).exit_code == 0;
+          return testbed.natsctl({"check", "--playbook", "reload", testbed.plan()}).exit_code == 0;
         },
         kLong);
     const auto restarted = cluster.apply_config();

@@ -308,6 +308,19 @@ TEST_CASE("a rebalance stops at the first client that does not come back, and do
   CHECK(cluster.sum() == 8);
 }
 
+TEST_CASE("a rebalance needs no login, since the temporary node gives access") {
+  auto options = three_nodes(Release::real("2.10"), Release::real("2.10"));
+  options.plan.clear();
+  Cluster cluster(options);
+  for (int i = 0; i < 9; ++i)
+    cluster.connect("app", cluster.url("n1"), net::ConnectSettings::Reconnect::forever);
+  cluster.settle();
+  const auto result = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  CHECK(cluster.load()["n1"] < 9);
+  CHECK_FALSE(cluster.testbed.answers("C"));
+}
+
 TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mode") {
   Cluster cluster(three_nodes(Release::real("2.9"), Release::real("2.10")));
   for (int i = 0; i < 9; ++i)

@@ -178,7 +178,7 @@ TEST_SUITE("e2e: next start") {
                        "accounts { APP { jetstream: enabled, users: [ { user: app, password: "
                        "hidden-word } ] } }\nno_auth_user: app\n");
     }
-    found = refusals_of(testbed, {"upgrade", "--yes", "--playbook", "config", testbed.before()});
+    found = refusals_of(testbed, {"reload", "--yes", testbed.before()});
     CHECK(found.contains("config-change:accounts"));
     const auto output = testbed.natsctl({"check", testbed.plan()});
     CHECK(output.has("(ORDERS)"));

@@ -2,11 +2,9 @@
 
 // The built-in playbooks other than upgrades, and their behavior on failure.
 #include "base/files.h"
-#include "net/certificate.h"
 #include "tests/e2e/kills.h"
 #include "tests/e2e/testbed.h"
 #include "tests/project_paths.h"
-#include "tests/support/certificates.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/findings.h"
 
@@ -36,11 +34,6 @@ std::string with_short_soak(const Testbed& testbed, const std::string& name) {
   return testbed.file(name + "-short.yaml", text);
 }
 
-void change_config(const Testbed& testbed, const std::string& node, const std::string& line) {
-  const auto name = node + ".conf";
-  testbed.file(name, *base::read_file(testbed.path(name)) + line + "\n");
-}
-
 }  // namespace
 
 TEST_SUITE_BEGIN("e2e: playbooks");
@@ -64,43 +57,6 @@ TEST_CASE("restart: every member is another process of the same release, and not
   const auto back = testbed.natsctl({"rollback", "--yes"});
   CHECK(back.exit_code == 2);
   CHECK(back.has("this run changed no release"));
-}
-
-TEST_CASE("config: reloads if possible, restarts otherwise, and never applies an invalid config") {
-  for (const auto& release : {Release::broker(), Release::real("2.10")}) {
-    CAPTURE(release.version);
-    TestbedOptions options;
-    options.from = release;
-    Testbed testbed(options);
-    testbed.up();
-    const auto first = testbed.server_ids();
-    for (const auto* node : {"A", "B"})
-      change_config(testbed, node, "max_payload: 2000000");
-    const auto apply = [&] { return play(testbed, "config", testbed.before()); };
-    const auto read = apply();
-    CAPTURE(read.text);
-    REQUIRE(read.exit_code == 0);
-    CHECK(testbed.server_ids() == first);
-    CHECK(testbed.varz("A")["max_payload"].integer() == 2000000);
-    CHECK(testbed.varz("B")["max_payload"].integer() == 2000000);
-
-    change_config(testbed, "B", "max_pending: 10000000");  // not supported by a reload
-    const auto restarted = apply();
-    CAPTURE(restarted.text);
-    REQUIRE(restarted.exit_code == 0);
-    CHECK(restarted.has("restart required"));
-    CHECK(testbed.server_ids().at("A") == first.at("A"));
-    CHECK(testbed.server_ids().at("B") != first.at("B"));
-    CHECK(testbed.varz("B")["max_pending"].integer() == 10000000);
-
-    const auto ids = testbed.server_ids();
-    change_config(testbed, "B", "max_playload: 1024");
-    const auto refused = apply();
-    CHECK(refused.exit_code == 3);
-    CHECK(support::finds(refused.text, "config-rejected", "B"));
-    CHECK(refused.has("max_playload"));
-    CHECK(testbed.server_ids() == ids);
-  }
 }
 
 TEST_CASE("a custom playbook that upgrades nothing does not succeed") {
@@ -181,29 +137,6 @@ TEST_CASE("downgrade: to an older release and to no other") {
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
   e2e::check_each_upgraded(testbed, options);
-}
-
-TEST_CASE("tls-rotate: every server shows the new certificate, and none is restarted") {
-  const support::Authority authority;
-  TestbedOptions options;
-  options.users = authority.tls_block(authority.issue("server", "first"));
-  options.plan = "auth: { ca: " + authority.file().string() + " }\n";
-  Testbed testbed(options);
-  testbed.up();
-  const auto first = testbed.server_ids();
-  const plan::Address a{"127.0.0.1", testbed.client_port("A")};
-  const auto old = net::served_tls(a);
-  REQUIRE(old);
-  const auto now = authority.issue("server", "second");  // replaces the first certificate
-  const auto expected = net::certificate_in(*base::read_file(now.cert));
-  REQUIRE(expected);
-  CHECK(old->certificate != *expected);
-  const auto result = play(testbed, "tls-rotate", testbed.before());
-  CAPTURE(result.text);
-  CHECK(result.exit_code == 0);
-  CHECK(result.has("certificate expires on " + expected->expires_at));
-  CHECK(net::served_tls(a)->certificate == *expected);
-  CHECK(testbed.server_ids() == first);
 }
 
 TEST_SUITE_END();

@@ -241,7 +241,7 @@ TEST_SUITE("e2e: rehearse") {
   TEST_CASE("a rehearsal does not claim to have tested a reload") {
     const Testbed testbed;
     testbed.up();
-    const auto result = testbed.natsctl({"rehearse", testbed.before(), "--playbook", "config"});
+    const auto result = testbed.natsctl({"rehearse", testbed.before(), "--playbook", "reload"});
     CAPTURE(result.text);
     CHECK(result.has("rehearsal: not-rehearsed (exit code 6)"));
     CHECK(result.exit_code == 6);

@@ -87,11 +87,11 @@ bool mentions(const e2e::CommandOutput& result, const std::string& words) {
   return text.find(words) != std::string::npos;
 }
 
-// Checks that `check` refuses tls-rotate with this finding, which names the file and its defect.
+// Checks that `check` refuses a reload with this finding, which names the file and its defect.
 void check_rotation_refused(const e2e::Testbed& testbed,
                             const std::string& id,
                             const std::string& defect) {
-  const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+  const auto result = testbed.natsctl({"check", "--playbook", "reload", testbed.before()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
   CHECK(support::finds(result.text, id, "A"));
@@ -99,7 +99,7 @@ void check_rotation_refused(const e2e::Testbed& testbed,
 }
 
 void check_rotation_passes(const e2e::Testbed& testbed) {
-  const auto result = testbed.natsctl({"check", "--playbook", "tls-rotate", testbed.before()});
+  const auto result = testbed.natsctl({"check", "--playbook", "reload", testbed.before()});
   CHECK_MESSAGE(result.exit_code == 0, result.text);
 }
 
@@ -260,7 +260,7 @@ TEST_CASE("a changed password is refused if a login of the plan shows the presen
   CHECK(mentions(pair.refuses("config-change", {"authorization"}), "password of user sys"));
 }
 
-TEST_CASE("a reload does not change the login of an absent client unless the edit is accepted") {
+TEST_CASE("a restart does not change the login of an absent client unless the edit is accepted") {
   const RunningPair pair(
       "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
       "} }",
@@ -268,8 +268,7 @@ TEST_CASE("a reload does not change the login of an absent client unless the edi
   const auto& testbed = pair.testbed;
   testbed.up();
   const auto apply = [&](const std::string& accepted) {
-    return testbed.natsctl(
-        {"upgrade", "--yes", "--playbook", "config", "--accept", accepted, testbed.before()});
+    return testbed.natsctl({"restart", "--yes", "--accept", accepted, testbed.before()});
   };
   for (const auto* file : {"A.conf", "B.conf"})
     pair.edit("password: old", "password: new", file);
@@ -365,8 +364,7 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
   const e2e::Testbed testbed(options);
   testbed.up();
   const auto refused = [&](const std::string& part) {
-    const auto result =
-        testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
+    const auto result = testbed.natsctl({"reload", "--yes", testbed.before()});
     CAPTURE(result.text);
     CHECK(result.exit_code == 3);
     CHECK(support::finds(result.text, "certificate-invalid", "A"));
@@ -432,7 +430,7 @@ TEST_CASE("an authority can be added for clients, but not removed without accept
   testbed.up();
   const auto rotate_to = [&](const std::string& authorities) {
     REQUIRE(base::write_file(authority.file(), authorities));
-    return testbed.natsctl({"upgrade", "--yes", "--playbook", "tls-rotate", testbed.before()});
+    return testbed.natsctl({"reload", "--yes", testbed.before()});
   };
   const auto first = *base::read_file(authority.file());
   auto result = rotate_to(first + *base::read_file(second.file()));

@@ -259,7 +259,7 @@ TEST_CASE("a node that is restarted externally during its upgrade is drained aga
   const auto result = testbed.natsctl({"resume"});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
-  CHECK(result.has("it runs its previous release"));
+  CHECK(result.has("it runs as it did before"));
   check_each_upgraded(testbed, options);
 }
 

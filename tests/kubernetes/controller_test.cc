@@ -417,28 +417,36 @@ TEST_SUITE("kubernetes: controller") {
     Served served({.replicas = 5});
     served.add_stream("shop", "WIDE", 3);
     served.add_stream("logs", "AUDIT", 1);
-    const auto lower_to = [&](int count) {
-      return served.helm_upgrade(fmt::format("config: {{ cluster: {{ replicas: {} }} }}", count));
-    };
     const auto denied = served.lab.exec({"kubectl", "scale", "statefulset/nats", "--replicas=2"});
-    REQUIRE_MESSAGE(denied.has("natsctl replace nats-4 --statefulset nats"), denied.text);
-    for (const int count : {4, 3}) {
-      const auto pod = fmt::format("nats-{}", count);
+    REQUIRE_MESSAGE(denied.has("natsctl replace nats-2,nats-3,nats-4 --statefulset nats"),
+                    denied.text);
+    const auto incomplete = served.natsctl({"replace", "nats-3", "--statefulset", "nats", "--yes"});
+    CHECK_MESSAGE(incomplete.has("nats-3,nats-4"), incomplete.text);
+    const auto out = [&] { return base::read_or_empty(served.lab.home() / "out"); };
+    const auto empty_pods = [&] {
+      std::filesystem::remove(served.lab.home() / "out");
       auto running = std::async(std::launch::async, [&] {
-        return served.natsctl({"replace", pod, "--statefulset", "nats", "--yes"},
-                              {"sh", "-c", R"(exec env "$@" >out 2>&1)", "sh"});
+        return served.natsctl({"replace", "nats-3,nats-4", "--statefulset", "nats", "--yes"},
+                              {"sh", "-c", R"(echo $$ >pid; exec env "$@" >out 2>&1)", "sh"});
       });
-      const auto out = [&] { return base::read_or_empty(served.lab.home() / "out"); };
       Served::until("natsctl asks for the lower count", [&] {
-        return out().find(pod + " is empty") != std::string::npos ||
+        return out().find("are empty") != std::string::npos ||
                running.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
       });
-      const auto lowered = lower_to(count);
-      CHECK_MESSAGE(lowered.exit_code == 0, lowered.text);
-      REQUIRE_MESSAGE(running.get().exit_code == 0, out());
-      CHECK_MESSAGE(out().find("nats-js-" + pod) != std::string::npos, out());
-      served.wait();
-    }
+      return running;
+    };
+    auto running = empty_pods();
+    REQUIRE_MESSAGE(out().find("are empty") != std::string::npos, out());
+    served.lab.exec(
+        {"kill", "-9", std::string(base::trim(base::read_or_empty(served.lab.home() / "pid")))});
+    running.get();
+    running = empty_pods();
+    const auto lowered = served.helm_upgrade("config: { cluster: { replicas: 3 } }");
+    CHECK_MESSAGE(lowered.exit_code == 0, lowered.text);
+    REQUIRE_MESSAGE(running.get().exit_code == 0, out());
+    for (const auto* volume : {"nats-js-nats-3", "nats-js-nats-4"})
+      CHECK_MESSAGE(out().find(volume) != std::string::npos, out());
+    served.wait();
     const auto jsz = base::Json::parse(
         served.lab.kubectl({"get", "--raw", "/api/v1/namespaces/shop/pods/nats-0:8222/proxy/jsz"}));
     CHECK((*jsz)["meta_cluster"]["cluster_size"].integer() == 3);

@@ -3,6 +3,7 @@ tlsCA: { enabled: true, secretName: ca }
 config:
   nats: { tls: { enabled: true, secretName: tls } }
   cluster: { tls: { enabled: true, secretName: tls } }
+  jetstream: { memoryStore: { enabled: true, maxSize: 32Mi } }
   merge:
     system_account: SYS
     accounts:

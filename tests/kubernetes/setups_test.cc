@@ -130,13 +130,19 @@ base::Json ask_jetstream(net::NatsConnection& client,
                          const std::string& subject,
                          const std::string& data = {}) {
   base::Json response;
+  std::string last;
   const auto has_answered = [&] {
     const auto message = client.request(subject, data, std::chrono::seconds(2));
     const auto json = base::Json::parse(message ? message->data : "");
     if (json) response = *json;
+    last = message ? message->data : message.error().what;
     return json && !response.find("error");
   };
-  support::eventually("JetStream answers " + subject, has_answered, std::chrono::minutes(1));
+  try {
+    support::eventually("JetStream answers " + subject, has_answered, std::chrono::minutes(1));
+  } catch (const std::runtime_error& error) {
+    FAIL(std::string(error.what()), ": ", last);
+  }
   return response;
 }
 

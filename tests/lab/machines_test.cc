@@ -2,11 +2,13 @@
 
 // Reboots and replacements of systemd hosts, by an ordinary user.
 #include "base/files.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "net/nats_connection.h"
 #include "tests/e2e/stream_workload.h"
 #include "tests/lab/lab.h"
 #include "tests/skip.h"
+#include "tests/support/certificates.h"
 #include "tests/support/findings.h"
 
 #include <csignal>
@@ -133,6 +135,71 @@ systemctl enable --now nats-server)";
   int count_;
 };
 
+// Gives the routes of three servers TLS and a password. Two operators then have the files of each host in new/NODE.
+class ConfigChanges {
+ public:
+  ConfigChanges(const Machines& site, const support::Authority& authority) : site_(site) {
+    for (const auto* home : kHomes)
+      site.hosts.as_operator(home, "deploy", {});
+    for (int k = 1; k <= 3; ++k)
+      put(k, kConfig, site.on(k, std::string("cat /etc/") + kConfig));
+    edit("nats://", "nats://route:first-word@");
+    edit("name: hosts,",
+         "name: hosts, authorization { user: route, password: first-word }\n"
+         "tls { cert_file: /etc/nats-cert.pem, key_file: /etc/nats-key.pem, ca_file: "
+         "/etc/nats-ca.pem }\n");
+    put("nats-ca.pem", *base::read_file(authority.file()));
+    issue(authority);
+    for (int k = 1; k <= 3; ++k) {
+      for (const auto& file : std::filesystem::directory_iterator(directory(kHomes[0], k)))
+        site.on(k,
+                fmt::format("printf %s {} | install -g nats -m 640 /dev/stdin /etc/{}",
+                            base::shell_word(*base::read_file(file)),
+                            file.path().filename().string()));
+      site.on(k, "systemctl restart nats-server");
+    }
+    site.wait_for_meta_group(1, 3);
+  }
+
+  static Words command() { return {"reload", "--yes", "--config", "new/{node}"}; }
+
+  void put(const std::string& name, const std::string& text) const {
+    for (int k = 1; k <= 3; ++k)
+      put(k, name, text);
+  }
+
+  void edit(const std::string& from, const std::string& to) const {
+    for (int k = 1; k <= 3; ++k)
+      put(k,
+          kConfig,
+          base::replace_all(*base::read_file(directory(kHomes[0], k) / kConfig), from, to));
+  }
+
+  void issue(const support::Authority& authority) const {
+    const auto issued =
+        authority.issue("server", "server", {}, "localhost,IP:10.78.0.1,IP:10.78.0.2,IP:10.78.0.3");
+    put("nats-cert.pem", *base::read_file(issued.cert));
+    put("nats-key.pem", *base::read_file(issued.key));
+  }
+
+ private:
+  static constexpr const char* kHomes[] = {"alice", "bob"};
+  static constexpr const char* kConfig = "nats-server.conf";
+
+  std::filesystem::path directory(const std::string& home, int k) const {
+    return site_.hosts.dir() / home / fmt::format("new/n{}", k);
+  }
+
+  void put(int k, const std::string& name, const std::string& text) const {
+    for (const auto* home : kHomes) {
+      std::filesystem::create_directories(directory(home, k));
+      REQUIRE(base::write_file(directory(home, k) / name, text));
+    }
+  }
+
+  const Machines& site_;
+};
+
 void require_success(const lab::CommandOutput& result) {
   REQUIRE_MESSAGE(result.exit_code == 0, result.text);
 }
@@ -157,6 +224,66 @@ TEST_SUITE("lab: machines") {
       CHECK(site.on(k, "journalctl -q --list-boots | grep -c ' [0-9a-f]\\{32\\} '") == "2\n");
       CHECK(site.on(k, "ls -d /var/lib/natsctl/temp /var/tmp/natsctl-* 2>/dev/null || true") == "");
     }
+  }
+
+  TEST_CASE("configs, a route password and an authority are changed under load") {
+    const Machines site(3, 3);
+    const support::Authority first;
+    const support::Authority second;
+    const ConfigChanges operators(site, first);
+    e2e::StreamWorkload load(site.urls());
+
+    operators.edit("{ user: shop }", "{ user: shop }, { user: bob, password: third-word }");
+    require_success(site.natsctl(operators.command()));
+    CHECK(site.on(2, "stat -c '%U:%G %a' /etc/nats-server.conf /var/lib/natsctl/n2/config/*/*") ==
+          "root:nats 640\nroot:nats 640\n");
+
+    operators.edit("lame_duck_duration: 30s", "lame_duck_duration: 31s");
+    require_success(
+        site.killed_and_repeated(operators.command(), "h1,h2,h3", "install-config ", 3));
+
+    operators.edit("first-word", "second-word");
+    require_success(site.natsctl(operators.command()));
+    const auto authorities = [](const support::Authority& one) {
+      return *base::read_file(one.file());
+    };
+    operators.put("nats-ca.pem", authorities(first) + authorities(second));
+    require_success(site.natsctl(operators.command()));
+    operators.issue(second);
+    require_success(site.natsctl(operators.command()));
+    operators.put("nats-ca.pem", authorities(second));
+    require_success(site.natsctl(operators.command()));
+
+    // The server finds out only at its start that its host lacks this address. Its routes then use the new authority.
+    operators.edit("no_auth_user", "leafnodes { listen: '192.0.2.1:7422' }\nno_auth_user");
+    const auto failed = site.natsctl(operators.command());
+    CHECK_MESSAGE((failed.exit_code != 0 && failed.has("recovered")), failed.text);
+    load.finish();
+    for (int k = 1; k <= 3; ++k) {
+      CHECK(site.on(k, "grep -c -e bob -e 31s -e leafnodes /etc/nats-server.conf") == "2\n");
+      CHECK(site.on(k,
+                    "ls -d /etc/*.natsctl /tmp/natsctl-* /var/lib/natsctl/temp 2>/dev/null; pgrep "
+                    "-f 'natsctl-[f]ollow' || true") == "");
+      CHECK(site.ask(k, "varz")["remotes"].integer() == 2);
+    }
+  }
+
+  TEST_CASE("root replaces no file that only the server has named") {
+    const Machines site(1, 1);
+    site.on(1, R"(set -e; systemctl disable --now nats-server
+mkdir /etc/other && printf 'server_name: n1\nhttp: 8222\n' >/etc/other/root.conf
+install -d -o nats /srv/own && ln -s /etc/other /srv/own/link
+setsid setpriv --reuid nats --regid nats --clear-groups nats-server -c /srv/own/link/root.conf >/dev/null 2>&1 </dev/null &)");
+    support::eventually("it runs", [&] { return site.ask(1, "varz").is_object(); });
+    site.hosts.as_operator("alice", "deploy", {});
+    REQUIRE(base::write_file(site.hosts.dir() / "alice/new.conf",
+                             "server_name: n1\nhttp: 8222\ndebug: true\n"));
+    const auto refused = site.natsctl({"reload", "--yes", "--config", "new.conf"}, "h1");
+    CHECK_MESSAGE(support::finds(refused.text, "config-not-writable"), refused.text);
+    site.on(1, "chown nats /etc/other/root.conf");
+    require_success(site.natsctl({"reload", "--yes", "--config", "new.conf"}, "h1"));
+    CHECK(site.on(1, "stat -c %U /etc/other/root.conf; grep -c debug /etc/other/root.conf") ==
+          "nats\n1\n");
   }
 
   TEST_CASE("a host that would not come back is refused, and one that does not pauses the run") {

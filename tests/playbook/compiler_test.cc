@@ -6,6 +6,7 @@
 #include "playbook/node_order.h"
 #include "playbook/playbook_reader.h"
 #include "playbook/preview.h"
+#include "playbook/reload.h"
 
 #include <set>
 
@@ -123,7 +124,7 @@ TEST_SUITE("playbook: compiler") {
   }
 
   TEST_CASE("every playbook that restarts servers gets that access, and no more") {
-    for (const auto* name : {"canary", "config", "downgrade", "restart", "rolling"}) {
+    for (const auto* name : {"canary", "downgrade", "restart", "rolling"}) {
       CAPTURE(name);
       Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
       const auto temp_steps = [&] {
@@ -233,17 +234,30 @@ TEST_SUITE("playbook: built-in playbooks") {
     }
   }
 
-  TEST_CASE("config: restart steps are skipped once the config is loaded, and move no clients") {
-    Cluster cluster({{"A", 10}, {"B", 20}});
-    const auto preview = cluster.make_preview("config");
-    std::map<std::string, std::string> unless;
-    for (const auto& step : preview.steps.list)
-      unless[step.id] = step.args.contains("unless") ? step.args.at("unless") : "";
-    CHECK(unless.at("A/reload-config") == "");
-    CHECK(unless.at("A/move-clients") == "config-loaded");
-    CHECK(unless.at("A/restart-node") == "config-loaded");
-    CHECK(unless.at("A/wait-2") == "");  // its gate is required in both cases
-    CHECK(preview.chosen.moved == 0);
+  TEST_CASE("reload: each member gets only the steps that its change needs") {
+    using plan::ConfigLoad;
+    Cluster cluster({{"A", 10}, {"B", 20}, {"D", 30}});
+    const auto has = [&](const std::string& id) {
+      return std::ranges::count(ids(cluster.make_preview("reload").steps), id) == 1;
+    };
+    CHECK(cluster.make_preview("reload").chosen.moved == 0);
+    CHECK(playbook::reloaded_nodes(cluster.make_preview("reload").steps) == Names{"A", "B", "D"});
+    CHECK_FALSE(has("C/add-temp-node"));
+
+    cluster.view.nodes["D"].config_load = ConfigLoad::none;
+    cluster.view.reloads_together = true;
+    CHECK(has("cluster/reload-config"));
+    CHECK(playbook::members_of(cluster.make_preview("reload").steps).empty());
+    CHECK(playbook::reloaded_nodes(cluster.make_preview("reload").steps) == Names{"A", "B"});
+
+    cluster.view.reloads_together = false;
+    cluster.view.nodes["B"].config_load = ConfigLoad::restart;
+    const auto preview = cluster.make_preview("reload");
+    CHECK(playbook::reloaded_nodes(preview.steps) == Names{"A"});
+    CHECK(has("C/add-temp-node"));
+    CHECK(has("B/restart-node"));
+    CHECK_FALSE(has("A/restart-node"));
+    CHECK_FALSE(has("A/move-clients"));
     CHECK(*playbook::steps_from_json(playbook::to_json(preview.steps)) == preview.steps);
   }
 }
@@ -273,7 +287,7 @@ TEST_SUITE("playbook: maintenance") {
                            "D/maintain-host h1",
                            "D/activate-release ",
                            "D/reboot-host h1"});
-    auto reloads = *playbook::load_playbook("config", gates::condition_words(), problems);
+    auto reloads = *playbook::load_playbook("reload", gates::condition_words(), problems);
     CHECK_FALSE(playbook::add_maintenance(reloads, options));
   }
 }
@@ -347,7 +361,7 @@ TEST_SUITE("playbook: temporary node") {
   }
 
   TEST_CASE("a playbook without a temporary node does not mention one") {
-    CHECK(Cluster({{"A", 50}, {"B", 50}}).make_preview("tls-rotate").steps.temp_node == "");
+    CHECK(Cluster({{"A", 50}, {"B", 50}}).make_preview("reload").steps.temp_node == "");
   }
 
   TEST_CASE("a leftover temporary node is removed when all members are upgraded") {

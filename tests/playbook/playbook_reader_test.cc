@@ -92,13 +92,13 @@ TEST_SUITE("playbook: playbook reader") {
           "preflight drain verify restart-node verify ");
   }
 
-  TEST_CASE("a step can depend only on JetStream or a template") {
+  TEST_CASE("a step can depend only on a known condition") {
     const auto for_when = [](const std::string& when) {
       return with("  - verify\n", "  - verify: { when: " + when + " }\n");
     };
     CHECK(problems_of(for_when("jetstream")) == "");
     CHECK(problems_of(for_when("template")) == "");
-    CHECK(problems_of(for_when("full-moon")).find("expected 'jetstream' or 'template'") !=
+    CHECK(problems_of(for_when("full-moon")).find("unknown condition 'full-moon'") !=
           std::string::npos);
   }
 
@@ -178,7 +178,7 @@ TEST_SUITE("playbook: playbook reader") {
     CHECK_FALSE(playbook::load_playbook("temp-nod", gates::condition_words(), problems));
     CHECK(base::to_text(problems) ==
           "unknown playbook 'temp-nod'; did you mean 'temp-node'? built-in playbooks: canary, "
-          "config, downgrade, eviction, repair, replace, restart, rolling, temp-node, tls-rotate; "
+          "downgrade, eviction, reload, repair, replace, restart, rolling, temp-node; "
           "or specify "
           "a file "
           "such as ./my-playbook.yaml\n");

@@ -26,7 +26,12 @@ Result<std::string> meta_leader_now(const Context& context) {
   std::vector<cluster::ServerResponse> responses;
   Error no_response(ErrorCode::not_found, "no node responds");
   auto members = responsive_servers(snapshot);
-  std::erase_if(members, [&](const auto& name) { return !context.plan.is_member(name); });
+  // A server that leaves is no member, and may still lead.
+  const auto& temp = context.plan.temp_node;
+  std::erase_if(members, [&](const auto& name) {
+    return !context.plan.is_member(name) &&
+           (!context.executors.contains(name) || (temp && temp->node.name == name));
+  });
   auto answers = ask_servers(members, [&](const auto& name) {
     return context.poller.system()->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
   });

@@ -3,8 +3,6 @@
 
 #include "actions/common/replicas.h"
 
-#include <algorithm>
-
 namespace actions {
 
 base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& gone) {
@@ -19,10 +17,9 @@ base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& g
   TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {
     context.poller.renew_jetstream();
     const auto later = context.poller.poll_now();
-    const bool is_peer =
-        std::ranges::any_of(cluster::peers_outside_of(later),
-                            [&](const auto& one) { return one.is_named(gone.label()); });
-    if (!is_peer && cluster::has_meta_leader(later, gone.domain)) return {};
+    if (cluster::has_left_meta_group(later, gone.label()) &&
+        cluster::has_meta_leader(later, gone.domain))
+      return {};
     TRY(system->request("$JS.API.SERVER.REMOVE", request));
     return Error(ErrorCode::timeout, "it is still a peer");
   }));

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "cluster/client_library.h"
 #include "gates/auth_failures.h"
+#include "playbook/reload.h"
 
 #include <algorithm>
 #include <set>
@@ -187,6 +188,7 @@ base::Error rejected_logins_error(const Connections& rejected,
 }
 
 bool may_have_edited_config(const Context& context) {
+  if (context.steps != nullptr && playbook::is_reload(*context.steps)) return true;
   return context.found != nullptr && std::ranges::any_of(*context.found, [](const auto& finding) {
            return finding.id == "config-edited" || finding.id == "config-maybe-edited" ||
                   finding.id == "config-change";

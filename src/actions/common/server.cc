@@ -236,17 +236,6 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   return executor->adopt(sample->varz->version);
 }
 
-bool has_loaded_config(Context& context, const plan::Node& node) {
-  const auto snapshot = context.poller.poll_now();
-  const auto* sample = snapshot.find(node.name);
-  const auto executor = executor_of(context, node.name);
-  if (!sample || !sample->varz || !executor) return false;
-  if (const auto is_same = config::has_same_digest({node, *sample->varz, **executor}))
-    return *is_same;
-  const auto before = context.before.find(node.name);
-  return before != context.before.end() && config::has_loaded_since(before->second, *sample->varz);
-}
-
 base::nanoseconds drain_limit(const plan::Plan& plan,
                               const plan::Node& node,
                               std::int64_t consumers) {

@@ -67,8 +67,4 @@ base::nanoseconds drain_limit(const plan::Plan& plan,
                               const plan::Node& node,
                               std::int64_t consumers = 0);
 
-// Returns whether the node's server has loaded the current config file: by digest if there is one,
-// or else because it has loaded the file since the baseline. False if it is not running.
-bool has_loaded_config(Context& context, const plan::Node& node);
-
 }  // namespace actions

@@ -70,6 +70,14 @@ Error not_changed(const plan::fs::path& file) {
   return {ErrorCode::refused, file.string() + ": natsctl changes no file in a container"};
 }
 
+Result<void> call_engine_host(const plan::Node& node, const HostCall& call) {
+  auto spec = plan::process_on_host_of(node.executor);
+  spec.dir = node.executor.dir;
+  const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
+  TRY(run_host_script(*transport, spec, call.verb, call.options));
+  return {};
+}
+
 }  // namespace
 
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node) {
@@ -563,6 +571,32 @@ Result<void> ContainerExecutor::write_file(const plan::fs::path& file,
 Result<void> ContainerExecutor::remove_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->remove_file(file);
   return not_changed(file);
+}
+
+Result<base::CommandResult> ContainerExecutor::run_with_files(const base::Command& command,
+                                                              const Files& files) {
+  return images_.run(command, TRY(container()), files);
+}
+
+Result<void> ContainerExecutor::change_files(FileOperation operation,
+                                             const Files& new_files,
+                                             const std::string& change) {
+  const auto current = TRY(container());
+  const auto on_host =
+      TRY(ContainerFiles(*engine_, *host_, current).on_host(new_files, node_, change));
+  return call_engine_host(node_, call_to_change(operation, on_host, node_, current.pid));
+}
+
+Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
+                                                         const std::set<int>& ports) {
+  const auto current = TRY(container());
+  const auto& spec = node_.executor;
+  const auto engine =
+      (spec.type == "podman" ? "--url=unix://" : "--host=unix://") + engine_socket(spec).string();
+  return call_engine_host(
+      node_,
+      call_to_follow(
+          node_, current.pid, ports, {spec.type, engine, "kill", "-s", "HUP", current.id}));
 }
 
 std::string ContainerExecutor::last_output(int lines) {

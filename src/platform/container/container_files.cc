@@ -38,18 +38,21 @@ Result<base::TarFile> read_archived_file(Engine& engine,
   return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
 }
 
-// Returns the path on the engine's host of a container's file in a mount of this type.
-plan::fs::path host_path(const Container& container,
-                         const plan::fs::path& file,
-                         std::string_view type) {
+// Returns the path on the engine's host of a container's file in a bind mount or a volume; otherwise nothing.
+plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
+  plan::fs::path found;
+  std::size_t longest = 0;  // a mount hides what another one has at its path
   for (const auto& mount : container.response["Mounts"].items()) {
     const plan::fs::path destination = mount["Destination"].text();
-    if (mount["Type"].text() != type || (file != destination && !base::is_below(file, destination)))
+    if ((file != destination && !base::is_below(file, destination)) ||
+        destination.native().size() < longest)
       continue;
+    longest = destination.native().size();
     const plan::fs::path source = mount["Source"].text();
-    return file == destination ? source : source / file.lexically_relative(destination);
+    found = file == destination ? source : source / file.lexically_relative(destination);
+    if (mount["Type"].text() != "bind" && mount["Type"].text() != "volume") found.clear();
   }
-  return {};
+  return found;
 }
 
 bool is_mount_point(const Container& container, const std::string& path) {
@@ -69,24 +72,36 @@ Result<std::string> ContainerFiles::read(const plan::fs::path& file) {
   return std::move(found->text);
 }
 
+Result<std::vector<HostFile>> ContainerFiles::on_host(const Files& files,
+                                                      const plan::Node& node,
+                                                      const std::string& change) const {
+  std::vector<HostFile> found;
+  for (const auto& [file, text] : files) {
+    const auto mounted = host_path(container_, file);
+    if (mounted.empty())
+      return Error(ErrorCode::refused, file.string() + " is not mounted into the container");
+    found.push_back(
+        {mounted, text, copy_of(node, change, file), is_mount_point(container_, file.string())});
+  }
+  return found;
+}
+
 Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
   const auto found = TRY(read_archived_file(engine_, container_, file));
   // The engine reports the modification time only, which a replaced file can have kept.
   const Error unknown(ErrorCode::io, file.string() + ": the time of its last change is unknown");
   for (const auto& path : {file.string(), found.name}) {
-    for (const auto* type : {"bind", "volume"}) {
-      const auto mounted = host_path(container_, path, type);
-      if (mounted.empty()) continue;
-      auto time = host_.change_time(mounted);
-      if (!time) return unknown;
-      if (!is_mount_point(container_, path) || !container_.running ||
-          time->time_since_epoch() <= base::nanoseconds(container_.started))
-        return time;
-      // A mount keeps the file that was replaced, so a later reload does not load the new one.
-      const auto inside = fmt::format("/proc/{}/root{}", container_.pid, path);
-      const auto is_same = host_.run({{"test", mounted.string(), "-ef", inside}});
-      return is_same && is_same->ok() ? time : unknown;
-    }
+    const auto mounted = host_path(container_, path);
+    if (mounted.empty()) continue;
+    auto time = host_.change_time(mounted);
+    if (!time) return unknown;
+    if (!is_mount_point(container_, path) || !container_.running ||
+        time->time_since_epoch() <= base::nanoseconds(container_.started))
+      return time;
+    // A mount keeps the file that was replaced, so a later reload does not load the new one.
+    const auto inside = fmt::format("/proc/{}/root{}", container_.pid, path);
+    const auto is_same = host_.run({{"test", mounted.string(), "-ef", inside}});
+    return is_same && is_same->ok() ? time : unknown;
   }
   const auto changes = TRY(engine_.get(container_path(container_.name) + "/changes"));
   for (const auto& change : changes.items()) {

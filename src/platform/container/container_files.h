@@ -4,6 +4,7 @@
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
 #include "platform/executor.h"
+#include "platform/host/host_files.h"
 
 #include <string>
 
@@ -18,6 +19,11 @@ class ContainerFiles {
 
   base::Result<std::string> read(const plan::fs::path& file);
   base::Result<base::WallTime> change_time(const plan::fs::path& file);
+
+  // Returns the same files on the engine's host. Fails if the container does not mount one of them.
+  base::Result<std::vector<HostFile>> on_host(const Files& files,
+                                              const plan::Node& node,
+                                              const std::string& change) const;
 
  private:
   Engine& engine_;

@@ -3,6 +3,7 @@
 
 #include "base/process.h"
 #include "findings/finding.h"
+#include "platform/config_files.h"
 #include "platform/container/container.h"
 #include "platform/container/engine.h"
 
@@ -33,7 +34,9 @@ class ContainerImages {
 
   // Runs the image that is the first word of the command in a temporary container without a
   // network. That container has the restrictions of `model`, and its mounts read-only.
-  base::Result<base::CommandResult> run(const base::Command& command, const Container& model);
+  base::Result<base::CommandResult> run(const base::Command& command,
+                                        const Container& model,
+                                        const Files& files = {});
 
   // Creates a container from this request, passes its name to `use`, and removes it.
   base::Result<void> with_trial(const base::Json& spec,

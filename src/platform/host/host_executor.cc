@@ -4,11 +4,13 @@
 #include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "plan/secret_arguments.h"
+#include "platform/host/host_files.h"
 #include "platform/host/host_record_store.h"
 #include "platform/host/host_script.h"
 #include "platform/host/process_audit.h"
@@ -70,6 +72,17 @@ Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   }
   command.input.insert(0, text);
   return {};
+}
+
+// Returns a script that provides the files to another one. printf is part of the shell, so no other user sees
+// its arguments.
+std::string with_files(const Files& files, const std::string& script) {
+  if (files.empty()) return script;
+  auto text = fmt::format("umask 077\nmkdir {0} || exit\ntrap 'rm -rf {0}' EXIT\n",
+                          files.begin()->first.parent_path().string());
+  for (const auto& [file, content] : files)
+    text += fmt::format("printf %s {} >{} || exit\n", base::shell_word(content), file.string());
+  return text + "(\n" + script + "\n)\n";
 }
 
 // Returns an IDENTITY of rights.sh; empty if the context has no user.
@@ -435,12 +448,14 @@ Result<void> HostExecutor::record_context(const base::ProcessId& id) {
 }
 
 Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
-                                                   const base::Command& command) {
+                                                   const base::Command& command,
+                                                   const Files& files) {
   const auto identity = context.attribute("user").empty() ? identity_ : identity_of(context);
   context.attributes.clear();
   auto argv = command.argv;
   if (!command.input_file.empty()) argv.front() = "/proc/self/fd/4";
-  auto command_options = with_input(start_script(context, argv, Output::inherited));
+  auto command_options =
+      with_input(with_files(files, start_script(context, argv, Output::inherited)));
   command_options.timeout = command.timeout;
   const auto response =
       TRY(run_script({"run", identity, command.input_file.string()}, command_options));
@@ -782,6 +797,28 @@ Result<void> HostExecutor::write_file(const plan::fs::path& file,
 
 Result<void> HostExecutor::remove_file(const plan::fs::path& file) {
   return execute_script({"remove", file.string()});
+}
+
+Result<base::CommandResult> HostExecutor::run_with_files(const base::Command& command,
+                                                         const Files& files) {
+  return run_with(TRY(context()), command, files);
+}
+
+Result<void> HostExecutor::change_files(FileOperation operation,
+                                        const Files& files,
+                                        const std::string& change) {
+  std::vector<HostFile> on_host;
+  for (const auto& [file, text] : files)
+    on_host.push_back({file, text, copy_of(node_, change, file)});
+  const auto running = TRY(facts()).running;
+  const auto call = call_to_change(operation, on_host, node_, running ? running->id.pid : 0);
+  return execute_script(call.verb, call.options);
+}
+
+Result<void> HostExecutor::reload_when_routes_close(const base::ProcessId& server,
+                                                    const std::set<int>& ports) {
+  const auto reload = fmt::format("kill -s HUP {}", server.pid);
+  return execute_script(call_to_follow(node_, server.pid, ports, {"sh", "-c", reload}).verb);
 }
 
 Error host_error(const std::string& host,

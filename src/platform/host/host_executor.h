@@ -24,6 +24,7 @@
 //   DIR/server                                            without a unit: "PID START RELEASE"
 //   DIR/start.sh, server.log                              for plain processes
 //   DIR/job.sh, job.log, job.failed, lock, silent         see restart.sh
+//   DIR/config, follows                                   see files.sh
 //   DIR/temporary                                         PID, start time and name of a temporary node
 //
 // A systemd unit runs its own program with its own arguments, see unit_program.h. It also has:
@@ -73,6 +74,13 @@ class HostExecutor final : public Executor {
                                 const std::string& text,
                                 bool secret) override;
   base::Result<void> remove_file(const plan::fs::path& file) override;
+  base::Result<base::CommandResult> run_with_files(const base::Command& command,
+                                                   const Files& files) override;
+  base::Result<void> change_files(FileOperation operation,
+                                  const Files& files,
+                                  const std::string& change) override;
+  base::Result<void> reload_when_routes_close(const base::ProcessId& server,
+                                              const std::set<int>& ports) override;
 
   RecordStore* records() override { return records_.get(); }
 
@@ -108,7 +116,9 @@ class HostExecutor final : public Executor {
   base::Result<findings::Findings> audit_unit_and_directory();
   void remember_identity(const HostResponse& response);
   base::Result<std::string> login();
-  base::Result<base::CommandResult> run_with(ServerContext context, const base::Command& command);
+  base::Result<base::CommandResult> run_with(ServerContext context,
+                                             const base::Command& command,
+                                             const Files& files = {});
   base::Result<ServerContext> context_of(const base::ProcessId& id);
   base::Result<ServerContext> new_context();  // of a server without a predecessor
   base::Result<ServerContext> next_context();

@@ -1,4 +1,4 @@
-# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, sudo.sh, rights.sh, program.sh and restart.sh.
+# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, sudo.sh, rights.sh, program.sh, restart.sh and files.sh.
 # It is passed with each call as an argument of `sh -c`, so nothing needs to be installed on the host, and read-only verbs write nothing there.
 # stdin belongs to the verb.
 #
@@ -619,6 +619,10 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     by=$root
     ! is_writable "${1%/*}/" || [ -n "$3" ] || by=
     put "$by" "$1" "$2" "${3:-$own_user}" ;;
+  change-files) # see change_files
+    change_files "$@" ;;
+  follow) # see follow
+    follow "$@" ;;
   prepare) # DIR DATA USER GROUP: for a server of that user, which is natsctl's own if it is empty
     if [ -z "$root" ] && [ "${3:-$own_user}" = "$own_user" ]; then
       chmod 700 "$1"

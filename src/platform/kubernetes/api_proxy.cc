@@ -91,8 +91,8 @@ Result<ApiProxy::Location> ApiProxy::location() {
   return found;
 }
 
-// Each request has its own connection, because a lease may be renewed in the middle of another one.
-// kubectl keeps its connection to the API server.
+// No two requests share a connection, because a lease may be renewed in the middle of another one. kubectl
+// keeps its connection to the API server. Without kubectl, reads keep one, since a handshake costs more than they do.
 Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
   const auto where = TRY(location());
   request.path.insert(0, where.prefix);
@@ -108,7 +108,16 @@ Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
     server.tls.emplace().ca = kServiceAccount / "ca.crt";
     request.headers["Authorization"] = "Bearer " + std::string(base::trim(*token));
   }
-  return net::HttpClient(std::move(server)).request(request);
+  if (!server.tls || request.method != "GET")
+    return net::HttpClient(std::move(server)).request(request);
+  std::unique_lock lock(mutex_);
+  auto client =
+      idle_client_ ? std::move(idle_client_) : std::make_unique<net::HttpClient>(std::move(server));
+  lock.unlock();
+  auto response = client->request(request);
+  lock.lock();
+  if (response.failure == net::HttpResponse::Failure::none) idle_client_ = std::move(client);
+  return response;
 }
 
 Result<net::HttpResponse> ApiProxy::request(const net::HttpRequest& request) {

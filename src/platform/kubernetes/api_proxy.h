@@ -60,6 +60,7 @@ class ApiProxy {
   net::TunnelProcess process_;
   std::mutex mutex_;  // protects all that follows
   std::optional<Location> location_;
+  std::unique_ptr<net::HttpClient> idle_client_;
   std::map<std::string, Read> reads_;  // by path, without the query
 };
 

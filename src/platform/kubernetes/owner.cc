@@ -96,9 +96,8 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
   Removal removal{
       .request = fmt::format("lower the replicas of StatefulSet {} to {}", set.name, ordinal),
       .has_begun = set.replicas <= ordinal};
-  if (ordinal < set.replicas - 1)
-    removal.obstacle = fmt::format(
-        "A StatefulSet loses its highest Pod first, which is {}-{}.", set.name, set.replicas - 1);
+  for (int higher = ordinal + 1; higher < set.replicas; ++higher)
+    removal.along.push_back(fmt::format("{}-{}", set.name, higher));
   const auto& spec = set.object["spec"];
   std::vector<std::string> claims;
   for (const auto& claim : spec["volumeClaimTemplates"].items())
@@ -106,8 +105,10 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
   if (!claims.empty() &&
       spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"].text() != "Delete") {
     removal.remains = fmt::format(
-        "Its volume remains. Delete it before you raise the count again:\n  kubectl delete pvc -n "
+        "The volume of {} remains. Delete it before you raise the count again:\n  kubectl delete "
+        "pvc -n "
         "{} {}",
+        pod,
         base::shell_word(set.object["metadata"]["namespace"].text()),
         base::shell_line(claims));
   }

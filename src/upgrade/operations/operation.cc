@@ -10,7 +10,7 @@ namespace upgrade {
 
 const Operation& operation_for(const std::string& playbook) {
   static const std::vector<Operation> table = {
-      rolling_change(), repair_operation(), replace_operation()};
+      rolling_change(), reload_operation(), repair_operation(), replace_operation()};
   const auto row = std::ranges::find(table, playbook, &Operation::playbook);
   return row == table.end() ? table.front() : *row;
 }

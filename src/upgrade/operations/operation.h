@@ -32,16 +32,23 @@ struct Operation {
   base::Result<void> (*prepare_plan)(plan::Plan&, const PlanSource&) = nullptr;
   // Also for a resumed run.
   void (*prepare_session)(Session&) = nullptr;
-  base::Result<void> (*prepare_playbook)(playbook::Playbook&, const PlanSource&) = nullptr;
+  base::Result<void> (*prepare_playbook)(playbook::Playbook&, const Session&) = nullptr;
   // Brings back servers whose absence the checks would refuse. Returns like `settle`.
   int (*heal)(Session&, const playbook::Playbook&, bool yes) = nullptr;
   // Lets the cluster recover from the last step of an unfinished run, before the checks see it. Returns 0
   // to go on, otherwise the exit code.
   int (*settle)(Session&, const run::RunRecord&, bool yes, const RunOptions&) = nullptr;
+  // Adds to the view what decides about the steps, and to the review what the screen needs.
+  void (*examine)(const Session&, Review&, plan::ClusterView&) = nullptr;
   // Fails if the options name something that the cluster does not have.
   base::Result<void> (*verify_names)(const Session&, const Review&) = nullptr;
   // Returns the only line to print if there is nothing to do; otherwise nothing.
   std::optional<std::string> (*describe_idle)(const Review&) = nullptr;
+  // Changes the options so that another run can do what a failed one could not. Returns what it will do
+  // differently; empty: there is no such run.
+  std::string (*adapt)(PlanSource&, const run::RunState&) = nullptr;
+  // Returns the options of a run that undoes an earlier one. Null: a run is rolled back by its own steps.
+  base::Result<PlanSource> (*undo)(const run::RunState&) = nullptr;
 
   // These are required.
 
@@ -57,6 +64,7 @@ const Operation& operation_for(const std::string& playbook);
 const Operation& operation_for(const Review& review);
 
 Operation rolling_change();
+Operation reload_operation();
 Operation repair_operation();
 Operation replace_operation();
 

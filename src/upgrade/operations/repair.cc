@@ -36,8 +36,8 @@ void revoke_accepted_damage(Session& session) {
   session.plan.policy.accept.revoke(cluster::kStreamDamaged.id);
 }
 
-base::Result<void> add_repair_arguments(playbook::Playbook& playbook, const PlanSource& source) {
-  playbook::add_arguments(playbook, source.repair);
+base::Result<void> add_repair_arguments(playbook::Playbook& playbook, const Session& session) {
+  playbook::add_arguments(playbook, session.source.repair);
   return {};
 }
 

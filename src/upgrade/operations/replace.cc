@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // `natsctl replace`: moves the streams and clients of a server away, and removes it.
+#include "base/contains.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/jetstream_checks.h"
@@ -26,10 +27,7 @@ base::Error misuse(std::string what) {
 }
 
 // If the server is not found, an earlier attempt may have stopped it.
-base::Result<void> exclude_leaving_server(plan::Plan& plan, const PlanSource& source) {
-  const auto& [name, successor] = source.replacement;
-  if (name == successor && !name.empty())
-    return misuse("--with: the successor needs a name of its own");
+base::Result<void> exclude_server(plan::Plan& plan, const std::string& name) {
   const auto node = std::ranges::find(plan.nodes, name, &plan::Node::name);
   if (node == plan.nodes.end()) return {};
   if (plan.nodes.size() == 1)
@@ -44,12 +42,25 @@ base::Result<void> exclude_leaving_server(plan::Plan& plan, const PlanSource& so
   return {};
 }
 
+base::Result<void> exclude_leaving_servers(plan::Plan& plan, const PlanSource& source) {
+  const auto& names = source.replacement;
+  if (base::contains(names.all(), names.successor))
+    return misuse("--with: the successor needs a name of its own");
+  if (!names.ahead.empty() &&
+      !platform::traits_of(plan.nodes.front().executor).starts_from_template)
+    return misuse("only Pods can leave together; replace one server after the other");
+  for (const auto& name : names.all())
+    TRY(exclude_server(plan, name));
+  return {};
+}
+
 void control_excluded_nodes(Session& session) {
   for (const auto& node : session.plan.excluded_nodes)
     session.executors[node.name] = platform::make_executor(node);
 }
 
-base::Result<void> name_servers(playbook::Playbook& playbook, const PlanSource& source) {
+base::Result<void> name_servers(playbook::Playbook& playbook, const Session& session) {
+  const auto& source = session.source;
   if (!source.replacement)
     return misuse("the playbook replace is that of `natsctl replace SERVER`");
   playbook::add_arguments(playbook, source.replacement);
@@ -73,16 +84,18 @@ int wait_for_last_moves(Session& session, const run::RunRecord&, bool, const Run
 }
 
 base::Result<void> verify_leaving_server(const Session& session, const Review& review) {
-  const auto& name = session.source.replacement.leaving;
-  const auto is_it = [&](const auto& peer) { return peer.is_named(name); };
-  if (review.predecessor || review.plan.find(name) != nullptr ||
-      std::ranges::any_of(cluster::peers_outside_of(review.now), is_it))
-    return {};
+  auto names = session.source.replacement.all();
+  std::erase_if(names, [&](const std::string& name) {
+    const auto is_it = [&](const auto& peer) { return peer.is_named(name); };
+    return review.plan.find(name) != nullptr ||
+           std::ranges::any_of(cluster::peers_outside_of(review.now), is_it);
+  });
+  if (review.predecessor || names.empty()) return {};
   std::vector<std::string> members;
   for (const auto& node : review.plan.nodes)
     members.push_back(node.name);
-  return misuse(
-      fmt::format("the cluster has no server {}; it has {}", name, base::join(members, ", ")));
+  return misuse(fmt::format(
+      "the cluster has no server {}; it has {}", names.front(), base::join(members, ", ")));
 }
 
 std::string screen_of_replacement(const Session& session, const Review& review) {
@@ -95,31 +108,32 @@ std::string screen_of_replacement(const Session& session, const Review& review) 
 }
 
 std::string question_of_replacement(const Review& review) {
-  const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
-  return successor.empty() ? "Remove " + leaving + " from " + name_of_cluster(review.plan)
-                           : "Replace " + leaving + " with " + successor;
+  const auto servers = playbook::replacement_of(review.preview.steps);
+  return servers.successor.empty()
+             ? "Remove " + servers.names() + " from " + name_of_cluster(review.plan)
+             : "Replace " + servers.names() + " with " + servers.successor;
 }
 
 std::string result_of_replacement(const Review& review) {
-  const auto [leaving, successor] = playbook::replacement_of(review.preview.steps);
-  return leaving + (successor.empty() ? " has left the cluster" : " is replaced by " + successor);
+  const auto servers = playbook::replacement_of(review.preview.steps);
+  if (!servers.successor.empty()) return servers.names() + " is replaced by " + servers.successor;
+  return servers.names() + (servers.ahead.empty() ? " has" : " have") + " left the cluster";
 }
 
 }  // namespace
 
 Operation replace_operation() {
-  return {
-      .playbook = playbook::kReplace,
-      .other_run = Operation::OtherRun::refuses,
-      .departing = [](const PlanSource& source) { return std::vector{source.replacement.leaving}; },
-      .prepare_plan = exclude_leaving_server,
-      .prepare_session = control_excluded_nodes,
-      .prepare_playbook = name_servers,
-      .settle = wait_for_last_moves,
-      .verify_names = verify_leaving_server,
-      .screen = screen_of_replacement,
-      .question = question_of_replacement,
-      .result = result_of_replacement};
+  return {.playbook = playbook::kReplace,
+          .other_run = Operation::OtherRun::refuses,
+          .departing = [](const PlanSource& source) { return source.replacement.all(); },
+          .prepare_plan = exclude_leaving_servers,
+          .prepare_session = control_excluded_nodes,
+          .prepare_playbook = name_servers,
+          .settle = wait_for_last_moves,
+          .verify_names = verify_leaving_server,
+          .screen = screen_of_replacement,
+          .question = question_of_replacement,
+          .result = result_of_replacement};
 }
 
 }  // namespace upgrade

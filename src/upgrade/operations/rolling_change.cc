@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An upgrade, a downgrade, a restart, a rollout of configs or the maintenance of hosts: each member has a
+// An upgrade, a downgrade, a restart or the maintenance of hosts: each member has a
 // turn.
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
@@ -19,8 +19,8 @@ namespace upgrade {
 
 namespace {
 
-base::Result<void> add_maintenance_steps(playbook::Playbook& playbook, const PlanSource& source) {
-  if (playbook::add_maintenance(playbook, source.maintenance)) return {};
+base::Result<void> add_maintenance_steps(playbook::Playbook& playbook, const Session& session) {
+  if (playbook::add_maintenance(playbook, session.source.maintenance)) return {};
   return base::Error(
       base::ErrorCode::invalid,
       "--run, --run-local and --reboot need a playbook that restarts every server, and " +

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "checks/config_checks.h"
+#include "checks/running_node.h"
+#include "net/dialer.h"
+#include "net/port_check.h"
+#include "platform/platform.h"
+#include "playbook/reload.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+// A server accepts one login for routes. So a server with a new password cannot talk to one with the old.
+// Source: nats-server issue 3490.
+namespace checks {
+
+namespace {
+
+const findings::Kind kRouteLoginRejected(
+    {.id = "route-login-rejected",
+     .severity = findings::Severity::error,
+     .why = "After its restart, the server could not join the cluster.",
+     .explanation = "If a config may have been edited, natsctl tries its route password at another "
+                    "member. For routes with TLS, "
+                    "it uses the server's certificate. That member's log shows the attempt.\n\n"
+                    "A new route password cannot be rolled. `natsctl reload` loads it on all "
+                    "servers at once, which works only if "
+                    "no other part of the change needs a restart."});
+
+const findings::Kind kRouteLoginsDiffer(
+    {.id = "route-logins-differ",
+     .severity = findings::Severity::risk,
+     .why = "Servers would reject each other after the reload.",
+     .explanation =
+         "The route password is in cluster.authorization, and again in each URL of cluster.routes. "
+         "Change it in all these places, on all servers of the cluster."});
+
+bool are_same_logins(const std::vector<nats::Url>& some, const std::vector<nats::Url>& others) {
+  return std::ranges::equal(some, others, [](const nats::Url& one, const nats::Url& other) {
+    return one.user == other.user && one.password == other.password;
+  });
+}
+
+// Returns nothing if routes have TLS, and the files cannot be read.
+std::optional<std::string> route_identity(platform::Executor& executor,
+                                          const config::ServerConfig& config) {
+  const auto tls = config.tls(config::Listener::cluster);
+  if (!tls) return "";
+  if (tls->certificates.empty() || tls->key_file.empty()) return std::nullopt;
+  const auto certificate = config::read_next_file(executor, config, tls->certificates.front());
+  const auto key = config::read_next_file(executor, config, tls->key_file);
+  return certificate && key ? std::optional(*certificate + "\n" + *key) : std::nullopt;
+}
+
+// The password travels only where no other host can read it.
+std::optional<bool> is_accepted_by(const plan::Node& peer,
+                                   const nats::Url& login,
+                                   const std::string& identity) {
+  constexpr auto kTimeout = std::chrono::seconds(2);
+  const auto address = net::qualified(peer.route, peer.executor);
+  const auto traits = platform::traits_of(peer.executor);
+  const bool is_here = !traits.is_behind_ssh && !traits.has_ephemeral_address;
+  const auto socket = is_here ? net::dial(address, kTimeout) : net::dial_through_tunnel(address);
+  return socket ? net::accepts_route_login(*socket, login, identity, kTimeout) : std::nullopt;
+}
+
+findings::Findings check_rolled_login(const RunningNode& running) {
+  const bool may_have_login =
+      !running.config.route_logins().empty() || !running.config.new_files().empty();
+  if (!may_have_login || !running.pending_edit() ||
+      changes_route_login(running.input.plan, running.node, running.executor, running.config) !=
+          true)
+    return {};
+  return {kRouteLoginRejected.at(
+      running.node.name,
+      "The other servers do not have the route password of its config.",
+      "Restore that password. Then change only the password, with `natsctl reload`.")};
+}
+
+findings::Findings compare_route_logins(const Input& input) {
+  findings::Findings found;
+  std::map<std::string, std::vector<nats::Url>> first_logins;  // by cluster
+  for (const auto* node : input.nodes) {
+    const auto& config = input.configs.at(node->name);
+    if (!config) continue;
+    const auto logins = config->route_logins();
+    const auto& first =
+        first_logins.try_emplace(input.plan.cluster_of(*node), logins).first->second;
+    if (logins.size() > 1 || !are_same_logins(first, logins)) {
+      found.push_back(kRouteLoginsDiffer.at(
+          node->name,
+          logins.size() > 1
+              ? "Its config has several route passwords."
+              : "Its config has another route password than that of the first server.",
+          "Use one password in cluster.authorization and in all URLs."));
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+std::optional<bool> changes_route_login(const plan::Plan& plan,
+                                        const plan::Node& node,
+                                        platform::Executor& executor,
+                                        const config::ServerConfig& config) {
+  const auto peers = plan.nodes_of_cluster(plan.cluster_of(node));
+  const auto peer = std::ranges::find_if(
+      peers, [&](const auto* other) { return other->name != node.name && other->route; });
+  if (peer == peers.end()) return false;
+  const auto logins = config.route_logins();
+  std::optional<bool> differs_from_files;
+  if (!config.new_files().empty()) {
+    if (const auto present = config::read_server_config(node))
+      differs_from_files =
+          !present->route_logins().empty() && !are_same_logins(present->route_logins(), logins);
+  }
+  if (differs_from_files == true || logins.empty()) return differs_from_files.value_or(false);
+  // The server may not have loaded the present files either.
+  const auto identity = route_identity(executor, config);
+  const auto is_accepted =
+      identity ? is_accepted_by(**peer, logins.front(), *identity) : std::nullopt;
+  return is_accepted ? std::optional(!*is_accepted) : differs_from_files;
+}
+
+findings::Findings check_route_logins(const Input& input) {
+  return playbook::reloads_together(input.steps) ? compare_route_logins(input)
+                                                 : check_running_nodes(input, check_rolled_login);
+}
+
+}  // namespace checks

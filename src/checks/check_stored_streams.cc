@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/text.h"
+#include "checks/config_checks.h"
+#include "checks/running_node.h"
+#include "checks/stream_plan.h"
+#include "config/store_key.h"
+#include "nats/version.h"
+#include "platform/platform.h"
+
+#include <fmt/core.h>
+
+// The edits of a config after which a server deletes its streams, or can no longer read them.
+namespace checks {
+
+namespace {
+
+const findings::Kind kStreamsOrphaned(
+    {.id = "streams-orphaned",
+     .severity = findings::Severity::error,
+     .why = "This change destroys data.",
+     .explanation = "In a cluster, the meta group says which streams exist. A server that joins "
+                    "one deletes its own streams "
+                    "as orphans. A server that leaves one no longer loads its replicated streams, "
+                    "and the others lose a replica.\n\n"
+                    "To turn a single server into a cluster, back its streams up, start the "
+                    "cluster with empty stores, and "
+                    "restore them there. To take a server out of a cluster, use `natsctl replace`.",
+     .source = "nats-server issue 6838"});
+
+const findings::Kind kStoreLocked(
+    {.id = "store-locked",
+     .severity = findings::Severity::error,
+     .why = "The server could not read its encrypted store, and would stay down or lose data.",
+     .explanation =
+         "natsctl tries the keys of an edited config on the key files in the server's store.\n\n"
+         "With prev_key, a server converts its streams to the new key, but not its consumers and "
+         "not its Raft logs. It then "
+         "starts with neither key, or without its consumers. This was seen with releases from "
+         "2.10.27 to 2.15.1. "
+         "To change the key in a cluster, give each server a new, empty store_dir together with "
+         "the new key. It then copies "
+         "its streams from the others.",
+     .source = "nats-server server/filestore.go, recoverAEK and consumerFileStore.convertCipher"});
+
+const findings::Kind kStoreKeyUnverified(
+    {.id = "store-key-unverified",
+     .severity = findings::Severity::risk,
+     .why = "With another key, the server cannot read its encrypted store.",
+     .explanation = "The config was edited, and natsctl cannot show that jetstream.key is "
+                    "unchanged. A server with another "
+                    "key does not start. It needs the old key as prev_key, and even that has "
+                    "limits; see store-locked."});
+
+struct StoredAssets {
+  std::size_t streams = 0;
+  std::size_t consumers = 0;
+};
+
+StoredAssets assets_of(const cluster::Sample& sample) {
+  StoredAssets assets;
+  if (!sample.jetstream) return assets;
+  for (const auto& account : sample.jetstream->jsz.account_details) {
+    for (const auto& stream : account.stream_detail) {
+      ++assets.streams;
+      assets.consumers += stream.consumer_detail.size();
+    }
+  }
+  return assets;
+}
+
+findings::Findings check_membership(const RunningNode& running) {
+  const auto streams = assets_of(running.sample).streams;
+  const bool is_member = running.varz.cluster.cluster_port > 0;
+  if (streams == 0 || is_member == (running.config.address(config::Listener::cluster).port != 0))
+    return {};
+  const auto count = base::count_of(streams, "stream");
+  if (is_member) {
+    return {kStreamsOrphaned.at(
+        running.node.name,
+        fmt::format("Its config has no cluster any more, so it would lose its {}.", count),
+        "Restore the cluster block. `natsctl replace` takes a server out of a cluster.")};
+  }
+  return {kStreamsOrphaned.at(
+      running.node.name,
+      fmt::format("Its config joins a cluster, so it would delete its {}.", count),
+      "Remove the cluster block. Back the streams up, and restore them in a new cluster.")};
+}
+
+findings::Findings check_previous_key(const RunningNode& running) {
+  const auto& node = running.node.name;
+  if (running.varz.cluster.cluster_port == 0 && assets_of(running.sample).consumers == 0) return {};
+  const auto& version = running.input.plan.release.version;
+  const auto* remedy = "Restore the key. `natsctl explain store-locked` says how to change it.";
+  if (const auto parsed = nats::Version::parse(version);
+      parsed && *parsed > nats::Version{2, 15, 1}) {
+    return {kStoreKeyUnverified.at(node,
+                                   fmt::format("Only prev_key opens its store, and natsctl does "
+                                               "not know whether {} converts all of it.",
+                                               version),
+                                   remedy)};
+  }
+  return {kStoreLocked.at(
+      node,
+      fmt::format("Only prev_key opens its store, and {} does not convert consumers and Raft logs.",
+                  version),
+      remedy)};
+}
+
+findings::Findings check_store_key(const RunningNode& running) {
+  using config::StoreAccess;
+  const auto& node = running.node;
+  if (running.config.jetstream().key.empty() || !running.pending_edit()) return {};
+  const auto access =
+      config::find_store_access(running.executor, node, running.sample, running.config);
+  // In a Pod without a shell, every file seems to be missing.
+  const bool is_unknown = !access || (*access == StoreAccess::unencrypted &&
+                                      platform::traits_of(node.executor).starts_from_template);
+  if (is_unknown) {
+    if (!is_restarted(running.input, node.name)) return {};
+    return {kStoreKeyUnverified.at(
+        node.name,
+        "Its config was edited, and natsctl cannot try the key on its store.",
+        "Make sure that jetstream.key is unchanged. A new one needs the old one as prev_key.")};
+  }
+  if (*access == StoreAccess::previous_key) return check_previous_key(running);
+  if (*access != StoreAccess::none) return {};
+  return {
+      kStoreLocked.at(node.name,
+                      "Neither key nor prev_key of its config opens its store.",
+                      "Restore the key. `natsctl explain store-locked` says how to change it.")};
+}
+
+}  // namespace
+
+findings::Findings check_stored_streams(const Input& input) {
+  return check_running_nodes(input, [](const RunningNode& running) {
+    auto found = check_membership(running);
+    findings::append(found, check_store_key(running));
+    return found;
+  });
+}
+
+}  // namespace checks

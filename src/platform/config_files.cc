@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/config_files.h"
+
+#include "base/text.h"
+
+namespace platform {
+
+plan::fs::path copy_of(const plan::Node& node,
+                       const std::string& change,
+                       const plan::fs::path& file) {
+  return node.executor.dir / "config" / change / base::url_encode(file.string());
+}
+
+}  // namespace platform

@@ -1,0 +1,104 @@
+# Functions that change the config of a server (platform/config_files.h). They precede host_script.sh, whose helpers they use.
+
+# STORE OPERATION TRUST SERVER FILE...: a script of its own, because it may need sudo. stdin has a line "HOW CHANGE COPY BASE64" for each
+# file, and then the line "end". TRUST is "all", "paths" if the server has not chosen these paths, or "none". SERVER is USER:GROUP.
+#
+# Others may control the directories. So the script enters each one, judges where it has arrived, and follows no link from there. New
+# files are prepared in STORE, which only natsctl's user can enter.
+change_script='set -u
+  store=$1 operation=$2 trust=$3 server=$4
+  shift 4
+  refuse() { echo "$*" >&2; exit 3; }
+  enter() {
+    cd -P "${1%/*}/" 2>/dev/null || refuse "${1%/*} does not exist, or cannot be entered"
+    name=./${1##*/} here=$(pwd -P)
+    [ ! -L "$name" ] && { [ -f "$name" ] || [ ! -e "$name" ]; } || refuse "$1 is not a regular file"
+    [ -w . ] && { [ ! -e "$name" ] || [ -O "$name" ] || [ "$(id -u)" = 0 ]; } || refuse "$1: Permission denied"
+    [ ! -e "$name" ] || [ "$(id -u)" = 0 ] || id -G | grep -qw "$(stat -c %g "$name")" ||
+      refuse "$1 belongs to the group $(stat -c %G "$name"), which only root or a member can keep; see chgrp"
+    [ "$trust" = all ] || { [ "$trust" = paths ] && [ "${here%/}" = "${1%/*}" ]; } && return
+    [ "$trust" = none ] || refuse "the path of $1 has a symbolic link that others control"
+    stat -c %u . "$name" 2>/dev/null | grep -qx "${server%:*}" ||
+      refuse "$1 does not belong to the user of the server, and no systemd unit names that config with -c"
+  }
+  for file; do enter "$file"; done
+  [ "$operation" != try ] || exit 0
+  umask 077
+  trap "" HUP PIPE
+  work=$store/work
+  rm -rf "$work" && mkdir -p "$work" && cat >"$work/input" && [ "$(tail -n 1 "$work/input")" = end ] || exit 1
+  trap "rm -rf \"\$work\"" EXIT
+  number=0
+  for file; do
+    sed -n "$((number += 1))p" "$work/input" >"$work/line"
+    change=$(cut -d" " -f2 "$work/line") copy=$(cut -d" " -f3 "$work/line") new=$work/new
+    cut -d" " -f4 "$work/line" | base64 -d >"$work/text" && rm -f "$new" || exit 1
+    if [ "$operation" = keep ] && [ "$(cat "$store/last" 2>/dev/null)" != "$change" ]; then
+      for old in "$store"/*/; do
+        case $old in "$work/" | "$store/$(cat "$store/last" 2>/dev/null)/") ;; *) rm -rf "$old" ;; esac
+      done
+      mkdir "$store/$change" && echo "$change" >"$store/last" || exit 1
+    fi
+    enter "$file"
+    if [ -e "$name" ]; then
+      cp -a "$name" "$new" && [ -f "$new" ] && [ ! -L "$new" ] || exit 1
+      [ "$(sha256sum <"$new")" != "$(sha256sum <"$work/text")" ] || continue
+      [ "$operation" != keep ] || { sync "$new" && mv -f "$new" "$store/$change/$copy"; } || exit 1
+    else
+      : >"$new" && { [ "$(id -u)" != 0 ] || chown "$server" "$new"; } || exit 1
+    fi
+    [ "$operation" = replace ] || continue
+    if [ "$(cut -d" " -f1 "$work/line")" = write ]; then
+      cat "$work/text" >"$name" || exit 1
+      continue
+    fi
+    mode=$(stat -c %a "$new") && chmod u+w "$new" && cat "$work/text" >"$new" && chmod "$mode" "$new" &&
+      mv -fT "$new" "$name.natsctl" && sync "$name.natsctl" && mv -fT "$name.natsctl" "$name" || { rm -f "$name.natsctl"; exit 1; }
+  done'
+
+# DIR PID UNIT CONFIG OPERATION FILE...: CONFIG is empty for a container, whose engine has named the files.
+change_files() {
+  dir=$1 config=$4 operation=$5 trust=none
+  find_identity "$1" "$2" "$3"
+  server=${identity:-$own_user:$own_group::}
+  server=${server%:*:*}
+  [ -z "$3" ] || case "$(property ExecStart "$3") " in *" -c"[\ =]"$config "* | *"-config"[\ =]"$config "*) trust=paths ;; esac
+  case ${server%:*} in 0 | "$own_user") trust=all ;; esac
+  [ -n "$config" ] || trust=paths
+  shift 5
+  for file; do
+    shift
+    # A container may have changed a link with the user ID of root.
+    [ -z "$config" ] || find_writers "${file%/*}/" || { at=$($root readlink -m "${file%/*}/") && file=${at%/}/${file##*/}; }
+    set -- "$@" "$file"
+  done
+  [ "$operation" = try ] || make_directory "$root" "$dir" || exit 1
+  $root sh -c "$change_script" natsctl "$dir/config" "$operation" "$trust" "$server" "$@"
+}
+
+# PID PORTS -> the inodes of the connections to and from these ports in the network of the process
+list_routes='cat "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2>/dev/null | awk -v ports="$2" "
+  \$4 == \"01\" && (index(ports, substr(\$2, length(\$2) - 4)) || index(ports, substr(\$3, length(\$3) - 4))) { print \$10 }"'
+
+# PID PORTS MARK ROUTES COMMAND...: waits two seconds after a route has closed, since natsctl removes MARK if it is still there.
+follow_script='for _ in $(seq 120); do
+    sleep 0.5
+    [ -e "$3" ] && [ -e "/proc/$1" ] || break
+    echo "$4" | grep -qvxF -e "$('$list_routes')" || continue
+    sleep 2
+    [ ! -e "$3" ] || (shift 4 && "$@")
+    break
+  done
+  rm -f "$3"'
+
+follow() { # DIR PID PORTS COMMAND...
+  mark=$1/follows pid=$2 ports=$3
+  $root rm -f "$mark"
+  routes=$([ -z "$ports" ] || sh -c "$list_routes" sh "$pid" "$ports")
+  [ -n "$routes" ] || return 0
+  shift 3
+  put "$root" "$mark" 644 </dev/null
+  leave_session
+  # shellcheck disable=SC2016
+  $outside sh -c 'cd / && setsid "$@" </dev/null >/dev/null 2>&1 &' sh sh -c "$follow_script" natsctl-follow "$pid" "$ports" "$mark" "$routes" "$@"
+}

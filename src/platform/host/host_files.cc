@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/host/host_files.h"
+
+#include "base/base64.h"
+
+#include <fmt/format.h>
+
+namespace platform {
+
+HostCall call_to_change(FileOperation operation,
+                        const std::vector<HostFile>& files,
+                        const plan::Node& node,
+                        int pid) {
+  constexpr const char* kOperations[] = {"try", "keep", "replace"};
+  const auto& spec = node.executor;
+  HostCall call{{"change-files",
+                 spec.dir.string(),
+                 pid == 0 ? "" : std::to_string(pid),
+                 spec.is_container() ? "" : spec.service,
+                 spec.is_container() ? "" : node.config.string(),
+                 kOperations[static_cast<int>(operation)]}};
+  for (const auto& file : files) {
+    call.verb.push_back(file.path.string());
+    call.options.input += fmt::format("{} {} {} {}\n",
+                                      file.is_written_in_place ? "write" : "rename",
+                                      file.copy.parent_path().filename().string(),
+                                      file.copy.filename().string(),
+                                      base::to_base64(file.text));
+  }
+  call.options.input += "end\n";
+  return call;
+}
+
+HostCall call_to_follow(const plan::Node& node,
+                        int pid,
+                        const std::set<int>& ports,
+                        const std::vector<std::string>& command) {
+  std::string in_hex;  // as in /proc/net/tcp
+  for (const int port : ports)
+    in_hex += fmt::format(":{:04X}", port);
+  HostCall call{{"follow", node.executor.dir.string(), std::to_string(pid), in_hex}};
+  call.verb.insert(call.verb.end(), command.begin(), command.end());
+  return call;
+}
+
+}  // namespace platform
