@@ -123,7 +123,7 @@ class CertificateCheck {
       return {};
     return fmt::format("is signed by another authority than the present one, or lacks its chain{}",
                        listener == Listener::clients
-                           ? ". natsctl was not told which authorities the clients trust"
+                           ? ". If clients trust it, pass their authorities with --tlsca"
                            : "");
   }
 

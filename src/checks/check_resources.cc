@@ -26,7 +26,7 @@ findings::Findings check_resources(const Input& input) {
   const bool has_clients = std::ranges::any_of(
       input.now.nodes, [](const auto& node) { return cluster::client_count(node.second) > 0; });
   const auto release = nats::Version::parse(input.plan.release.version);
-  return check_running_nodes(input, [&](const RunningNode& running) {
+  auto found = check_running_nodes(input, [&](const RunningNode& running) {
     // Without streams and clients, it needs no more resources than it has.
     if (!running.host.running || (!cluster::has_jetstream(running.sample) && !has_clients))
       return findings::Findings();
@@ -41,6 +41,12 @@ findings::Findings check_resources(const Input& input) {
                                   .release_bytes = bytes_to_stage(running),
                                   .release = release ? std::optional(*release) : std::nullopt});
   });
+  // A reload needs no resources, but its config must still fit the store.
+  std::erase_if(found, [&](const findings::Finding& finding) {
+    return input.occasion == Occasion::before_reload && finding.id != "storage-limit" &&
+           finding.id != "encryption-key-missing";
+  });
+  return found;
 }
 
 }  // namespace checks

@@ -74,7 +74,7 @@ const std::vector<Check>& check_table() {
        {before_run, before_reload, before_node, before_rollback}},
       {check_new_files, live_cluster, {before_run, before_reload}},
       {check_directories, live_cluster, {before_run, before_reload}},
-      {check_resources, live_cluster, {before_run}},
+      {check_resources, live_cluster, {before_run, before_reload}},
 
       // Hosts
       {check_host_access,

@@ -173,7 +173,8 @@ base::Result<std::string> identify_change(const plan::Plan& plan,
   }
   if (!errors.empty())
     return base::Error(base::ErrorCode::invalid, base::join({errors.begin(), errors.end()}, "\n"));
-  return base::sha256(base::join({digests.begin(), digests.end()}, "\n")).substr(0, kDigits);
+  return (source.restores.empty() ? "" : "undo-") +
+         base::sha256(base::join({digests.begin(), digests.end()}, "\n")).substr(0, kDigits);
 }
 
 base::Result<ServerConfig> read_server_config(const plan::Node& node,

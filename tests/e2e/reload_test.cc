@@ -199,7 +199,11 @@ TEST_CASE("a server that fails with its new config gets the old one back") {
   CHECK(testbed.answers("D"));
   CHECK(testbed.varz("A")["max_pending"].integer() == 99000000);
   CHECK(failed.has("natsctl rollback"));
-  check_succeeded(testbed.natsctl({"rollback", "--yes"}));
+  // A later change does not cost the copies of this one.
+  const auto run = testbed.newest_run().filename().string();
+  servers.edit("new/", "", "debug: false");
+  check_succeeded(servers.reload_new());
+  check_succeeded(testbed.natsctl({"rollback", run, "--yes"}));
   CHECK(servers.all_have("max_pending", 64 << 20));
 }
 

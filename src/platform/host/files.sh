@@ -4,7 +4,7 @@
 # file, and then the line "end". TRUST is "all", "paths" if the server has not chosen these paths, or "none". SERVER is USER:GROUP.
 #
 # Others may control the directories. So the script enters each one, judges where it has arrived, and follows no link from there. New
-# files are prepared in STORE, which only natsctl's user can enter.
+# files are prepared in STORE, which only natsctl's user can enter. A change named undo-* deletes no older copies, since it needs them.
 change_script='set -u
   store=$1 operation=$2 trust=$3 server=$4
   shift 4
@@ -35,9 +35,9 @@ change_script='set -u
     cut -d" " -f4 "$work/line" | base64 -d >"$work/text" && rm -f "$new" || exit 1
     if [ "$operation" = keep ] && [ "$(cat "$store/last" 2>/dev/null)" != "$change" ]; then
       for old in "$store"/*/; do
-        case $old in "$work/" | "$store/$(cat "$store/last" 2>/dev/null)/") ;; *) rm -rf "$old" ;; esac
+        case $change:$old in undo-* | *:"$work/" | *:"$store/$(cat "$store/last" 2>/dev/null)/") ;; *) rm -rf "$old" ;; esac
       done
-      mkdir "$store/$change" && echo "$change" >"$store/last" || exit 1
+      rm -rf "${store:?}/$change" && mkdir "$store/$change" && echo "$change" >"$store/last" || exit 1
     fi
     enter "$file"
     if [ -e "$name" ]; then

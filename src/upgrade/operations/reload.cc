@@ -193,6 +193,8 @@ bool is_rollback(const Review& review) {
 
 std::optional<std::string> describe_loaded_configs(const Review& review) {
   if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
+  if (is_rollback(review))
+    return "Nothing to do: the hosts have no other files from before that run.";
   return "Nothing to do: every server has loaded these files.";
 }
 
