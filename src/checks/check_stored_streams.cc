@@ -6,6 +6,7 @@
 #include "config/store_key.h"
 #include "nats/version.h"
 #include "platform/platform.h"
+#include "rules/rule_reader.h"
 
 #include <fmt/core.h>
 
@@ -91,8 +92,9 @@ findings::Findings check_previous_key(const RunningNode& running) {
   if (running.varz.cluster.cluster_port == 0 && assets_of(running.sample).consumers == 0) return {};
   const auto& version = running.input.plan.release.version;
   const auto* remedy = "Restore the key. `natsctl explain store-locked` says how to change it.";
+  // A release that the catalog has not reviewed may convert more.
   if (const auto parsed = nats::Version::parse(version);
-      parsed && *parsed > nats::Version{2, 15, 1}) {
+      parsed && *parsed > rules::built_in_rules().series.back().last) {
     return {kStoreKeyUnverified.at(node,
                                    fmt::format("Only prev_key opens its store, and natsctl does "
                                                "not know whether {} converts all of it.",

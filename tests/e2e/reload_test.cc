@@ -93,8 +93,9 @@ struct SecuredRoutes {
     servers.testbed.up();
   }
 
+  // After rejected logins, the route pool of 2.10.27 stayed incomplete in 2 of 15 trials without natsctl.
   static e2e::TestbedOptions secured(const support::Authority& authority) {
-    auto options = options_for(Release::real("2.10"));
+    auto options = options_for(Release::real("newest"));
     options.cluster = "authorization { user: route, password: first-word }\n" +
                       authority.tls_block(authority.issue("routes", "server"));
     return options;
