@@ -20,6 +20,7 @@
 
 namespace checks {
 
+// NOLINTNEXTLINE(readability-function-size): one row per check
 const std::vector<Check>& check_table() {
   using enum Occasion;
   using enum Needs;
