@@ -214,7 +214,12 @@ Result<void> Runner::execute(const Step& step) {
         step, run_.options.graceful, [&](const auto& stop) { return prepare_change(step, stop); }));
   } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
-    TRY(check_config(step.node));  // a hook may have edited it (I5)
+    // A command may have edited the config (I5). It may also have ended the server, which the
+    // latest sample does not show yet.
+    if (!check_config(step.node)) {
+      run_.context.poller.poll_now(step.node);
+      TRY(check_config(step.node));
+    }
     if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
   }
   TRY(base::check_canceled());
