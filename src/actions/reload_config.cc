@@ -24,13 +24,13 @@
 // an error and keeps its previous config. Source: nats-server server/reload.go
 //
 // A new route password is reloaded on all servers at once. natsctl may die between two signals. So each host
-// is first told to reload its server when that loses a route, which the first reload causes (I27).
+// is first instructed to reload its server when that loses a route, which the first reload causes (I27).
 namespace actions {
 
 const findings::Kind kRestartRequired(
     {.id = "restart-required",
      .severity = findings::Severity::note,
-     .why = "natsctl goes on with restarts, after the checks for them.",
+     .why = "natsctl continues with restarts, after the checks for them.",
      .explanation =
          "Without the previous files, natsctl sees only the changes that monitoring shows. Another "
          "one may need a restart. The server then refuses the reload as a whole, and runs on "
@@ -45,8 +45,8 @@ using Members = std::vector<const plan::Node*>;
 
 constexpr base::nanoseconds kReloadPollInterval = std::chrono::milliseconds(50);
 constexpr base::nanoseconds kReloadTimeout = std::chrono::seconds(5);
-constexpr base::nanoseconds kMeshTimeout =
-    std::chrono::seconds(15);  // routes are tried every second
+// A server retries its routes every second.
+constexpr base::nanoseconds kMeshTimeout = std::chrono::seconds(15);
 
 Members members_of_step(const Context& context) {
   Members members;
@@ -280,7 +280,7 @@ Result<void> load_new_config(Context& context) {
 }
 
 // The recovery of a playbook is for one member, so a step for all of them undoes itself.
-Result<void> reload_or_go_back(Context& context) {
+Result<void> reload_or_roll_back(Context& context) {
   auto loaded = load_new_config(context);
   if (loaded || !context.step.node.empty() || loaded.error().code == ErrorCode::canceled)
     return loaded;
@@ -293,7 +293,7 @@ Result<void> reload_or_go_back(Context& context) {
   if (undone) undone = reload_servers(context);
   if (undone) undone = wait_for_mesh(context);
   error.what += undone ? "\nAll servers have their previous files and their routes again."
-                       : "\nThe way back has failed, too: " + undone.error().what;
+                       : "\nThe rollback has failed, too: " + undone.error().what;
   return error;
 }
 
@@ -345,7 +345,7 @@ Action install_config() {
 
 Action reload_config() {
   return {.name = playbook::kReloadConfig,
-          .apply = reload_or_go_back,
+          .apply = reload_or_roll_back,
           .manual_commands = reload_commands};
 }
 

@@ -91,22 +91,19 @@ const findings::Kind kConfigNotWritable(
      .severity = findings::Severity::error,
      .why = "natsctl cannot put the new files in place.",
      .explanation = "With --config, natsctl replaces regular files on a host, or files that a "
-                    "container mounts. It keeps "
-                    "their owner and mode. A server could name any file as its config, so root "
-                    "replaces only files of the "
-                    "server's user, and those in the directory of a config that a systemd unit "
-                    "names with -c.\n\n"
+                    "container mounts. It keeps their owner and mode. A server could name any file "
+                    "as its config, so root replaces only files of the server's user, and those in "
+                    "the directory of a config that a systemd unit names with -c.\n\n"
                     "On Kubernetes, change the ConfigMap with the tool that owns it."});
 
 const findings::Kind kFileNotUsed(
     {.id = "file-not-used",
      .severity = findings::Severity::risk,
      .why = "natsctl will not copy it, so a part of your change may be missing.",
-     .explanation = "A directory for --config stands for the directory of each server's config. "
-                    "natsctl copies "
-                    "the config, the files that it includes, and its certificates, keys and "
-                    "authorities. They need the same names "
-                    "and subdirectories as on the host."});
+     .explanation =
+         "A directory for --config stands for the directory of each server's config. natsctl "
+         "copies the config, the files that it includes, and its certificates, keys and "
+         "authorities. They need the same names and subdirectories as on the host."});
 
 // Observed with 2.9.10, 2.10.27 and 2.15.1.
 findings::Findings find_start_errors(const std::string& node, const config::ServerConfig& config) {

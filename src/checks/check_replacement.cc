@@ -49,11 +49,9 @@ const findings::Kind kCannotReplace(
      .why = "The replacement would stall, lock clients out, or lose data.",
      .explanation =
          "natsctl replaces a process, a systemd unit or the highest Pods of a StatefulSet, while "
-         "it "
-         "still runs. Each of its streams needs "
-         "equal replicas, and another server with its tags and the room. A successor must have "
-         "joined the cluster under a name of its own, with the same accounts, and with the same or "
-         "a newer release."});
+         "it still runs. Each of its streams needs equal replicas, and another server with its "
+         "tags and the room. A successor must have joined the cluster under a name of its own, "
+         "with the same accounts, and with the same or a newer release."});
 
 bool is_same_machine(const plan::Address& one, const plan::Address& other) {
   if (one.port != other.port || one.host == other.host) return one == other;

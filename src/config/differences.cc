@@ -22,15 +22,12 @@ namespace {
 // Each of these includes the keys below it.
 constexpr const char* kReloadedKeys =
     "accounts authorization client_advertise connect_error_reports debug default_sentinel log_file "
-    "logtime "
-    "logtime_utc mappings max_connections max_control_line max_payload max_traced_msg_len "
+    "logtime logtime_utc mappings max_connections max_control_line max_payload max_traced_msg_len "
     "no_fast_producer_stall ocsp ocsp_cache pid_file ping_interval ping_max ports_file_dir "
-    "prof_block_rate "
-    "proxies reconnect_error_reports remote_syslog resolver_preload resolver_tls server_metadata "
-    "server_tags "
-    "syslog tls trace trace_headers trace_verbose write_deadline cluster.advertise "
-    "cluster.authorization "
-    "cluster.compression cluster.no_advertise cluster.permissions cluster.routes";
+    "prof_block_rate proxies reconnect_error_reports remote_syslog resolver_preload resolver_tls "
+    "server_metadata server_tags syslog tls trace trace_headers trace_verbose write_deadline "
+    "cluster.advertise cluster.authorization cluster.compression cluster.no_advertise "
+    "cluster.permissions cluster.routes";
 
 // A value, and its counterpart in a tree without secrets and unknown keys.
 struct Part {

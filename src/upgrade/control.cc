@@ -128,7 +128,7 @@ int undo_by_new_run(const Settings& settings,
   if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
   auto& plan = source->of_run = load_plan_of_run(settings.store(), state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
-  // The way back changes the same keys, with other effects.
+  // A rollback changes the same keys, with other effects.
   std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
     return findings::id_of(entry) == plan::kConfigChangeRisk;
   });
