@@ -250,10 +250,8 @@ std::optional<Block> held_by_names(Block block) {
 std::string lower_like_go(std::string key) {
   constexpr std::pair<std::string_view, const char*> kLetters[] = {{"\u0130", "i"},
                                                                    {"\u212A", "k"}};
-  for (const auto& [letter, ascii] : kLetters) {
-    for (auto at = key.find(letter); at != std::string::npos; at = key.find(letter, at))
-      key.replace(at, letter.size(), ascii);
-  }
+  for (const auto& [letter, ascii] : kLetters)
+    key = base::replace_all(std::move(key), letter, ascii);
   return base::lower(key);
 }
 

@@ -2,6 +2,7 @@
 #include "rules/evaluate_rules.h"
 
 #include "base/first_few.h"
+#include "base/text.h"
 #include "rules/conditions.h"
 
 #include <algorithm>
@@ -95,11 +96,8 @@ std::optional<std::string> find_matches(const Rules& rules,
 std::string expand(std::string text, const Transition& transition, const std::string& matches) {
   const std::pair<std::string_view, std::string> placeholders[] = {
       {"{from}", transition.from.text()}, {"{to}", transition.to.text()}, {"{matches}", matches}};
-  for (const auto& [word, value] : placeholders) {
-    for (auto at = text.find(word); at != std::string::npos;
-         at = text.find(word, at + value.size()))
-      text.replace(at, word.size(), value);
-  }
+  for (const auto& [word, value] : placeholders)
+    text = base::replace_all(std::move(text), word, value);
   return text;
 }
 

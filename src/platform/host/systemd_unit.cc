@@ -87,8 +87,7 @@ void check_state(AuditReport& report, const SystemdUnit& unit) {
 
 // Parses a time span in systemd's format: "2min 30s". Returns nothing for "infinity".
 std::optional<base::nanoseconds> parse_timespan(std::string text) {
-  for (auto at = text.find("min"); at != std::string::npos; at = text.find("min"))
-    text.replace(at, 3, "m");
+  text = base::replace_all(std::move(text), "min", "m");
   std::erase(text, ' ');
   const auto duration = base::parse_duration(text);
   return duration ? std::optional(*duration) : std::nullopt;

@@ -178,12 +178,8 @@ std::string record_key(const std::string& pod) {
 }
 
 std::string expanded(std::string text, const std::map<std::string, std::string>& variables) {
-  for (const auto& [name, value] : variables) {
-    const auto reference = "$(" + name + ")";
-    for (auto at = text.find(reference); at != std::string::npos;
-         at = text.find(reference, at + value.size()))
-      text.replace(at, reference.size(), value);
-  }
+  for (const auto& [name, value] : variables)
+    text = base::replace_all(std::move(text), "$(" + name + ")", value);
   return text;
 }
 
