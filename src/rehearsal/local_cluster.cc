@@ -81,8 +81,9 @@ bool follows(const cluster::Sample& sample, const nats::MetaCluster& leading) {
 // Returns a member that is missing from JetStream's meta group. It may know no leader, or all
 // servers may report themselves healthy in a group of two, which cannot place a stream with three
 // replicas. Observed with nats-server 2.10.27 on a busy host in one of fifteen starts; lost_raft_responses.h
-// describes a cause.
-const plan::Node* find_isolated_node(const LocalCluster& cluster) {
+// describes a cause. If a majority is affected, there is no leader who could tell which servers
+// these are. Then each `attempt` returns another member.
+const plan::Node* find_isolated_node(const LocalCluster& cluster, std::size_t attempt) {
   const auto now = cluster.poller.latest();
   std::vector<std::pair<const plan::Node*, const cluster::Sample*>> members;
   std::map<std::string, const nats::MetaCluster*> leading;  // by domain, as reported by the leader
@@ -93,11 +94,16 @@ const plan::Node* find_isolated_node(const LocalCluster& cluster) {
     if (const auto* meta = cluster::led_meta_group(*sample))
       leading[cluster::domain_of(*sample)] = meta;
   }
+  std::vector<const plan::Node*> leaderless;
   for (const auto& [node, sample] : members) {
     const auto leader = leading.find(cluster::domain_of(*sample));
-    if (leader != leading.end() && !follows(*sample, *leader->second)) return node;
+    if (leader == leading.end()) {
+      leaderless.push_back(node);
+    } else if (!follows(*sample, *leader->second)) {
+      return node;
+    }
   }
-  return nullptr;
+  return leaderless.empty() ? nullptr : leaderless[attempt % leaderless.size()];
 }
 
 // Returns a member that lacks a route. If two servers dial each other at the same moment, each may
@@ -115,7 +121,7 @@ const plan::Node* find_node_without_route(const plan::Plan& plan,
 }
 
 Result<void> wait_for_mesh(LocalCluster& cluster) {
-  constexpr int kMaxRestarts = 3;  // a restart can be affected, too
+  constexpr std::size_t kMaxRestarts = 3;  // a restart can be affected, too
   playbook::Step step{.id = "cluster/up", .action = "up", .node = {}, .args = {}, .gate = {}};
   step.gate = playbook::Gate{.name = "cluster-up",
                              .conditions = {"full-mesh",
@@ -134,12 +140,12 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
   request.on_results = [&](const std::vector<gates::ConditionResult>& results) {
     without_route = find_node_without_route(cluster.plan, results);
   };
-  for (int restarts = 0;; ++restarts) {
+  for (std::size_t restarts = 0;; ++restarts) {
     const auto started = cluster.clock.now();
     const plan::Node* isolated = nullptr;
     request.find_failure = [&]() -> std::string {
       if (restarts < kMaxRestarts && cluster.clock.now() - started >= kJoinTimeout)
-        isolated = without_route ? without_route : find_isolated_node(cluster);
+        isolated = without_route ? without_route : find_isolated_node(cluster, restarts);
       return isolated ? isolated->name + ": has not joined the cluster" : "";
     };
     const auto result = waiter.wait(request);

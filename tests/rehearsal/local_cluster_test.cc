@@ -47,6 +47,22 @@ TEST_SUITE("rehearsal: up") {
     CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
   }
 
+  TEST_CASE("servers that elect no leader are restarted in turn until they do") {
+    LocalServers site;
+    for (const std::string name : {"A", "B", "D"}) {
+      site.cluster.change(name, [](auto& server) { server.jsz->meta_cluster = {.name = "demo"}; });
+      auto& host = site.host(name);
+      host.on_signal = [&host](platform::Signal) { host.state.running.reset(); };
+      host.on_start = [&site, name] {
+        site.cluster.change(name, [](auto& server) { server.restart(server.version); });
+        if (name == "B") support::FakeJetStream().show(site.cluster);
+      };
+    }
+    CHECK(site.up() == "");
+    CHECK(*site.calls == std::vector<std::string>{
+                             "A signal interrupt", "A start", "B signal interrupt", "B start"});
+  }
+
   TEST_CASE("a server that is unhealthy for another reason is not restarted") {
     LocalServers site;
     site.cluster.change("D", [](auto& d) { d.healthy = false; });
