@@ -123,7 +123,12 @@ TEST_SUITE("broker: cluster with real servers") {
             [&] {
               client.send_raw("PUB $JS.API.INFO answers 0\r\n\r\n");
               try {
-                return !client.line_with_any({"account_info_response", "503"}).ends_with("503");
+                while (const auto line = client.next(std::chrono::seconds(1))) {
+                  if (line->find("account_info_response") != std::string::npos) return true;
+                  if (line->ends_with("503")) break;
+                  if (line == "PING") client.send("PONG");
+                }
+                return false;
               } catch (const support::WireError&) {
                 return false;  // no meta leader yet to respond
               }

@@ -45,12 +45,13 @@ class Operator {
                    payload + "\r\n");
   }
 
-  Json next() {
-    while (true) {
-      const std::string line = wire_.line_with_any({"MSG "});
-      const std::string body = wire_.line();
-      if (auto json = Json::parse(body)) return *json;
+  Json next(std::chrono::milliseconds timeout = Wire::kWaitTimeout) {
+    while (const auto line = wire_.next(timeout)) {
+      if (line == "PING") wire_.send("PONG");
+      if (line->find("MSG ") == std::string::npos) continue;
+      if (auto json = Json::parse(wire_.line())) return *json;
     }
+    throw support::WireError("the server has closed the connection");
   }
 
   Json answer(const std::string& subject, const std::string& payload = "") {
@@ -228,7 +229,7 @@ TEST_SUITE("broker: system account") {
         admin.send_request("$SYS.REQ.SERVER.PING.VARZ");
         try {
           while (names != all)
-            names.insert(admin.next()["data"]["server_name"].text());
+            names.insert(admin.next(std::chrono::seconds(2))["data"]["server_name"].text());
         } catch (const support::WireError&) {
           return false;
         }
