@@ -1,5 +1,5 @@
 # Entry points for developers. CMake (CMakePresets.json) does the work.
-.PHONY: all with-tests dist image demo test test-unit judge-samples test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-controller bench-distance-helm bench-rehearsal sanitize docs lint format clean
+.PHONY: all with-tests dist image demo test test-unit test-slow judge-samples test-fresh test-dist test-streams test-matrix test-scale test-faults test-seeds test-lab test-containers test-kubernetes sweep bench bench-disruption bench-distance bench-machines bench-helm bench-controller bench-distance-helm bench-rehearsal sanitize docs lint format clean
 
 # Both programs, in build/: natsctl, and releases/VERSION/nats-broker.
 all: build/build.ninja
@@ -27,12 +27,18 @@ demo: build/build.ninja
 	@cmake --build --preset release --target natsctl brokers
 	@examples/two-nodes-local/demo
 
-# All tests that need no root. Four run per processor, since they mostly wait for servers.
+# The tests for every change. They need no root. Three run per processor, since they often wait for servers.
 test: with-tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@tests/support/get-promtool
-	@ctest --preset release -j $$((4 * $$(nproc))) -LE 'lab|containers|kubernetes'
+	@ctest --preset release -j $$((3 * $$(nproc))) -LE 'lab|containers|kubernetes' -E '_tests:slow: '
+
+# The end-to-end tests that `make test` leaves out. They take a quarter of an hour.
+test-slow: with-tests
+	@.ci/install-packages test
+	@tests/support/get-nats-servers
+	@ctest --preset release -j $$((3 * $$(nproc))) -R '_tests:slow: .*($(or $(ONLY),.))' --no-tests=error
 
 # Only the unit tests of natsctl, in two minutes.
 test-unit: with-tests

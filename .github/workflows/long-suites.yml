@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-faults, test-seeds, test-streams, test-matrix, test-scale, sweep]
+        target: [test-slow, sanitize, test-faults, test-seeds, test-streams, test-matrix, test-scale, sweep]
     runs-on: ubuntu-24.04
     container:
       image: debian:12

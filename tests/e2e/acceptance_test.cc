@@ -155,7 +155,8 @@ TEST_SUITE("e2e: accepting risks") {
     }
   }
 
-  TEST_CASE("resume takes a risk that was accepted during the pause, and reports other edits") {
+  TEST_CASE(
+      "slow: resume takes a risk that was accepted during the pause, and reports other edits") {
     auto options = three_with_jetstream();
     options.to = support::Release::real("newest");
     Testbed testbed(options);
@@ -183,7 +184,7 @@ TEST_SUITE("e2e: accepting risks") {
     CHECK(resumed.has("takes only policy.accept"));
   }
 
-  TEST_CASE("rollback runs the checks, too, before it stops a server") {
+  TEST_CASE("slow: rollback runs the checks, too, before it stops a server") {
     auto options = e2e::quick();
     options.from = support::Release::real("2.9");
     options.to = support::Release::real("2.10");

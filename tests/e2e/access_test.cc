@@ -122,7 +122,8 @@ TEST_SUITE("e2e: access") {
   }
 
   TEST_CASE(
-      "servers without monitoring are watched through the temporary node, if the operator agrees") {
+      "slow: servers without monitoring are watched through the temporary node, if the operator "
+      "agrees") {
     Tutorial site(false);
     const auto id = site.info("A").server_id;
     CHECK(site.testbed.natsctl({"status", site.testbed.plan()}).has("no monitoring port"));
@@ -222,7 +223,8 @@ TEST_SUITE("e2e: access") {
   }
 
   TEST_CASE(
-      "in operator mode, a directory of credentials keeps the streams of several accounts online") {
+      "slow: in operator mode, a directory of credentials keeps the streams of several accounts "
+      "online") {
     const OperatorSetup setup;
     auto options = e2e::quick();
     options.from = options.to = support::Release::real("2.10");

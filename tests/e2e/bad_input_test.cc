@@ -216,7 +216,8 @@ TEST_CASE("a new binary that exits immediately is reverted, and other nodes are 
   check_recovered("echo cannot open the sky; exit 1", "cannot open the sky");
 }
 
-TEST_CASE("a new binary that never becomes healthy is reverted, and other nodes are unchanged") {
+TEST_CASE(
+    "slow: a new binary that never becomes healthy is reverted, and other nodes are unchanged") {
   check_recovered("exec sleep 1000", "node-healthy");
 }
 

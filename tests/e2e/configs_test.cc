@@ -251,7 +251,8 @@ class Cluster {
 
 TEST_SUITE_BEGIN("e2e: typical configurations");
 
-TEST_CASE("a restart passes check, and the temporary node admits the same clients as the members") {
+TEST_CASE(
+    "slow: a restart passes check, and the temporary node admits the same clients as the members") {
   const auto release = support::Release::real("2.10");
   const auto all = e2e::deployments();
   std::vector<std::unique_ptr<Cluster>> clusters;

@@ -68,7 +68,8 @@ std::string process_context_of(const Testbed& testbed, const std::string& node) 
 
 TEST_SUITE_BEGIN("e2e: context");
 
-TEST_CASE("a restarted server keeps its process context, also after kill -9 and in a rollback") {
+TEST_CASE(
+    "slow: a restarted server keeps its process context, also after kill -9 and in a rollback") {
   const auto options = e2e::quick();
   Testbed testbed(options);
   fs::permissions(testbed.path(""), fs::perms(0755));

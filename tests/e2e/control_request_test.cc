@@ -63,7 +63,8 @@ TestbedOptions three_brokers() {
 
 TEST_SUITE_BEGIN("e2e: control requests");
 
-TEST_CASE("pause exits with 4 between two nodes, abort with 0 after removing the temporary node") {
+TEST_CASE(
+    "slow: pause exits with 4 between two nodes, abort with 0 after removing the temporary node") {
   const auto setup = three_brokers();
   Testbed testbed(setup);
   testbed.up();
@@ -98,7 +99,7 @@ TEST_CASE("pause exits with 4 between two nodes, abort with 0 after removing the
   CHECK(upgraded(testbed, setup) == 3);
 }
 
-TEST_CASE("a live run handles abort and rollback requests") {
+TEST_CASE("slow: a live run handles abort and rollback requests") {
   const auto setup = three_brokers();
   Testbed testbed(setup);
   testbed.up();
@@ -157,7 +158,7 @@ TEST_CASE("a rollback without the previous release is rejected and changes nothi
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE("a rollback shows what it will do and asks, and a dry run changes nothing") {
+TEST_CASE("slow: a rollback shows what it will do and asks, and a dry run changes nothing") {
   const TestbedOptions setup;
   Testbed testbed(setup);
   testbed.up();
@@ -201,7 +202,8 @@ TEST_CASE("a rollback stops no server whose config only the previous binary can 
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE("a rollback does not exit with 0 if an application that it has disconnected is gone") {
+TEST_CASE(
+    "slow: a rollback does not exit with 0 if an application that it has disconnected is gone") {
   const TestbedOptions setup;
   Testbed testbed(setup);
   testbed.up();

@@ -53,7 +53,7 @@ TEST_CASE("killed before and after every journal event: same result, one start p
   survive(e2e::quick(), e2e::kill_points_of(tutorial_steps("A", "B"), {"before", "after"}));
 }
 
-TEST_CASE("real servers, killed at random journal events: same result, one start per node") {
+TEST_CASE("slow: real servers, killed at random journal events: same result, one start per node") {
   auto options = e2e::quick();
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");
@@ -75,7 +75,8 @@ TEST_CASE("real servers, killed at random times: same result, one start per node
   check_same_end(testbed, options);
 }
 
-TEST_CASE("killed at every event of a failing upgrade: the node is recovered, and the run halts") {
+TEST_CASE(
+    "slow: killed at every event of a failing upgrade: the node is recovered, and the run halts") {
   const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();
@@ -108,7 +109,7 @@ TEST_CASE("killed at every event of a failing upgrade: the node is recovered, an
   CHECK(testbed.starts("B", before) == 1);
 }
 
-TEST_CASE("killed at every event of a pause, an interrupt, a resume and a rollback") {
+TEST_CASE("slow: killed at every event of a pause, an interrupt, a resume and a rollback") {
   const auto options = e2e::quick();
   Testbed testbed(options);
   testbed.up();

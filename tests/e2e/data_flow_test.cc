@@ -101,7 +101,7 @@ void lead(JetStreamClient& client, const std::string& stream, const std::string&
 }  // namespace
 
 TEST_SUITE("e2e: data flow") {
-  TEST_CASE("interrupted message flows are repaired or reported") {
+  TEST_CASE("slow: interrupted message flows are repaired or reported") {
     Accounts cluster;
     auto& testbed = *cluster.testbed;
     JetStreamClient client(base::split(testbed.urls(), ','));

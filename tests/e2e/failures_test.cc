@@ -132,7 +132,7 @@ TEST_CASE("another node dies: the node in progress serves, and the run can be re
     CHECK(testbed.starts(node, options.to.version) == 1);
 }
 
-TEST_CASE("another node dies during a drain: the draining server keeps running: exit 5") {
+TEST_CASE("slow: another node dies during a drain: the draining server keeps running: exit 5") {
   auto options = three(Release::real("2.10"), Release::real("newest"));
   options.grace = "3s";
   options.gate_timeout = "6s";

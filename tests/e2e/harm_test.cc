@@ -49,7 +49,7 @@ void check_all_run(const e2e::Testbed& testbed, const e2e::TestbedOptions& optio
 }  // namespace
 
 TEST_SUITE("e2e: harm") {
-  TEST_CASE("a first server that cannot rejoin a stream returns to the old release") {
+  TEST_CASE("slow: a first server that cannot rejoin a stream returns to the old release") {
     const auto options = three_real_servers(true);
     const e2e::Testbed testbed(options);
     testbed.up();
@@ -108,7 +108,8 @@ TEST_SUITE("e2e: harm") {
   }
 
   // Source: nats-server issue 7760.
-  TEST_CASE("a consumer that stalls under another leader is reported, and gets its leader back") {
+  TEST_CASE(
+      "slow: a consumer that stalls under another leader is reported, and gets its leader back") {
     auto options = three_real_servers(true);
     options.from = options.to;
     const e2e::Testbed testbed(options);

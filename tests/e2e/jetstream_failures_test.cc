@@ -71,7 +71,7 @@ void spread_leaders(JetStreamClient& client, const TestbedOptions& options) {
 }  // namespace
 
 TEST_SUITE("e2e: failures") {
-  TEST_CASE("leaders that natsctl may not move are left to lame duck mode") {
+  TEST_CASE("slow: leaders that natsctl may not move are left to lame duck mode") {
     auto options = with_jetstream(
         R"(, permissions: { publish: { deny: "$JS.API.STREAM.LEADER.STEPDOWN.>" } })");
     options.from = options.to = Release::real("newest");  // it can move a leader to a given server
@@ -113,7 +113,8 @@ TEST_SUITE("e2e: failures") {
     CHECK(resumed.has("1 of 2 streams verified"));
   }
 
-  TEST_CASE("JetStream that does not catch up in time halts the run with the server up: exit 5") {
+  TEST_CASE(
+      "slow: JetStream that does not catch up in time halts the run with the server up: exit 5") {
     const auto options = with_jetstream("");
     Testbed testbed(options);
     testbed.file("password", "secret\n");

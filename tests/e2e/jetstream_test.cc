@@ -91,7 +91,7 @@ void fill(JetStreamClient& client) {
 }  // namespace
 
 TEST_SUITE("e2e: jetstream") {
-  TEST_CASE("no replica of a busy work queue keeps acknowledged messages across 2.11") {
+  TEST_CASE("slow: no replica of a busy work queue keeps acknowledged messages across 2.11") {
     Cluster cluster("2.10", "newest");
     JetStreamClient client(cluster.urls);
     client.make_stream("WORK", 3, R"({"retention":"workqueue"})");

@@ -130,14 +130,14 @@ TEST_SUITE("e2e: machines") {
 
   TEST_CASE("an abort cancels the move to a successor that has died") {
     FourServers site("newest");
-    site.add_to_config("A", "server_tags: [disk, old]");
-    site.add_to_config("E", "server_tags: [disk]");
+    site.add_to_config("A", "server_tags: [disk]");
     site.testbed.up();
     e2e::JetStreamClient client({site.urls()[1]});
-    client.make_stream("LOGS", 1, R"({"placement":{"tags":["disk", "old"]}})");
-    auto config = client.api("STREAM.INFO.LOGS")["config"];
-    config.set("placement", *base::Json::parse(R"({"tags":["disk"]})"));
-    REQUIRE(client.api("STREAM.UPDATE.LOGS", config)["config"].is_object());
+    client.make_stream("LOGS", 1, R"({"placement":{"tags":["disk"]}})");
+    // E gets its tag only now, so that the stream is on A.
+    site.add_to_config("E", "server_tags: [disk]");
+    ::kill(site.testbed.pid_of("E"), SIGHUP);
+    support::eventually("E has its tag", [&] { return site.testbed.varz("E")["tags"].is_array(); });
     e2e::run_until(site.testbed, site.replace_a(), "after step_started cluster/move-streams");
 
     // The request of that step, at a moment at which E still counts as alive. An election would outlast that.

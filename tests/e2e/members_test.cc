@@ -50,7 +50,8 @@ TEST_CASE("a server may have a colon in its name, and a URL may not have a passw
   CHECK_FALSE(refused.has("sesame"));
 }
 
-TEST_CASE("servers that the plan lacks are found, excluded by name, and noticed when they join") {
+TEST_CASE(
+    "slow: servers that the plan lacks are found, excluded by name, and noticed when they join") {
   auto options = e2e::quick();
   options.members = {"A", "B", "D"};
   options.from = Release::real("2.9");

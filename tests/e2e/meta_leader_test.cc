@@ -120,7 +120,7 @@ struct Password {
 }  // namespace
 
 TEST_SUITE("e2e: meta leader") {
-  TEST_CASE("from 2.9 to 2.10 the meta leadership is transferred once, on request") {
+  TEST_CASE("slow: from 2.9 to 2.10 the meta leadership is transferred once, on request") {
     auto options = three_with_jetstream("2.9", "2.10");
     options.users = e2e::two_accounts("jetstream: enabled, ");
     options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
@@ -131,7 +131,8 @@ TEST_SUITE("e2e: meta leader") {
     upgrade_with_one_move(testbed, [] { return false; });
   }
 
-  TEST_CASE("without a system account user anywhere, natsctl moves clients and leaders itself") {
+  TEST_CASE(
+      "slow: without a system account user anywhere, natsctl moves clients and leaders itself") {
     const Testbed testbed(three_with_jetstream("2.10", "newest"));
     testbed.change_plan("use: always", "use: auto");
     testbed.accept({"skip-releases"});

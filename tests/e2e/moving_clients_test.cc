@@ -148,7 +148,7 @@ void upgrade_and_rebalance(const Release& from, const Release& to, const std::st
   CHECK(cluster.max_over_mean() <= 1.2);
 }
 
-TEST_CASE("sixty clients are rebalanced after an upgrade without a temporary node") {
+TEST_CASE("slow: sixty clients are rebalanced after an upgrade without a temporary node") {
   upgrade_and_rebalance(Release::real("2.10"), Release::real("newest"), "never");
 }
 
@@ -156,11 +156,11 @@ TEST_CASE("sixty clients are rebalanced after an upgrade with a temporary node")
   upgrade_and_rebalance(Release::real("2.10"), Release::real("newest"), "always");
 }
 
-TEST_CASE("sixty clients are rebalanced after an upgrade of nats-brokers") {
+TEST_CASE("slow: sixty clients are rebalanced after an upgrade of nats-brokers") {
   upgrade_and_rebalance(Release::broker(), Release::broker_next(), "always");
 }
 
-TEST_CASE("clients that know only one server are reported and not kicked endlessly") {
+TEST_CASE("slow: clients that know only one server are reported and not kicked endlessly") {
   auto options = three_nodes(Release::real("2.10"), Release::real("newest"));
   options.cluster = "no_advertise: true";
   Cluster cluster(options);
@@ -182,7 +182,8 @@ TEST_CASE("clients that know only one server are reported and not kicked endless
   CHECK(planned.has("the servers do not advertise others"));
 }
 
-TEST_CASE("a client that does not reconnect is reported, and a drained server keeps running") {
+TEST_CASE(
+    "slow: a client that does not reconnect is reported, and a drained server keeps running") {
   Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
   cluster.connect("gone-for-good", cluster.url("n1"), net::ConnectSettings::Reconnect::none);
   cluster.connect("batch-7", cluster.url("n3"), net::ConnectSettings::Reconnect::none);
@@ -212,7 +213,8 @@ TEST_CASE("a client that does not reconnect is reported, and a drained server ke
 }
 
 TEST_CASE(
-    "a resumed run still expects the clients that natsctl disconnected before it was killed") {
+    "slow: a resumed run still expects the clients that natsctl disconnected before it was "
+    "killed") {
   Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
   cluster.connect("gone-for-good", cluster.url("n1"), net::ConnectSettings::Reconnect::none);
   const auto killed = cluster.testbed.start_natsctl({"upgrade", "--yes", cluster.testbed.plan()});
@@ -237,7 +239,7 @@ TEST_CASE(
   CHECK(cluster.testbed.natsctl(upgrade).exit_code == 0);
 }
 
-TEST_CASE("clients come and go during a drain: only the one that it has cut off is missed") {
+TEST_CASE("slow: clients come and go during a drain: only the one that it has cut off is missed") {
   using Reconnect = net::ConnectSettings::Reconnect;
   Cluster cluster(three_nodes(Release::real("2.10"), Release::real("newest")));
   cluster.connect("job", cluster.url("n1"), Reconnect::none);
@@ -299,7 +301,8 @@ TEST_CASE("an auth callout service on one server is a risk, and moves before the
   CHECK_FALSE(is_risk());
 }
 
-TEST_CASE("a rebalance stops at the first client that does not come back, and does not succeed") {
+TEST_CASE(
+    "slow: a rebalance stops at the first client that does not come back, and does not succeed") {
   Cluster cluster(three_nodes(Release::broker(), Release::broker_next()));
   for (int i = 0; i < 9; ++i)
     cluster.connect("app", cluster.url("n1"), net::ConnectSettings::Reconnect::none);

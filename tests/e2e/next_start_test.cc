@@ -94,7 +94,7 @@ void start_with_stream(const Testbed& testbed) {
 }  // namespace
 
 TEST_SUITE("e2e: next start") {
-  TEST_CASE("edited permissions and passwords in an included file do not pass unnoticed") {
+  TEST_CASE("slow: edited permissions and passwords in an included file do not pass unnoticed") {
     TestbedOptions options;
     options.from = Release::real("2.10");
     options.to = Release::real("newest");

@@ -181,7 +181,7 @@ TEST_CASE_FIXTURE(MirroredCluster, "an unknown release or cluster is one finding
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE("a path runs hop by hop, and resume continues it within a hop and between two") {
+TEST_CASE("slow: a path runs hop by hop, and resume continues it within a hop and between two") {
   MirroredCluster cluster;
   auto& testbed = cluster.testbed;
   for (const auto* version : {"2.11.17", "2.12.11", "2.14.10"})
@@ -205,7 +205,7 @@ TEST_CASE("a path runs hop by hop, and resume continues it within a hop and betw
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE_FIXTURE(MirroredCluster, "a rehearsal runs every release of the path") {
+TEST_CASE_FIXTURE(MirroredCluster, "slow: a rehearsal runs every release of the path") {
   publish_broker("2.11.17");
   publish_broker("2.12.11");
   const auto result = run({"rehearse", testbed.plan(), "--to", "2.12", "--via", "2.11"});
@@ -214,7 +214,7 @@ TEST_CASE_FIXTURE(MirroredCluster, "a rehearsal runs every release of the path")
   CHECK(runs("2.10.27"));
 }
 
-TEST_CASE("a JetStream cluster goes from 2.9 through 2.10 to the newest release") {
+TEST_CASE("slow: a JetStream cluster goes from 2.9 through 2.10 to the newest release") {
   const auto middle = support::Release::real("2.10");
   const auto newest = support::Release::real("newest");
   e2e::TestbedOptions options;

@@ -101,7 +101,7 @@ TEST_CASE("the result names a temporary node that the playbook does not remove")
   CHECK(testbed.is_reported(result, "The temporary node C still runs"));
 }
 
-TEST_CASE("canary: the other nodes are upgraded only after a successful soak") {
+TEST_CASE("slow: canary: the other nodes are upgraded only after a successful soak") {
   TestbedOptions options;
   options.members = {"A", "B", "D"};
   options.gate_timeout = "5s";

@@ -36,7 +36,7 @@ std::map<Procedure, TrialResult> run_all_procedures() {
 }  // namespace
 
 TEST_SUITE("e2e: procedures") {
-  TEST_CASE("natsctl loses no more than manual procedures, and balances better") {
+  TEST_CASE("slow: natsctl loses no more than manual procedures, and balances better") {
     auto manual = run_all_procedures();
     const auto natsctl = manual.extract(Procedure::natsctl).mapped();
     CHECK(natsctl.probe.handover.lost == 0);

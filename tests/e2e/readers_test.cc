@@ -130,7 +130,7 @@ TEST_SUITE("e2e: readers") {
     CHECK(prefetching.reconnects == 0);
   }
 
-  TEST_CASE_FIXTURE(BusyStream, "without access, a reader that is still stalled is named") {
+  TEST_CASE_FIXTURE(BusyStream, "slow: without access, a reader that is still stalled is named") {
     client->make_consumer("JOBS", "fast", R"({"ack_policy":"none"})");
     let_a_lead("fast");
     testbed.change_plan("use: auto", "use: never");

@@ -103,7 +103,8 @@ void check_detected(const Testbed& testbed, const std::vector<std::string>& word
 }  // namespace
 
 TEST_SUITE("e2e: rehearse") {
-  TEST_CASE("a mirror with gaps, and a single replica that the plan does not mention, are found") {
+  TEST_CASE(
+      "slow: a mirror with gaps, and a single replica that the plan does not mention, are found") {
     const Testbed testbed(three_servers_with_jetstream());
     testbed.up();
     testbed.change_plan("use: always", "use: never");
@@ -118,7 +119,7 @@ TEST_SUITE("e2e: rehearse") {
     check_detected(testbed, {"raft-delete-range", "APP/COPY", "stream-offline  APP/SINGLE"});
   }
 
-  TEST_CASE("a rehearsal fails if its sandbox loses messages") {
+  TEST_CASE("slow: a rehearsal fails if its sandbox loses messages") {
     const Testbed testbed(three_servers_with_jetstream());
     testbed.up();
     JetStreamClient client(base::split(testbed.urls(), ','));
@@ -143,7 +144,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(support::finds(result.text, "sandbox-data-damaged"));
   }
 
-  TEST_CASE("r at the prompt rehearses the upgrade, shows the result, and asks again") {
+  TEST_CASE("slow: r at the prompt rehearses the upgrade, shows the result, and asks again") {
     const auto setup = three_servers_with_jetstream();
     const Testbed testbed(setup);
     testbed.up();
@@ -163,7 +164,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(testbed.server_ids() == ids);
   }
 
-  TEST_CASE("--rehearse upgrades only after a rehearsal that has passed") {
+  TEST_CASE("slow: --rehearse upgrades only after a rehearsal that has passed") {
     const TestbedOptions setup;
     const Testbed testbed(setup);
     testbed.up();
@@ -195,7 +196,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(testbed.server_ids() == ids);
   }
 
-  TEST_CASE("a config key that the plan's release rejects is found") {
+  TEST_CASE("slow: a config key that the plan's release rejects is found") {
     TestbedOptions setup;
     setup.from = Release::real("2.10");
     setup.to = Release::real("2.9");
@@ -206,7 +207,8 @@ TEST_SUITE("e2e: rehearse") {
     check_detected(testbed, {"logtime_utc"});
   }
 
-  TEST_CASE("a rehearsal executes no command of the operator, and says what it has not tested") {
+  TEST_CASE(
+      "slow: a rehearsal executes no command of the operator, and says what it has not tested") {
     const Testbed testbed;
     testbed.up();
     const support::ScriptedServer webhook;
@@ -224,7 +226,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(webhook.requests().empty());
   }
 
-  TEST_CASE("the JSON of a rehearsal names the listeners that it has not exercised") {
+  TEST_CASE("slow: the JSON of a rehearsal names the listeners that it has not exercised") {
     const Testbed testbed;
     testbed.file("A.conf",
                  testbed.config_of("A") + "websocket { no_tls: true, listen: 127.0.0.1:" +
@@ -238,7 +240,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK_FALSE(result.has("MQTT clients"));
   }
 
-  TEST_CASE("a rehearsal does not claim to have tested a reload") {
+  TEST_CASE("slow: a rehearsal does not claim to have tested a reload") {
     const Testbed testbed;
     testbed.up();
     const auto result = testbed.natsctl({"rehearse", testbed.before(), "--playbook", "reload"});
@@ -288,7 +290,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(std::filesystem::is_empty(testbed.path("tmp")));
   }
 
-  TEST_CASE("the CI examples rehearse a cluster with JetStream without access to it") {
+  TEST_CASE("slow: the CI examples rehearse a cluster with JetStream without access to it") {
     const auto setup = three_servers_with_jetstream();
     const auto dir = [&] {
       const Testbed testbed(setup);

@@ -115,7 +115,8 @@ void check_refused(const CommandOutput& result, const std::string& id) {
 
 TEST_SUITE_BEGIN("e2e: reload");
 
-TEST_CASE("files in place are reloaded if possible, restarted otherwise, and never if invalid") {
+TEST_CASE(
+    "slow: files in place are reloaded if possible, restarted otherwise, and never if invalid") {
   for (const auto& release : {Release::broker(), Release::real("2.10")}) {
     CAPTURE(release.version);
     const Servers servers{options_for(release)};
@@ -185,7 +186,7 @@ TEST_CASE("new files keep the mode of the old ones, which a rollback restores") 
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE("a server that fails with its new config gets the old one back") {
+TEST_CASE("slow: a server that fails with its new config gets the old one back") {
   const Servers servers{options_for(Release::real("2.10"))};
   const auto& testbed = servers.testbed;
   testbed.up();
@@ -208,7 +209,8 @@ TEST_CASE("a server that fails with its new config gets the old one back") {
   CHECK(servers.all_have("max_pending", 64 << 20));
 }
 
-TEST_CASE("a killed reload is finished by the same command, and then rolled back as a whole") {
+TEST_CASE(
+    "slow: a killed reload is finished by the same command, and then rolled back as a whole") {
   Servers servers{options_for(Release::real("2.10"))};
   auto& testbed = servers.testbed;
   testbed.up();
@@ -245,7 +247,7 @@ TEST_CASE("a client that would be locked out is named, or stops the run after it
             now, [&](const auto& node) { return node.second != times.at(node.first); }) == 1);
 }
 
-TEST_CASE("a leaf node that would be locked out is named") {
+TEST_CASE("slow: a leaf node that would be locked out is named") {
   for (const auto* release : {"2.9", "2.10", "newest"}) {
     CAPTURE(release);
     auto options = options_for(Release::real(release), kUsers);
@@ -270,7 +272,7 @@ TEST_CASE("a leaf node that would be locked out is named") {
 }
 
 TEST_CASE_FIXTURE(SecuredRoutes,
-                  "a route password is reloaded on all servers at once, and never rolled") {
+                  "slow: a route password is reloaded on all servers at once, and never rolled") {
   const auto& testbed = servers.testbed;
   const auto ids = testbed.server_ids();
   servers.edit("", "", "debug: false");
@@ -295,7 +297,7 @@ TEST_CASE_FIXTURE(SecuredRoutes,
 }
 
 TEST_CASE_FIXTURE(SecuredRoutes,
-                  "the mesh returns if natsctl dies after the first of these reloads") {
+                  "slow: the mesh returns if natsctl dies after the first of these reloads") {
   const auto& testbed = servers.testbed;
   const auto times = servers.load_times();
   servers.edit("", "first-word", "second-word");
@@ -318,7 +320,7 @@ case $5 in */A) /bin/sh "$@"; kill -9 $PPID ;; *) while kill -0 $PPID; do sleep 
   check_succeeded(servers.reload());
 }
 
-TEST_CASE("an authority is replaced in three steps without a risk") {
+TEST_CASE("slow: an authority is replaced in three steps without a risk") {
   const support::Authority first;
   const support::Authority second;
   auto options = options_for(Release::real("2.10"));
@@ -360,7 +362,7 @@ TEST_CASE("an authority is replaced in three steps without a risk") {
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE("a key that cannot open the store is an error, and one that can is silent") {
+TEST_CASE("slow: a key that cannot open the store is an error, and one that can is silent") {
   for (const std::string cipher : {"aes", "chacha"}) {
     CAPTURE(cipher);
     auto options = options_for(Release::real("newest"));

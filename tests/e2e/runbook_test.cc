@@ -50,7 +50,8 @@ TEST_SUITE("e2e: runbook") {
            "if replaced; then exit 1; fi\n");
   }
 
-  TEST_CASE("the commands of the runbook keep the streams of an account without a login online") {
+  TEST_CASE(
+      "slow: the commands of the runbook keep the streams of an account without a login online") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     options.from = support::Release::real("2.10");

@@ -196,7 +196,8 @@ TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the 
   pair.refuses("client-port-changes");
 }
 
-TEST_CASE("permissions and limits do not change unnoticed through a file with an older date") {
+TEST_CASE(
+    "slow: permissions and limits do not change unnoticed through a file with an older date") {
   const RunningPair pair("no_auth_user: app\ninclude current/users.conf", "newest");
   const auto& testbed = pair.testbed;
   const auto accounts = [](const std::string& limits) {

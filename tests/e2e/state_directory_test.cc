@@ -263,7 +263,7 @@ TEST_CASE("a node that is restarted externally during its upgrade is drained aga
   check_each_upgraded(testbed, options);
 }
 
-TEST_CASE("printed commands keep the logins of the options, and work in another directory") {
+TEST_CASE("slow: printed commands keep the logins of the options, and work in another directory") {
   auto options = e2e::quick();
   options.users = e2e::two_accounts();
   options.plan = "hooks: { before_node: 'test -n \"$READY\"' }\n";

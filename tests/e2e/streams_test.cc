@@ -339,7 +339,7 @@ TEST_SUITE("e2e: streams") {
     CHECK_FALSE(shop.testbed.answers("C"));
   }
 
-  TEST_CASE("a refusal of more replicas becomes a risk, whose acceptance leads on") {
+  TEST_CASE("slow: a refusal of more replicas becomes a risk, whose acceptance leads on") {
     Shop shop("2.10", "2.10", "limits { max_ha_assets: 1 }, ");  // which natsctl does not predict
     shop.add_stream("SINGLE", 1);
     int count = 0;
@@ -380,7 +380,7 @@ TEST_SUITE("e2e: streams") {
     support::eventually("the copies have all messages", are_complete, std::chrono::seconds(60));
   }
 
-  TEST_CASE("a rollback names the keys that can return, and compares the data") {
+  TEST_CASE("slow: a rollback names the keys that can return, and compares the data") {
     Shop shop("2.10", "newest");
     shop.add_stream("KEYS", 3, R"({"max_msgs_per_subject":1})");
     shop.expect(0, shop.upgrade());
@@ -391,7 +391,8 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.testbed.version("A") == Release::real("2.10").version);
   }
 
-  TEST_CASE("additional replicas stay while they differ, and the last lines name their stream") {
+  TEST_CASE(
+      "slow: additional replicas stay while they differ, and the last lines name their stream") {
     Shop shop("2.10", "2.10");
     shop.add_stream("GOOD", 1);
     shop.add_stream("DAMAGED", 1);
@@ -409,7 +410,7 @@ TEST_SUITE("e2e: streams") {
     check_repair("2.10", "D", "after replicas_recorded");
   }
 
-  TEST_CASE("a stream and its consumer can be restored from the backup") {
+  TEST_CASE("slow: a stream and its consumer can be restored from the backup") {
     check_backup_and_restore("2.10", "newest");
   }
 
@@ -432,7 +433,7 @@ TEST_SUITE("e2e: streams") {
     CHECK(support::finds(without_access.text, "stream-unreadable", "SHOP/SMALL"));
   }
 
-  TEST_CASE("without the journal, the same command restores the replica counts") {
+  TEST_CASE("slow: without the journal, the same command restores the replica counts") {
     Shop shop("2.10", "newest");
     shop.add_stream("LOGS", 1);
     for (const auto* place : {"before step_finished cluster/add-replicas",
@@ -471,7 +472,8 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.info("ORDERS")["state"]["messages"].integer() == kFirstMessages + 600);
   }
 
-  TEST_CASE("a repair runs while a restart is paused for the damage, which goes on afterwards") {
+  TEST_CASE(
+      "slow: a repair runs while a restart is paused for the damage, which goes on afterwards") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORDERS", 3);
     REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
@@ -495,7 +497,7 @@ TEST_SUITE("e2e: streams") {
 }
 
 // Run by `make test-streams`.
-TEST_SUITE("e2e: streams, slow" * doctest::skip()) {
+TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
   TEST_CASE("streams accept messages from 2.9 to 2.10 to the newest, with natsctl killed") {
     Shop shop("2.9", "2.10");
     shop.add_stream("FILE1", 1);

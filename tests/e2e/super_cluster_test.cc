@@ -143,7 +143,7 @@ void upgrade_through_c(const TestbedOptions& options) {
 }  // namespace
 
 TEST_SUITE("e2e: super-cluster") {
-  TEST_CASE("a super-cluster of brokers is rehearsed with its gateways") {
+  TEST_CASE("slow: a super-cluster of brokers is rehearsed with its gateways") {
     Testbed testbed(two_clusters_of_brokers());
     testbed.up();
     const auto dir = testbed.path("tmp");
@@ -206,7 +206,7 @@ TEST_SUITE("e2e: super-cluster") {
     upgrade_through_c(two_clusters_of_brokers());
   }
 
-  TEST_CASE("either kind of temporary node connects to gateways with TLS and a login") {
+  TEST_CASE("slow: either kind of temporary node connects to gateways with TLS and a login") {
     const support::Authority authority;
     auto options = two_clusters_of_brokers();
     options.from = Release::real("2.9");
@@ -222,7 +222,8 @@ TEST_SUITE("e2e: super-cluster") {
   }
 
   TEST_CASE(
-      "two clusters and a leaf node are upgraded one server at a time, keeping links and data") {
+      "slow: two clusters and a leaf node are upgraded one server at a time, keeping links and "
+      "data") {
     const auto options = two_clusters_and_a_leaf();
     Testbed testbed(options);
     testbed.up();

@@ -26,7 +26,7 @@ TestbedOptions without_http(const std::string& from, const std::string& to) {
 
 TEST_SUITE_BEGIN("e2e: system account");
 
-TEST_CASE("a cluster without any HTTP port is upgraded end to end, without a loss") {
+TEST_CASE("slow: a cluster without any HTTP port is upgraded end to end, without a loss") {
   for (const auto& [from, to] : {std::pair("2.9", "2.10"), std::pair("2.10", "newest")}) {
     CAPTURE(from);
     const auto options = without_http(from, to);

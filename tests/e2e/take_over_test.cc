@@ -116,7 +116,7 @@ TEST_CASE("a restart that is taken over restarts no server twice") {
   site.first(Reason::superseded, {"resume"});
 }
 
-TEST_CASE("a colleague's command starts the server that a power failure has left down") {
+TEST_CASE("slow: a colleague's command starts the server that a power failure has left down") {
   TwoOperators site;
   run_until(site.testbed, site.upgrade(), "after step_started A/restart-node");
   kill_server(site.testbed, "A");
@@ -124,7 +124,7 @@ TEST_CASE("a colleague's command starts the server that a power failure has left
   check_each_upgraded(site.testbed, site.options);
 }
 
-TEST_CASE("a repeated command does not turn a failed check into a success") {
+TEST_CASE("slow: a repeated command does not turn a failed check into a success") {
   auto options = e2e::quick();
   options.plan = "hooks: { after_node: ['test -e $SMOKE_TEST'] }\n";
   TwoOperators site(options);
@@ -142,7 +142,7 @@ TEST_CASE("a repeated command does not turn a failed check into a success") {
   check_same_end(site.testbed, options);
 }
 
-TEST_CASE("the temporary node ends when natsctl is silent, and the run starts it again") {
+TEST_CASE("slow: the temporary node ends when natsctl is silent, and the run starts it again") {
   TwoOperators site;
   auto& testbed = site.testbed;
   testbed.change_plan("use: always,", "use: always, ttl: 5s,");

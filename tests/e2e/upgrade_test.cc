@@ -118,7 +118,7 @@ TEST_CASE("the tutorial: two brokers that name each other, upgraded under traffi
   CHECK(report.find(" 0 messages confirmed") == std::string::npos);
 }
 
-TEST_CASE("the tutorial's second form: A is the seed, the mesh comes from gossip") {
+TEST_CASE("slow: the tutorial's second form: A is the seed, the mesh comes from gossip") {
   TestbedOptions options;
   options.routes = TestbedOptions::Routes::seed;
   Testbed testbed(options);
@@ -129,7 +129,7 @@ TEST_CASE("the tutorial's second form: A is the seed, the mesh comes from gossip
   check_upgraded(testbed, options);
 }
 
-TEST_CASE("a completed upgrade is not repeated") {
+TEST_CASE("slow: a completed upgrade is not repeated") {
   Testbed testbed;
   testbed.up();
   REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
@@ -179,7 +179,7 @@ TEST_CASE(
   CHECK(report.find(" 0 messages confirmed") == std::string::npos);
 }
 
-TEST_CASE("a bundled broker is the temporary server of a cluster of real servers") {
+TEST_CASE("slow: a bundled broker is the temporary server of a cluster of real servers") {
   TestbedOptions options;
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");

@@ -80,7 +80,7 @@ e2e::CommandOutput check(const Testbed& testbed, const support::Ids& problems) {
 
 TEST_SUITE_BEGIN("e2e: versions");
 
-TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgrade path") {
+TEST_CASE("slow: an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgrade path") {
   Testbed testbed(options("2.10", "newest"));
   with_jetstream(testbed);
   testbed.up();
@@ -103,7 +103,7 @@ TEST_CASE("an upgrade with JetStream from 2.10 to 2.15 is rejected with an upgra
   check(testbed, {"raft-delete-range"});
 }
 
-TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10") {
+TEST_CASE("slow: publishers that may repeat messages must be accepted from 2.9 to 2.10") {
   Testbed testbed(options("2.9", "2.10"));
   with_jetstream(testbed);
   testbed.up();
@@ -115,7 +115,7 @@ TEST_CASE("publishers that may repeat messages must be accepted from 2.9 to 2.10
   check(testbed, {"duplicate-messages"});
 }
 
-TEST_CASE("such publishers may be connected to an excluded cluster") {
+TEST_CASE("slow: such publishers may be connected to an excluded cluster") {
   Testbed testbed(options("2.9", "2.10"));
   with_jetstream(testbed);
   testbed.up();
@@ -127,7 +127,7 @@ TEST_CASE("such publishers may be connected to an excluded cluster") {
   check(testbed, {"duplicate-messages"});
 }
 
-TEST_CASE("such publishers are named in the report if they appear after the preflight") {
+TEST_CASE("slow: such publishers are named in the report if they appear after the preflight") {
   Testbed testbed(options("2.9", "2.10"));
   with_jetstream(testbed);
   testbed.up();
@@ -148,7 +148,7 @@ TEST_CASE("such publishers are named in the report if they appear after the pref
   CHECK(testbed.natsctl({"report"}).has("late-incompatibility"));
 }
 
-TEST_CASE("a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
+TEST_CASE("slow: a 2.15 store is not downgraded to 2.9, nor its settings to 2.10") {
   Testbed testbed(options("newest", "2.9"));
   with_jetstream(testbed);
   testbed.up();

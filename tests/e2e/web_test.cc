@@ -82,7 +82,8 @@ struct WatchedUpgrade {
 
 TEST_SUITE_BEGIN("e2e: web page");
 
-TEST_CASE_FIXTURE(WatchedUpgrade, "a person watches an upgrade, approves it and reads its report") {
+TEST_CASE_FIXTURE(WatchedUpgrade,
+                  "slow: a person watches an upgrade, approves it and reads its report") {
   if (!has_browser()) return support::skip(kNoBrowser);
   e2e::TestbedOptions setup;
   setup.plan = "probe: { rate: 50, subscribers: 2, max_gap: 20s }\n";
@@ -121,7 +122,8 @@ TEST_CASE_FIXTURE(WatchedUpgrade, "a person sees why an upgrade has failed, and 
   CHECK(report->wait().exit_code == 0);
 }
 
-TEST_CASE("the report of a long run of 100 nodes is below 2 MB and opens within two seconds") {
+TEST_CASE(
+    "slow: the report of a long run of 100 nodes is below 2 MB and opens within two seconds") {
   const support::TempDir dir;
   const auto report = web::html_report(web_test::long_run(100));
   CHECK(report.size() < 2'000'000);
