@@ -119,13 +119,24 @@ TEST_SUITE("e2e: approvals, holds and notifications") {
     auto terminal =
         testbed.natsctl_on_terminal({"upgrade", "--yes", testbed.plan(), "--approve", "each-node"});
     terminal.type("n\n");
+    // If the state of the server changes meanwhile, natsctl discards the answer and asks again.
+    auto answered = std::string::npos;
+    const auto answer = [&](const std::string& keys) {
+      const auto prompt = terminal.output().rfind("[y/n]");
+      if (std::exchange(answered, prompt) != prompt) terminal.type(keys);
+    };
     terminal.expect("[y/n]");
-    terminal.type("y\n");
-    support::eventually(
-        "the second question",
-        [&] { return terminal.output().find("[y/n]") != terminal.output().rfind("[y/n]"); },
-        std::chrono::seconds(90));
-    terminal.type("n\n");
+    support::eventually("the approval", [&] {
+      if (!journaled<run::ApprovalGiven>(testbed).empty()) return true;
+      answer("y\n");
+      return false;
+    });
+    terminal.expect("Continue with D?");
+    support::eventually("the pause", [&] {
+      if (!journaled<run::RunPaused>(testbed).empty()) return true;
+      answer("n\n");
+      return false;
+    });
     CHECK_MESSAGE(terminal.wait() == run::kPaused, terminal.output());
     CHECK(journaled<run::ApprovalGiven>(testbed).size() == 1);
     CHECK(webhook.accepted("event").back() == "run_paused");
