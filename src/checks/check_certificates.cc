@@ -36,9 +36,8 @@ const findings::Kind kCertificateChange(
      .why = "Peers with a certificate of that authority would be rejected.",
      .explanation =
          "In a TLS handshake, a server names the authorities that it trusts. One of them is "
-         "missing "
-         "in its ca_file, and natsctl does not know which peers depend on it. This is expected "
-         "when you remove an old authority in the last step of a rotation."});
+         "missing in its ca_file, and natsctl does not know which peers depend on it. This is "
+         "expected when you remove an old authority in the last step of a rotation."});
 
 // Returns whether the server also connects to its peers with the listener's certificate.
 bool connects_to_peers(Listener listener) {

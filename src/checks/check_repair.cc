@@ -22,14 +22,11 @@ const findings::Kind kPeerDataLost(
      .severity = findings::Severity::risk,
      .why =
          "Streams that only it had come back empty, and such consumers deliver everything again.",
-     .explanation =
-         "When a peer is removed, the meta group places its replicas on other servers. Those "
-         "without "
-         "another replica start without data, and /healthz does not show it. If the server can "
-         "still "
-         "be started, do that instead.\n\n"
-         "Copy its store before you ever start it again. A removed server deletes its streams when "
-         "it returns.",
+     .explanation = "When a peer is removed, the meta group places its replicas on other servers. "
+                    "Those without another replica start without data, and /healthz does not show "
+                    "it. If the server can still be started, do that instead.\n\n"
+                    "Copy its store before you ever start it again. A removed server deletes its "
+                    "streams when it returns.",
      .source = "seen with 2.10.27 and 2.15.1"});
 
 namespace {

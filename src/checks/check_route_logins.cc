@@ -20,12 +20,12 @@ const findings::Kind kRouteLoginRejected(
     {.id = "route-login-rejected",
      .severity = findings::Severity::error,
      .why = "After its restart, the server could not join the cluster.",
-     .explanation = "If a config may have been edited, natsctl tries its route password at another "
-                    "member. For routes with TLS, "
-                    "it uses the server's certificate. That member's log shows the attempt.\n\n"
-                    "A new route password cannot be rolled. `natsctl reload` loads it on all "
-                    "servers at once, which works only if "
-                    "no other part of the change needs a restart."});
+     .explanation =
+         "If a config may have been edited, natsctl tries its route password at another member. "
+         "For routes with TLS, it uses the server's certificate. That member's log shows the "
+         "attempt.\n\n"
+         "A new route password cannot be rolled. `natsctl reload` loads it on all servers at once, "
+         "which works only if no other part of the change needs a restart."});
 
 const findings::Kind kRouteLoginsDiffer(
     {.id = "route-logins-differ",

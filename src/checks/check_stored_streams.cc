@@ -20,12 +20,11 @@ const findings::Kind kStreamsOrphaned(
      .severity = findings::Severity::error,
      .why = "This change destroys data.",
      .explanation = "In a cluster, the meta group says which streams exist. A server that joins "
-                    "one deletes its own streams "
-                    "as orphans. A server that leaves one no longer loads its replicated streams, "
-                    "and the others lose a replica.\n\n"
+                    "one deletes its own streams as orphans. A server that leaves one no longer "
+                    "loads its replicated streams, and the others lose a replica.\n\n"
                     "To turn a single server into a cluster, back its streams up, start the "
-                    "cluster with empty stores, and "
-                    "restore them there. To take a server out of a cluster, use `natsctl replace`.",
+                    "cluster with empty stores, and restore them there. To take a server out of a "
+                    "cluster, use `natsctl replace`.",
      .source = "nats-server issue 6838"});
 
 const findings::Kind kStoreLocked(
@@ -35,12 +34,10 @@ const findings::Kind kStoreLocked(
      .explanation =
          "natsctl tries the keys of an edited config on the key files in the server's store.\n\n"
          "With prev_key, a server converts its streams to the new key, but not its consumers and "
-         "not its Raft logs. It then "
-         "starts with neither key, or without its consumers. This was seen with releases from "
-         "2.10.27 to 2.15.1. "
-         "To change the key in a cluster, give each server a new, empty store_dir together with "
-         "the new key. It then copies "
-         "its streams from the others.",
+         "not its Raft logs. It then starts with neither key, or without its consumers. This was "
+         "seen with releases from 2.10.27 to 2.15.1. To change the key in a cluster, give each "
+         "server a new, empty store_dir together with the new key. It then copies its streams from "
+         "the others.",
      .source = "nats-server server/filestore.go, recoverAEK and consumerFileStore.convertCipher"});
 
 const findings::Kind kStoreKeyUnverified(
@@ -48,9 +45,8 @@ const findings::Kind kStoreKeyUnverified(
      .severity = findings::Severity::risk,
      .why = "With another key, the server cannot read its encrypted store.",
      .explanation = "The config was edited, and natsctl cannot show that jetstream.key is "
-                    "unchanged. A server with another "
-                    "key does not start. It needs the old key as prev_key, and even that has "
-                    "limits; see store-locked."});
+                    "unchanged. A server with another key does not start. It needs the old key as "
+                    "prev_key, and even that has limits; see store-locked."});
 
 struct StoredAssets {
   std::size_t streams = 0;

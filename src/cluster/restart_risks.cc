@@ -95,10 +95,9 @@ const findings::Kind kStreamDamaged(
          "The replicas of a stream differ, its sequence or the acknowledgments of a consumer went "
          "backwards, deleted messages reappeared, or a stream exceeded its limit.\n\n"
          "The servers do not notice that replicas differ, and readers miss messages while a "
-         "damaged "
-         "one leads. `natsctl repair` rebuilds it from a good one. Do not simply scale the stream "
-         "to "
-         "one replica and back: that keeps the leader's replica, which may be the damaged one.\n\n"
+         "damaged one leads. `natsctl repair` rebuilds it from a good one. Do not simply scale the "
+         "stream to one replica and back: that keeps the leader's replica, which may be the "
+         "damaged one.\n\n"
          "If you accept this risk, natsctl no longer compares the content of this stream or "
          "consumer. It keeps the leadership away from a damaged replica as far as it can."});
 

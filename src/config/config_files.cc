@@ -103,10 +103,10 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   std::map<std::string, std::string> originals;
   auto trial = config;
   ConfigEditor(trial).replace_paths([&](const std::string& path) {
-    const auto text = config.new_files().find(plan::fs::path(path).lexically_normal());
-    if (text == config.new_files().end()) return path;
+    const auto* text = config.new_text_of(path);
+    if (!text) return path;
     auto moved = fmt::format("{}{}.pem", directory, files.size());
-    files[moved] = text->second;
+    files[moved] = *text;
     originals[moved] = path;
     return moved;
   });
@@ -125,8 +125,7 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
 base::Result<std::string> read_next_file(platform::Executor& executor,
                                          const ServerConfig& config,
                                          const plan::fs::path& file) {
-  const auto text = config.new_files().find(file.lexically_normal());
-  if (text != config.new_files().end()) return text->second;
+  if (const auto* text = config.new_text_of(file)) return *text;
   return executor.read_file(file);
 }
 
@@ -155,8 +154,7 @@ std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
                                              const ServerConfig& config) {
   PendingEdit replacement{.is_certain = true};
   for (const auto& file : config.files()) {
-    if (config.new_files().contains(plan::fs::path(file).lexically_normal()))
-      replacement.files.push_back(file);
+    if (config.new_text_of(file)) replacement.files.push_back(file);
   }
   if (!replacement.files.empty()) return replacement;
   const auto is_same = has_same_digest(server);
@@ -174,8 +172,7 @@ bool may_have_changed(const ServerOnHost& server,
                       const ServerConfig& config,
                       const plan::fs::path& file) {
   const auto loaded = server.varz.config_load_time;
-  if (loaded == base::WallTime() || config.new_files().contains(file.lexically_normal()))
-    return true;
+  if (loaded == base::WallTime() || config.new_text_of(file)) return true;
   const auto time = server.executor.change_time(file);
   return !time || *time > loaded;
 }

@@ -99,6 +99,12 @@ class ServerConfig {
   // The files that were read from a playbook::FileSource, as far as they differ from those on the host.
   const std::map<std::filesystem::path, std::string>& new_files() const { return new_files_; }
 
+  // Returns the text that new_files() has for a file as the config names it, or null.
+  const std::string* new_text_of(const std::filesystem::path& file) const {
+    const auto found = new_files_.find(file.lexically_normal());
+    return found == new_files_.end() ? nullptr : &found->second;
+  }
+
   void set_new_files(std::map<std::filesystem::path, std::string> files) {
     new_files_ = std::move(files);
   }

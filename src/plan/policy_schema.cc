@@ -78,14 +78,12 @@ Codec<std::vector<std::string>> streams_value() {
 const MapSchema<Policy::JetStream>& jetstream_map() {
   using JetStream = Policy::JetStream;
   static const MapSchema<JetStream> shape{
-      key<JetStream>(
-          "keep_online",
-          &JetStream::keep_online,
-          optional_value(streams_value()),
-          "Streams and consumers with one or two replicas that get three during the run: all, or a "
-          "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] turns this "
-          "off; "
-          "default all"),
+      key<JetStream>("keep_online",
+                     &JetStream::keep_online,
+                     optional_value(streams_value()),
+                     "Streams and consumers with one or two replicas that get three during the "
+                     "run: all, or a list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or "
+                     "ACCOUNT/STREAM/CONSUMER; [] turns this off; default all"),
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
                      size_value(),

@@ -14,12 +14,10 @@ const findings::Kind kCannotReboot(
     {.id = "cannot-reboot",
      .severity = findings::Severity::error,
      .why = "The reboot would lose a server, its data, or the run.",
-     .explanation =
-         "natsctl reboots a host that it reaches over ssh, if systemd starts its servers at boot "
-         "and "
-         "their stores survive. The meta group and every replicated stream must keep a quorum "
-         "without the servers of that host. For other machines, pass your own command to "
-         "--run-local."});
+     .explanation = "natsctl reboots a host that it reaches over ssh, if systemd starts its "
+                    "servers at boot and their stores survive. The meta group and every replicated "
+                    "stream must keep a quorum without the servers of that host. For other "
+                    "machines, pass your own command to --run-local."});
 
 namespace {
 

@@ -93,8 +93,7 @@ const std::vector<ActionType>& action_types() {
        .duration = 300ms},
       {.name = "drain",
        .meaning = "disconnects the clients of the node in batches so that they reconnect to other "
-                  "servers; "
-                  "requires access to the system account and nats-server 2.10",
+                  "servers; requires access to the system account and nats-server 2.10",
        .effect = moves_clients,
        .scope = each_node},
       {.name = "move-clients",
@@ -151,9 +150,8 @@ const std::vector<ActionType>& action_types() {
        .scope = each_node},
       {.name = "reload-config",
        .meaning = "does the same, reloads the server and verifies that it has its config, its "
-                  "certificate and its clients; "
-                  "outside of each-node, all servers reload at once, and go back together if their "
-                  "routes do not return",
+                  "certificate and its clients; outside of each-node, all servers reload at once, "
+                  "and go back together if their routes do not return",
        .effect = reloads_config,
        .duration = 700ms},
       {.name = "restore-config",

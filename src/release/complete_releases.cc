@@ -21,12 +21,10 @@ const findings::Kind kReleaseUnavailable(
     {.id = "release-unavailable",
      .severity = findings::Severity::error,
      .why = "natsctl has no binary or image to upgrade to.",
-     .explanation =
-         "If the plan has no release.binary and apt does not offer the version, natsctl downloads "
-         "the official binary for each host's platform. release.mirror names another place to "
-         "download it from. If the "
-         "plan has no release.image, natsctl replaces the version in the name of the running "
-         "image."});
+     .explanation = "If the plan has no release.binary and apt does not offer the version, natsctl "
+                    "downloads the official binary for each host's platform. release.mirror names "
+                    "another place to download it from. If the plan has no release.image, natsctl "
+                    "replaces the version in the name of the running image."});
 
 const findings::Kind kMirrorUnencrypted(
     {.id = "mirror-unencrypted",

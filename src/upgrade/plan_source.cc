@@ -40,12 +40,11 @@ const findings::Kind kClusterNotFound(
     {.id = "cluster-not-found",
      .severity = findings::Severity::error,
      .why = "natsctl must know every server before it changes one.",
-     .explanation =
-         "Without a plan file, natsctl discovers the cluster from the hosts, containers, "
-         "StatefulSet "
-         "or URLs that you name. It needs to reach each server, and the host on which it runs.\n\n"
-         "If discovery cannot describe your cluster, write a plan with `natsctl discover -o "
-         "plan.yaml`, complete it, and pass that file instead."});
+     .explanation = "Without a plan file, natsctl discovers the cluster from the hosts, "
+                    "containers, StatefulSet or URLs that you name. It needs to reach each server, "
+                    "and the host on which it runs.\n\n"
+                    "If discovery cannot describe your cluster, write a plan with `natsctl "
+                    "discover -o plan.yaml`, complete it, and pass that file instead."});
 
 const findings::Kind kMemberDown(
     {.id = "member-down",

@@ -42,11 +42,9 @@ const findings::Kind kEditBlocksRoutes(
      .severity = findings::Severity::risk,
      .why = "A member that restarts with that config may not join either.",
      .explanation = "The temporary node gets a copy of a member's config as it is on disk. That "
-                    "config was edited, and "
-                    "the node has not joined. The cause may be a route password or a certificate "
-                    "that the running "
-                    "servers reject. It may also be a firewall that blocks only the ports of the "
-                    "temporary node."});
+                    "config was edited, and the node has not joined. The cause may be a route "
+                    "password or a certificate that the running servers reject. It may also be a "
+                    "firewall that blocks only the ports of the temporary node."});
 
 findings::Findings check_deadline(const Review& review, const RunOptions& options) {
   const auto deadline = base::parse_duration(options.deadline);
@@ -227,7 +225,7 @@ Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
     }
   }
   if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
-  output::print_error("going on without the temporary node");
+  output::print_error("continuing without the temporary node");
   again.plan.temp_node->use = plan::TempNode::Use::never;
   session.poller->remove(again.plan.temp_node->node.name);
   return run_next_hop(
@@ -324,7 +322,7 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
                         run::command_line({}, of_upgrade.arguments));
     return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
   }
-  output::print_error("going on as an upgrade to " + upgrade.source.to);
+  output::print_error("continuing as an upgrade to " + upgrade.source.to);
   return upgrade_cluster(of_upgrade, upgrade);
 }
 

@@ -185,7 +185,7 @@ TEST_SUITE("e2e: access") {
     const auto binary = e2e::fake_server_binary(site.testbed, "2.15.0", "exit 1");
     site.testbed.change_plan("use: auto", "use: auto, binary: " + binary);
     const auto done = site.testbed.natsctl({"upgrade", "--yes", site.testbed.plan()});
-    CHECK_MESSAGE((done.exit_code == 0 && done.has("going on without the temporary node")),
+    CHECK_MESSAGE((done.exit_code == 0 && done.has("continuing without the temporary node")),
                   done.text);
     CHECK(site.info("A").version == support::Release::real("newest").version);
   }

@@ -207,7 +207,7 @@ TEST_CASE(
   CAPTURE(journal.text);
   // The wait starts after the member runs again: a client that knows no other server reconnects to
   // it.
-  const auto named = journal.text.find("going on without APP/gone-for-good");
+  const auto named = journal.text.find("continuing without APP/gone-for-good");
   REQUIRE(named != std::string::npos);
   CHECK(journal.text.find("n1/wait-for-reconnects") < named);
 }

@@ -138,7 +138,7 @@ TEST_CASE(
     testbed.file("B.conf", servers.config("B") + "max_closed_clients: 77\n");
     const auto restarted = servers.reload();
     check_succeeded(restarted);
-    CHECK(restarted.has("going on with restarts"));
+    CHECK(restarted.has("continuing with restarts"));
     CHECK(testbed.server_ids().at("A") == first.at("A"));
     CHECK(testbed.server_ids().at("B") != first.at("B"));
 

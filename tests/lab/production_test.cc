@@ -156,7 +156,7 @@ TEST_SUITE("rehearsal: production hosts") {
     CHECK_FALSE(done.has("downloading"));
     CHECK_FALSE(done.has("changes it from"));  // no_advertise
     CHECK((done.has("a temporary server joins") &&
-           !done.has("going on without")));  // with the binary of a member
+           !done.has("continuing without")));  // with the binary of a member
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.on(i, "journalctl -u nats-server | grep -c 'Server is ready'") == "3\n");
   }

@@ -22,13 +22,11 @@ const findings::Kind kLoginRejected(
     {.id = "login-rejected",
      .severity = findings::Severity::risk,
      .why = "After the last restart, no server would accept them.",
-     .explanation =
-         "A server with the new release rejects clients or leaf nodes that the old release accepts "
-         "with the same config. If it is the only upgraded server, natsctl returns it to the old "
-         "release. Otherwise the run pauses.\n\n"
-         "The log of that server says why it rejects them. Correct their credentials or the "
-         "config, "
-         "and upgrade again."});
+     .explanation = "A server with the new release rejects clients or leaf nodes that the old "
+                    "release accepts with the same config. If it is the only upgraded server, "
+                    "natsctl returns it to the old release. Otherwise the run pauses.\n\n"
+                    "The log of that server says why it rejects them. Correct their credentials or "
+                    "the config, and upgrade again."});
 
 namespace {
 
@@ -314,8 +312,9 @@ Result<void> wait_for_reconnects(const Context& context) {
   // A reason to stop says more.
   if (is_overdue && (locked_out.empty() || is_intended) &&
       findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
-    context.add_note(fmt::format(
-        "going on without {}, not back after {}", names, base::format_duration(kReconnectTimeout)));
+    context.add_note(fmt::format("continuing without {}, not back after {}",
+                                 names,
+                                 base::format_duration(kReconnectTimeout)));
   }
   expected.give_up(is_intended ? locked_out : Connections());
   try_to_save(context.run_directory, expected);

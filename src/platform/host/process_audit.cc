@@ -27,10 +27,9 @@ const findings::Kind kSupervised(
      .explanation =
          "natsctl restarts a supervised server only through its supervisor. For systemd, name the "
          "unit in executor.service. For any other, give the node's executor two commands. "
-         "`install` "
-         "puts the binary $NATSCTL_PROGRAM where the supervisor expects it, while the old server "
-         "still runs: `install $NATSCTL_PROGRAM /usr/local/bin/nats-server`. `start` runs when "
-         "the old server has exited.\n\n"
+         "`install` puts the binary $NATSCTL_PROGRAM where the supervisor expects it, while the "
+         "old server still runs: `install $NATSCTL_PROGRAM /usr/local/bin/nats-server`. `start` "
+         "runs when the old server has exited.\n\n"
          "For supervisord, `start` is `supervisorctl start nats`. runit has `sv up`, s6 has "
          "`s6-svc -u`, and daemontools has `svc -u`."});
 

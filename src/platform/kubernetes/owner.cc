@@ -106,8 +106,7 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
       spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"].text() != "Delete") {
     removal.remains = fmt::format(
         "The volume of {} remains. Delete it before you raise the count again:\n  kubectl delete "
-        "pvc -n "
-        "{} {}",
+        "pvc -n {} {}",
         pod,
         base::shell_word(set.object["metadata"]["namespace"].text()),
         base::shell_line(claims));

@@ -64,11 +64,11 @@ void add_replaced_certificates(ConfigChange& change,
                                platform::Executor& executor,
                                const config::ServerConfig& next) {
   for (const plan::fs::path file : next.tls_files()) {
-    const auto text = next.new_files().find(file.lexically_normal());
-    if (text == next.new_files().end()) continue;
+    const auto* text = next.new_text_of(file);
+    if (!text) continue;
     const auto present = executor.read_file(file);
     const auto from = present ? describe_pem(*present) : "none";
-    const auto to = describe_pem(text->second);
+    const auto to = describe_pem(*text);
     change.differences.push_back(
         {kFilePrefix + file.filename().string(), from == to ? "changed" : from + " → " + to});
   }
@@ -100,8 +100,7 @@ Examination examine_server(const Session& session,
     add_changed_settings(change, session, node, *sample, *next);
   }
   for (const auto& file : next->tls_files()) {
-    if (!next->new_files().contains(plan::fs::path(file).lexically_normal()) &&
-        config::may_have_changed(server, *next, file))
+    if (!next->new_text_of(file) && config::may_have_changed(server, *next, file))
       change.edited.push_back(file);
   }
   if (edit || !change.differences.empty())
@@ -238,7 +237,7 @@ std::string restart_instead(PlanSource& source, const run::RunState& failed) {
       findings::with_id(failed.findings, actions::kRestartRequired.id).empty())
     return {};
   source.must_restart = true;
-  return "going on with restarts";
+  return "continuing with restarts";
 }
 
 // A repeated rollback restores the same files.
