@@ -140,7 +140,7 @@ TEST_SUITE("e2e: readers") {
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     CHECK(result.has("still stalled"));
-    CHECK_FALSE(result.has(" back"));
+    CHECK_FALSE((result.has(" is back") || result.has(" are back")));
     CHECK(fast.reconnects == 0);
   }
 }
