@@ -93,7 +93,8 @@ Result<void> change_files(Context& context,
       context, members_of_step(context), [&](const auto& node, auto& executor) -> Result<void> {
         const auto config = TRY(config::read_server_config(node, source));
         if (config.new_files().empty()) return {};
-        return executor.change_files(operation, config.new_files(), source_of_run(context).change);
+        return executor.change_files(
+            operation, {source_of_run(context).change, config.new_files(), config.files()});
       });
 }
 

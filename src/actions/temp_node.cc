@@ -103,7 +103,12 @@ Result<platform::ServerContext> model_context(const Context& context) {
   const auto* model = platform::neighbor_of_temp_node(context.plan);
   if (!model) return platform::ServerContext();
   auto* executor = TRY(executor_of(context, model->name));
-  return executor->context();
+  auto server = TRY(executor->context());
+  if (!server.attribute("user").empty()) return server;
+  return Error(ErrorCode::refused,
+               model->name +
+                   " is not running, so the user for the temporary node is unknown; start " +
+                   model->name);
 }
 
 // The config contains every user's password.

@@ -90,11 +90,13 @@ const findings::Kind kConfigNotWritable(
     {.id = "config-not-writable",
      .severity = findings::Severity::error,
      .why = "natsctl cannot put the new files in place.",
-     .explanation = "With --config, natsctl replaces regular files on a host, or files that a "
-                    "container mounts. It keeps their owner and mode. A server could name any file "
-                    "as its config, so root replaces only files of the server's user, and those in "
-                    "the directory of a config that a systemd unit names with -c.\n\n"
-                    "On Kubernetes, change the ConfigMap with the tool that owns it."});
+     .explanation =
+         "With --config, natsctl replaces regular files on a host, or files that a "
+         "container mounts. It keeps their owner and mode. A server could name any file "
+         "as its config or certificate. Root therefore replaces only files of the server's user, "
+         "a config that a systemd unit names with -c, and the files that this config names "
+         "if the server's user cannot edit it.\n\n"
+         "On Kubernetes, change the ConfigMap with the tool that owns it."});
 
 const findings::Kind kFileNotUsed(
     {.id = "file-not-used",
@@ -164,10 +166,9 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
 findings::Findings check_writable(const RunningNode& running) {
   const auto& files = running.config.new_files();
   if (files.empty()) return {};
-  const auto tried =
-      running.executor.change_files(platform::FileOperation::try_out,
-                                    files,
-                                    playbook::file_source_of(running.input.steps).change);
+  const auto tried = running.executor.change_files(
+      platform::FileOperation::try_out,
+      {playbook::file_source_of(running.input.steps).change, files, running.config.files()});
   if (tried) return {};
   return {
       kConfigNotWritable.at(running.node.name,

@@ -11,4 +11,8 @@ plan::fs::path copy_of(const plan::Node& node,
   return node.executor.dir / "config" / change / base::url_encode(file.string());
 }
 
+plan::fs::path backup_marker(const plan::Node& node, const std::string& change) {
+  return copy_of(node, change, ".kept");
+}
+
 }  // namespace platform

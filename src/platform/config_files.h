@@ -20,6 +20,13 @@ enum class FileOperation {
   replace,  // atomically for each file; goes on without natsctl
 };
 
+// The files that one reload replaces on one host.
+struct FileChange {
+  std::string id;  // names the backup of the replaced files
+  Files files;
+  std::set<std::string> sources = {};  // the config and its includes, which name the other files
+};
+
 // Changes the config files of one node's server, for `natsctl reload`. Part of its Executor.
 class ConfigFiles {
  public:
@@ -28,17 +35,14 @@ class ConfigFiles {
   // Runs a command as HostAccess::run() does, while the files exist for it alone. They are in one
   // directory of /tmp that does not exist yet.
   virtual base::Result<base::CommandResult> run_with_files(const base::Command&, const Files&) {
-    return has_owner();
+    return managed_config_error();
   }
 
-  // The files are in the directory of the node's config, or below it. Each keeps its owner and mode, and
-  // so does its copy. A new one can be read only by the server's user. The server may have chosen that
-  // directory, so root writes there only if that user could, or if its unit names the config (I30).
-  // The copies of the last two changes are kept. Idempotent.
-  virtual base::Result<void> change_files(FileOperation,
-                                          const Files&,
-                                          const std::string& /*change*/) {
-    return has_owner();
+  // Each file keeps its owner and mode, and so does its backup. Only the server's user can read a new file.
+  // Root writes a file only if that user could write it too, or cannot have chosen its path (I30). Fails
+  // if that user is unknown. The backups of the last two changes are kept. Idempotent.
+  virtual base::Result<void> change_files(FileOperation, const FileChange&) {
+    return managed_config_error();
   }
 
   // For a minute, the host reloads the server as soon as that loses a connection to or from one of these
@@ -50,7 +54,7 @@ class ConfigFiles {
   }
 
  private:
-  static base::Error has_owner() {
+  static base::Error managed_config_error() {
     return {base::ErrorCode::refused,
             "its config belongs to a ConfigMap or a Secret, which natsctl does not change"};
   }
@@ -60,5 +64,8 @@ class ConfigFiles {
 plan::fs::path copy_of(const plan::Node& node,
                        const std::string& change,
                        const plan::fs::path& file);
+
+// Returns the file that exists for as long as the host has the backup of that change.
+plan::fs::path backup_marker(const plan::Node& node, const std::string& change);
 
 }  // namespace platform

@@ -578,13 +578,11 @@ Result<base::CommandResult> ContainerExecutor::run_with_files(const base::Comman
   return images_.run(command, TRY(container()), files);
 }
 
-Result<void> ContainerExecutor::change_files(FileOperation operation,
-                                             const Files& new_files,
-                                             const std::string& change) {
+Result<void> ContainerExecutor::change_files(FileOperation operation, const FileChange& change) {
   const auto current = TRY(container());
   const auto on_host =
-      TRY(ContainerFiles(*engine_, *host_, current).on_host(new_files, node_, change));
-  return call_engine_host(node_, call_to_change(operation, on_host, node_, current.pid));
+      TRY(ContainerFiles(*engine_, *host_, current).on_host(change.files, node_, change.id));
+  return call_engine_host(node_, call_to_change(operation, change, on_host, node_, current.pid));
 }
 
 Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,

@@ -65,9 +65,7 @@ class ContainerExecutor final : public Executor {
   base::Result<void> remove_file(const plan::fs::path& file) override;
   base::Result<base::CommandResult> run_with_files(const base::Command& command,
                                                    const Files& files) override;
-  base::Result<void> change_files(FileOperation operation,
-                                  const Files& new_files,
-                                  const std::string& change) override;
+  base::Result<void> change_files(FileOperation operation, const FileChange& change) override;
   base::Result<void> reload_when_routes_close(const base::ProcessId& server,
                                               const std::set<int>& ports) override;
 

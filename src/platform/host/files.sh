@@ -1,25 +1,28 @@
 # Functions that change the config of a server (platform/config_files.h). They precede host_script.sh, whose helpers they use.
 
-# STORE OPERATION TRUST SERVER FILE...: a script of its own, because it may need sudo. stdin has a line "HOW CHANGE COPY BASE64" for each
-# file, and then the line "end". TRUST is "all", "paths" if the server has not chosen these paths, or "none". SERVER is USER:GROUP.
+# STORE OPERATION CHANGE SERVER TRUST:FILE...: a separate script, because it may need sudo. stdin has a line "HOW COPY BASE64" for each
+# file, and then the line "end". TRUST is "all", "paths" if the server has not chosen that path, or "none". SERVER is USER:GROUP.
 #
 # Others may control the directories. So the script enters each one, judges where it has arrived, and follows no link from there. New
 # files are prepared in STORE, which only natsctl's user can enter. A change named undo-* deletes no older copies, since it needs them.
 change_script='set -u
-  store=$1 operation=$2 trust=$3 server=$4
+  store=$1 operation=$2 change=$3 server=$4
   shift 4
   refuse() { echo "$*" >&2; exit 3; }
   enter() {
+    trust=${1%%:*}
+    set -- "${1#*:}"
     cd -P "${1%/*}/" 2>/dev/null || refuse "${1%/*} does not exist, or cannot be entered"
     name=./${1##*/} here=$(pwd -P)
-    [ ! -L "$name" ] && { [ -f "$name" ] || [ ! -e "$name" ]; } || refuse "$1 is not a regular file"
+    [ ! -L "$name" ] || refuse "$1 is a symlink to $(readlink -m "$name")"
+    [ -f "$name" ] || [ ! -e "$name" ] || refuse "$1 is not a regular file"
     [ -w . ] && { [ ! -e "$name" ] || [ -O "$name" ] || [ "$(id -u)" = 0 ]; } || refuse "$1: Permission denied"
     [ ! -e "$name" ] || [ "$(id -u)" = 0 ] || id -G | grep -qw "$(stat -c %g "$name")" ||
       refuse "$1 belongs to the group $(stat -c %G "$name"), which only root or a member can keep; see chgrp"
     [ "$trust" = all ] || { [ "$trust" = paths ] && [ "${here%/}" = "${1%/*}" ]; } && return
     [ "$trust" = none ] || refuse "the path of $1 has a symbolic link that others control"
     stat -c %u . "$name" 2>/dev/null | grep -qx "${server%:*}" ||
-      refuse "$1 does not belong to the user of the server, and no systemd unit names that config with -c"
+      refuse "the user of the server does not own $1, and could have chosen that path"
   }
   for file; do enter "$file"; done
   [ "$operation" != try ] || exit 0
@@ -28,17 +31,17 @@ change_script='set -u
   work=$store/work
   rm -rf "$work" && mkdir -p "$work" && cat >"$work/input" && [ "$(tail -n 1 "$work/input")" = end ] || exit 1
   trap "rm -rf \"\$work\"" EXIT
+  if [ "$operation" = keep ] && [ "$(cat "$store/last" 2>/dev/null)" != "$change" ]; then
+    for old in "$store"/*/; do
+      case $change:$old in undo-* | *:"$work/" | *:"$store/$(cat "$store/last" 2>/dev/null)/") ;; *) rm -rf "$old" ;; esac
+    done
+    rm -rf "${store:?}/$change" && mkdir "$store/$change" && : >"$store/$change/.kept" && echo "$change" >"$store/last" || exit 1
+  fi
   number=0
   for file; do
     sed -n "$((number += 1))p" "$work/input" >"$work/line"
-    change=$(cut -d" " -f2 "$work/line") copy=$(cut -d" " -f3 "$work/line") new=$work/new
-    cut -d" " -f4 "$work/line" | base64 -d >"$work/text" && rm -f "$new" || exit 1
-    if [ "$operation" = keep ] && [ "$(cat "$store/last" 2>/dev/null)" != "$change" ]; then
-      for old in "$store"/*/; do
-        case $change:$old in undo-* | *:"$work/" | *:"$store/$(cat "$store/last" 2>/dev/null)/") ;; *) rm -rf "$old" ;; esac
-      done
-      rm -rf "${store:?}/$change" && mkdir "$store/$change" && echo "$change" >"$store/last" || exit 1
-    fi
+    copy=$(cut -d" " -f2 "$work/line") new=$work/new
+    cut -d" " -f3 "$work/line" | base64 -d >"$work/text" && rm -f "$new" || exit 1
     enter "$file"
     if [ -e "$name" ]; then
       cp -a "$name" "$new" && [ -f "$new" ] && [ ! -L "$new" ] || exit 1
@@ -56,24 +59,36 @@ change_script='set -u
       mv -fT "$new" "$name.natsctl" && sync "$name.natsctl" && mv -fT "$name.natsctl" "$name" || { rm -f "$name.natsctl"; exit 1; }
   done'
 
-# DIR PID UNIT CONFIG OPERATION FILE...: CONFIG is empty for a container, whose engine has named the files.
+# DIR PID UNIT CONFIG OPERATION CHANGE SOURCE... -- FILE...: CONFIG is empty for a container, whose engine has named the files. The
+# sources are the config and its includes. Whoever can edit one of them chooses the paths of all files but the config itself.
 change_files() {
-  dir=$1 config=$4 operation=$5 trust=none
+  dir=$1 config=$4 operation=$5 change=$6 config_trust=none
   find_identity "$1" "$2" "$3"
-  server=${identity:-$own_user:$own_group::}
-  server=${server%:*:*}
-  [ -z "$3" ] || case "$(property ExecStart "$3") " in *" -c"[\ =]"$config "* | *"-config"[\ =]"$config "*) trust=paths ;; esac
-  case ${server%:*} in 0 | "$own_user") trust=all ;; esac
-  [ -n "$config" ] || trust=paths
-  shift 5
+  if [ -z "$config" ]; then
+    config_trust=paths identity=${identity:-$own_user:$own_group::} # only the owner of new files
+  elif [ -z "$identity" ]; then
+    refuse "the server is not running, and its user is unknown"
+  elif [ "${identity%%:*}" = 0 ] || [ "${identity%%:*}" = "$own_user" ]; then
+    config_trust=all
+  elif [ -n "$3" ]; then
+    case "$(property ExecStart "$3") " in *" -c"[\ =]"$config "* | *"-config"[\ =]"$config "*) config_trust=paths ;; esac
+  fi
+  other_trust=$config_trust
+  shift 6
+  while [ "$1" != -- ]; do
+    if [ "$other_trust" = paths ] && controls "$identity" "$1"; then other_trust=none; fi
+    shift
+  done
+  shift
   for file; do
     shift
+    if [ "$file" = "$config" ]; then trust=$config_trust; else trust=$other_trust; fi
     # A container may have changed a link with the user ID of root.
     [ -z "$config" ] || find_writers "${file%/*}/" || { at=$($root readlink -m "${file%/*}/") && file=${at%/}/${file##*/}; }
-    set -- "$@" "$file"
+    set -- "$@" "$trust:$file"
   done
   [ "$operation" = try ] || make_directory "$root" "$dir" || exit 1
-  $root sh -c "$change_script" natsctl "$dir/config" "$operation" "$trust" "$server" "$@"
+  $root sh -c "$change_script" natsctl "$dir/config" "$operation" "$change" "${identity%:*:*}" "$@"
 }
 
 # PID PORTS -> the inodes of the connections to and from these ports in the network of the process

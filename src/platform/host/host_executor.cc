@@ -117,6 +117,7 @@ std::uint64_t parse_number(const std::string& text) {
 
 // The verbs whose answers a OneLook keeps. Those of the second list are polled. All others may change the node.
 constexpr std::array kRememberedVerbs = {"facts",
+                                         "own-config",
                                          "context",
                                          "found-context",
                                          "directory",
@@ -447,10 +448,19 @@ Result<void> HostExecutor::record_context(const base::ProcessId& id) {
   return {};
 }
 
+Result<void> HostExecutor::check_own_config() {
+  if (node_.config.empty()) return {};
+  return execute_script({"own-config", node_.config.string()});
+}
+
 Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
                                                    const base::Command& command,
                                                    const Files& files) {
-  const auto identity = context.attribute("user").empty() ? identity_ : identity_of(context);
+  auto identity = context.attribute("user").empty() ? identity_ : identity_of(context);
+  if (identity.empty()) {
+    TRY(check_own_config());
+    identity = "own";
+  }
   context.attributes.clear();
   auto argv = command.argv;
   if (!command.input_file.empty()) argv.front() = "/proc/self/fd/4";
@@ -644,6 +654,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   const auto program = (dir_ / "current/nats-server").string();
   std::vector<std::string> argv = {"sh", "-c", executor.start};
   if (executor.start.empty()) {
+    if (context.attribute("user").empty()) TRY(check_own_config());
     argv = TRY(next_arguments(spec.start, context));
     argv.insert(argv.begin(), program);
     add({"process", spec.start.ttl ? whole_seconds(*spec.start.ttl) : "0", node_.name});
@@ -804,14 +815,13 @@ Result<base::CommandResult> HostExecutor::run_with_files(const base::Command& co
   return run_with(TRY(context()), command, files);
 }
 
-Result<void> HostExecutor::change_files(FileOperation operation,
-                                        const Files& files,
-                                        const std::string& change) {
+Result<void> HostExecutor::change_files(FileOperation operation, const FileChange& change) {
   std::vector<HostFile> on_host;
-  for (const auto& [file, text] : files)
-    on_host.push_back({file, text, copy_of(node_, change, file)});
+  for (const auto& [file, text] : change.files)
+    on_host.push_back({file, text, copy_of(node_, change.id, file)});
   const auto running = TRY(facts()).running;
-  const auto call = call_to_change(operation, on_host, node_, running ? running->id.pid : 0);
+  const auto call =
+      call_to_change(operation, change, on_host, node_, running ? running->id.pid : 0);
   return execute_script(call.verb, call.options);
 }
 

@@ -76,9 +76,7 @@ class HostExecutor final : public Executor {
   base::Result<void> remove_file(const plan::fs::path& file) override;
   base::Result<base::CommandResult> run_with_files(const base::Command& command,
                                                    const Files& files) override;
-  base::Result<void> change_files(FileOperation operation,
-                                  const Files& files,
-                                  const std::string& change) override;
+  base::Result<void> change_files(FileOperation operation, const FileChange& change) override;
   base::Result<void> reload_when_routes_close(const base::ProcessId& server,
                                               const std::set<int>& ports) override;
 
@@ -115,6 +113,7 @@ class HostExecutor final : public Executor {
   base::Result<findings::Findings> audit_directory();
   base::Result<findings::Findings> audit_unit_and_directory();
   void remember_identity(const HostResponse& response);
+  base::Result<void> check_own_config();  // before a server runs as natsctl's own user
   base::Result<std::string> login();
   base::Result<base::CommandResult> run_with(ServerContext context,
                                              const base::Command& command,

@@ -8,6 +8,7 @@
 namespace platform {
 
 HostCall call_to_change(FileOperation operation,
+                        const FileChange& change,
                         const std::vector<HostFile>& files,
                         const plan::Node& node,
                         int pid) {
@@ -18,12 +19,16 @@ HostCall call_to_change(FileOperation operation,
                  pid == 0 ? "" : std::to_string(pid),
                  spec.is_container() ? "" : spec.service,
                  spec.is_container() ? "" : node.config.string(),
-                 kOperations[static_cast<int>(operation)]}};
+                 kOperations[static_cast<int>(operation)],
+                 change.id}};
+  if (!spec.is_container())
+    call.verb.insert(call.verb.end(), change.sources.begin(), change.sources.end());
+  call.verb.emplace_back("--");
   for (const auto& file : files) {
     call.verb.push_back(file.path.string());
-    call.options.input += fmt::format("{} {} {} {}\n",
+    call.options.input += fmt::format("{} {} {}\n",
                                       file.is_written_in_place ? "write" : "rename",
-                                      file.copy.parent_path().filename().string(),
+
                                       file.copy.filename().string(),
                                       base::to_base64(file.text));
   }

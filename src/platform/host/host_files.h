@@ -26,6 +26,7 @@ struct HostCall {
 
 // `pid` is that of the server on the host, or 0 if it does not run.
 HostCall call_to_change(FileOperation operation,
+                        const FileChange& change,
                         const std::vector<HostFile>& files,
                         const plan::Node& node,
                         int pid);

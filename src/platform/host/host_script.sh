@@ -51,6 +51,7 @@ field() { # NAME VALUE: a line of the response, for a value that others control
 words_of() { tr '\n\0' '\037\n' <"/proc/$1/cmdline" | awk -v prefix="$2" '{ print prefix $0 }'; } # PID PREFIX -> a line for each argument
 
 fail() { echo "$*" >&2; exit 1; }
+refuse() { echo "$*" >&2; exit 3; }
 gone() { echo "process $1 is no longer running" >&2; exit 2; }
 needs_root() { echo "$*" >&2; exit 4; }
 is_root() { [ -n "$root" ] || [ "$own_user" = 0 ]; }
@@ -495,6 +496,8 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
   run) # IDENTITY FILE: runs the script on stdin, with the file as descriptor 4; responds with its output and exit status
     as_server "$1" sh -s 2>&1 4<"${2:-/dev/null}"
     printf '\nstatus %s\n' $? ;;
+  own-config) # see check_own_config
+    check_own_config "$1" ;;
   try) # USER: the same for a start script, which takes that user itself
     [ "${1:-0}" != 0 ] && [ "$1" != "$own_user" ] || detached=
     # shellcheck disable=SC2086
@@ -577,8 +580,8 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     line=$(as_reader "$1/context" sed -n '/^environment$/q; s/^output 2 //p' "$1/context" 2>/dev/null)
     find_identity "$1" '' ''
     at=${line#* }
-    case $line in granted*) identity= ;; -*) at= ;; esac
-    [ -f "$at" ] && ! [ "$1/server.log" -nt "$at" ] && [ "$at" != "$1/server.log" ] || at=$1/server.log identity=
+    case $line in granted*) identity=own ;; -*) at= ;; esac
+    [ -f "$at" ] && ! [ "$1/server.log" -nt "$at" ] && [ "$at" != "$1/server.log" ] || at=$1/server.log identity=own
     as_server "$identity" tail -n "$2" "$at" 2>/dev/null
     : ;;
   log-unit) # UNIT LINES: the server's output, or that of systemd and ExecStop if there is none
@@ -604,7 +607,8 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
       fi
     fi
     echo "identity $identity"
-    as_server "$identity" sh -c 'at=$1
+    # The identity is empty only if nobody else can change the file or its path.
+    as_server "${identity:-own}" sh -c 'at=$1
       [ -f "$1" ] && [ -r "$1" ] && exec dd if="$1" bs="$2" skip="$3" count=1
       until [ -e "$at" ]; do at=$(dirname -- "$at"); done
       if [ "$at" != "$1" ] && [ -x "$at" ]; then exit 2; elif [ -r "$1" ]; then exit 5; else exit 6; fi' sh "$file" "$8" "$9"

@@ -57,6 +57,7 @@ program_of() ( named=$(named_program "$1" "$2") && resolve "$named" ) # DIR UNIT
 find_program() {
   named=$(named_program "$1" "$2") && file=$(resolve "$named") || return 1
   find_identity "$1" "$(main_pid "$2")" "$2"
+  [ -n "$identity" ] || return 1
   if controls "$identity" "$named" way; then
     writer="as_server $identity" package='' listed=$file original=$file
   else

@@ -4,13 +4,16 @@
 # The prefix that keeps a command from natsctl's terminal. natsctl cannot end it then, so it has its own time limit.
 detached='timeout -s KILL 120 setsid'
 
-# IDENTITY COMMAND...: runs the command as that user, without natsctl's environment, directory and terminal. An empty identity is
-# natsctl's own, with sudo. If natsctl is not root, it has no other one.
+# IDENTITY COMMAND...: runs the command as that user, without natsctl's environment, directory and terminal. The identity "own" is
+# natsctl's, with sudo. An empty identity is unknown, and root refuses to guess it (I34). Without root, there is no other user to become.
 as_server() (
   identity=$1
   shift
   if [ "${identity%%:*}" = "$own_user" ] || ! is_root; then exec env -i "$@"; fi
-  case $identity in '' | 0:*) $root env -i "$@"; exit ;; esac
+  case $identity in
+    '') refuse "the server's user is unknown" ;;
+    own | 0:*) $root env -i "$@"; exit ;;
+  esac
   setpriv=$(command -v setpriv) && ! [ "$setpriv" -ef /bin/busybox ] || fail "setpriv is needed to act as user ${identity%%:*}; install util-linux"
   options=$(identity_options "$identity") && cd / || exit 1
   # shellcheck disable=SC2086
@@ -26,16 +29,19 @@ identity_of_user() { # NAME or ID, and further group IDs
   echo "$1:$2:$(echo "$3" | tr -s ' \n' , | sed 's/^,//; s/,$//'):0"
 } 2>/dev/null
 
-# DIR PID UNIT: sets `identity` to that of the running server, else to that of its next start. It is empty if there never was a server.
+# DIR UNIT -> the user of the unit's next server. Without User=, a wrapper may drop privileges, so a recorded context takes precedence.
+# An empty answer from systemd means root only if systemd knows the unit.
+unit_user() { property User "$2" | grep . || { [ ! -e "$1/context" ] && [ "$(property LoadState "$2")" = loaded ] && echo 0; }; }
+
+# DIR PID UNIT: sets `identity` to that of the running server, else to that of its next start. It is empty if that is unknown.
 find_identity() {
   [ -n "$2" ] && read_identity "$2" 2>/dev/null && is_genuine "$2" && ! is_start_script "$2" && return
   identity=
   if [ -n "$scope" ]; then
     read_identity $$
-  elif [ -n "$3" ]; then
-    user=$(property User "$3")
+  elif [ -n "$3" ] && user=$(unit_user "$1" "$3"); then
     # shellcheck disable=SC2046
-    identity=$(identity_of_user "${user:-0}" $(group_ids $(property Group "$3") $(property SupplementaryGroups "$3")))
+    identity=$(identity_of_user "$user" $(group_ids $(property Group "$3") $(property SupplementaryGroups "$3")))
   elif [ -e "$1/context" ]; then
     identity=$(as_reader "$1/context" awk '$0 == "environment" { exit } { is[$1] = $2 }
       END { if ("user" in is) print is["user"] ":" is["group"] ":" is["groups"] ":" is["capabilities"] }' "$1/context")
@@ -92,6 +98,12 @@ controls() { # IDENTITY PATH [way]: true if it is one of the writers
     esac
   done
   return 1
+}
+
+# CONFIG: a server without a known predecessor runs as natsctl's user. Fails if that would give root to whoever can edit the config.
+check_own_config() {
+  is_root && find_writers "$1" && [ "$writers" != newcomers ] || return 0
+  refuse "the server's user is unknown, and $(echo "${writers%% *}" | tr : ' ') can change $1; start the server yourself"
 }
 
 # Root runs scripts and programs from the node's directory. Until that exists, another writer may create it, so it is checked again.
