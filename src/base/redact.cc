@@ -34,6 +34,61 @@ bool takes_secret(const std::string& word) {
   return word.starts_with('-') && word.find('=') == std::string::npos && names_secret(word);
 }
 
+// A place where nats-server prints a value from its config or from a client.
+// Source: nats-server conf/parse.go, server/reload.go and server/client.go; Go's net/url.
+struct QuotedValue {
+  std::string_view after;
+  std::string_view before = {};  // its last occurrence; empty or missing: the end of the line
+};
+
+constexpr QuotedValue kQuotedValues[] = {
+    {"variable reference for '", "' on line"},  // an unquoted password that begins with $
+    {"could not be parsed: "},
+    {"expected integer, but got '", "'"},
+    {"expected float, but got '", "'"},
+    {"integer '", "' is out of"},
+    {"invalid port \"", "\""},  // a password with a slash
+    {"invalid URL escape \"", "\""},
+    {"old="},
+    {"Token \"", "\""},
+    {"map["},
+    {"[TRC] "},
+};
+
+// NATS_PASSWORD is the name of a variable, which the operator needs to know.
+bool is_variable_name(std::string_view word) {
+  return word.find('_') != std::string_view::npos &&
+         word.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == std::string_view::npos;
+}
+
+void redact_quoted_value(std::string& line, const QuotedValue& value) {
+  auto begin = line.find(value.after);
+  if (begin == std::string::npos) return;
+  begin += value.after.size();
+  auto end = value.before.empty() ? line.size() : line.rfind(value.before);
+  if (end == std::string::npos || end < begin) end = line.size();
+  if (value.after.starts_with("variable") && is_variable_name(line.substr(begin, end - begin)))
+    return;
+  line.replace(begin, end - begin, kRedacted);
+}
+
+// A URL in an error is often malformed, so its credentials reach to the last "@" before the next URL.
+std::string redact_urls_in(std::string_view line) {
+  constexpr std::string_view kSeparator = "://";
+  auto begin = std::min(line.find(kSeparator), line.size());
+  std::string text(line.substr(0, begin));
+  while (begin < line.size()) {
+    const auto part = line.substr(begin, line.find(kSeparator, begin + 1) - begin);
+    const auto at = part.rfind('@');
+    const auto url =
+        part.substr(0, part.find_first_of(" \"'", at == std::string_view::npos ? 0 : at));
+    text += redacted_url(url);
+    text += part.substr(url.size());
+    begin += part.size();
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string redacted_url(std::string_view url) {
@@ -46,6 +101,16 @@ std::string redacted_url(std::string_view url) {
   if (const auto query = text.find('?'); query != std::string::npos)
     text.replace(query + 1, std::string::npos, kRedacted);
   return text;
+}
+
+std::string redacted_output(std::string_view text) {
+  auto lines = split(trim(text), '\n');
+  for (auto& line : lines) {
+    line = redact_urls_in(line);
+    for (const auto& value : kQuotedValues)
+      redact_quoted_value(line, value);
+  }
+  return join(lines, "\n");
 }
 
 std::string redacted_line(const std::vector<std::string>& words) {

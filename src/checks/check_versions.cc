@@ -27,7 +27,7 @@ base::Result<std::string> test_with_running_binary(const Input& input, const pla
                         std::chrono::seconds(10)};
   command.as_server = true;
   const auto outcome = TRY(input.executors.at(node.name)->run(command));
-  return outcome.ok() ? std::string() : config::redact_variables(outcome.output);
+  return outcome.ok() ? std::string() : config::explain_config_error(outcome.output);
 }
 
 // Adds the results of these tests to the facts. Returns a note for each that could not run.

@@ -53,7 +53,7 @@ base::Result<base::CommandResult> test_config(platform::Executor& executor,
 }
 
 std::string reason_of(const base::CommandResult& failed_test) {
-  const auto reason = redact_variables(failed_test.output);
+  const auto reason = explain_config_error(failed_test.output);
   return reason.empty() ? "exit status " + std::to_string(failed_test.status) : reason;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/differences.h"
 
+#include "base/redact.h"
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "config/key_paths.h"
@@ -49,7 +50,7 @@ std::string in_one_line(const ConfigValue* value) {
     text += (text.empty() ? "" : continues ? ", " : " ") + line;
   }
   std::erase(text, '"');
-  return base::replace_all(text, kRemovedSecret, "***");
+  return base::redacted_output(base::replace_all(text, kRemovedSecret, "***"));
 }
 
 std::map<std::string, Part> parts_of(const Part& whole) {

@@ -3,6 +3,7 @@
 
 #include "base/digest.h"
 #include "base/files.h"
+#include "base/redact.h"
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "config/server_args.h"
@@ -114,13 +115,9 @@ std::string extract_jwt(const std::string& text) {
 }
 
 base::Error describe_config_error(const base::Error& error, const ServerProcessContext& process) {
-  auto what = redact_variables(error.what);
-  if (!process.fetch_error().empty()) {
+  auto what = explain_config_error(error.what);
+  if (!process.fetch_error().empty())
     what += "; the server's environment is unavailable: " + process.fetch_error();
-  } else if (what.find("variable reference") != std::string::npos &&
-             what.ends_with("can not be found")) {
-    what += "; set it in the server's environment";
-  }
   return {error.code, what};
 }
 
@@ -211,12 +208,13 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
   return config;
 }
 
-std::string redact_variables(std::string_view error) {
-  constexpr std::string_view kParseError = "could not be parsed";
-  const auto at = error.find(kParseError);
-  if (at == std::string_view::npos) return std::string(base::trim(error));
-  return std::string(base::trim(error.substr(0, at + kParseError.size()))) +
-         "; quote the value within the variable: NAME='\"value\"'";
+std::string explain_config_error(std::string_view error) {
+  auto text = base::redacted_output(error);
+  if (text.find("could not be parsed") != std::string::npos)
+    return text + "; quote the value within the variable: NAME='\"value\"'";
+  if (text.find("variable reference") != std::string::npos && text.ends_with("can not be found"))
+    return text + "; set it in the server's environment, or quote a value that begins with $";
+  return text;
 }
 
 ServerConfigs read_server_configs(const std::vector<const plan::Node*>& nodes,

@@ -40,7 +40,7 @@ ServerConfigs read_server_configs(const plan::Plan& plan);  // of all members
 // Resolves a relative path against the working directory of the node's server.
 plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path);
 
-// Removes the values of the server's environment variables from an error message about its config.
-std::string redact_variables(std::string_view error);
+// Redacts an error about a config, and adds a remedy for common mistakes with variables.
+std::string explain_config_error(std::string_view error);
 
 }  // namespace config

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/proc.h"
+#include "base/redact.h"
 #include "base/result.h"
 #include "base/units.h"
 #include "plan/plan.h"
@@ -110,8 +111,8 @@ class ServerControl {
   // Returns whether the process is running.
   virtual base::Result<bool> runs(const base::ProcessId& id) = 0;
 
-  // Returns the last lines of the server's output, for error reports.
-  virtual std::string last_output(int lines) = 0;
+  // Returns the last lines of the server's output, redacted. Empty if it is not available.
+  std::string last_output(int lines) { return base::redacted_output(read_output(lines)); }
 
   // Asks the platform to stop the server and then to start the active release. Returns as soon as the
   // platform has taken the request, which it completes without natsctl (I27). Does nothing if that
@@ -139,6 +140,9 @@ class ServerControl {
   // Restarts the time of StartSpec::ttl. Does nothing without such a server. May be called during
   // another operation.
   virtual base::Result<void> keep_alive() { return {}; }
+
+ private:
+  virtual std::string read_output(int lines) = 0;
 };
 
 }  // namespace platform

@@ -28,6 +28,27 @@ TEST_SUITE("base: redact") {
     }
   }
 
+  TEST_CASE("quoted server output loses its secrets") {
+    for (const auto* line :
+         {R"(a.conf:4:9: error parsing route url ["nats://route:sesame/k+9w=@127.0.0.1:6222"])",
+          R"(parse "nats://r:sesame/x@h:1": invalid port ":sesame" after host)",
+          R"(routes nats://a:open sesame@h:1, nats://b:sesame@h:2)",
+          "variable reference for 'sesame' on line 7 can not be found",
+          "variable reference for 'A_B' on line 1 could not be parsed: 'sesame'",
+          "[ERR] config reload not supported for JetStreamKey: old=sesame, new=sesame2",
+          R"([TRC] <<- [CONNECT {"auth_token":"sesame"}])",
+          R"([ERR] authentication error - Token "sesame")",
+          "ready\ncould not fetch https://host/jwt?token=sesame: EOF"})
+      CHECK_MESSAGE(base::redacted_output(line).find("sesame") == std::string::npos, line);
+  }
+
+  TEST_CASE("server output without secrets is unchanged") {
+    for (const auto* line : {R"(a.conf:3:1: unknown field "max_playload")",
+                             "variable reference for 'NATS_PASSWORD' on line 7 can not be found",
+                             "[ERR] Error trying to connect to route nats://h2:6222: refused"})
+      CHECK(base::redacted_output(line) == line);
+  }
+
   TEST_CASE("a URL keeps its host and path") {
     CHECK(base::redacted_url("https://ann:a/b@c@host/a?sig=1") == "https://...@host/a?...");
   }

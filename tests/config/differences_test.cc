@@ -37,15 +37,16 @@ TEST_SUITE("config: differences") {
   }
 
   TEST_CASE("a changed secret is named, and never shown") {
-    const std::string with_secrets = R"(
+    const std::string with_secrets = R"x(
       P: SECRET, authorization { users: [ { user: a, pass: $P }, { user: b, pasword: SECRET } ] }
       U: { user: c, password: SECRET }, accounts { A { users: [ $U ] } }
       jetstream { ek: SECRET }, websocket { authorization { token: SECRET } }
-      cluster { routes: [ "nats://r:SECRET@h:1" ] }, leafnodes { remotes: [ { url: "nats://SECRET@h:2" } ] })";
+      cluster { routes: [ "nats://r:SECRET@h:1" ] }, leafnodes { remotes: [ { url: "nats://SECRET@h:2" } ] }
+      resolver: "URL(https://h/jwt?token=SECRET)" )x";
     const auto first = base::replace_all(with_secrets, "SECRET", "hidden-one");
     const auto changed =
         lines_between(first, base::replace_all(with_secrets, "SECRET", "hidden-two"));
-    CHECK_MESSAGE(std::ranges::count(changed, '\n') == 7, changed);
+    CHECK_MESSAGE(std::ranges::count(changed, '\n') == 8, changed);
     for (const auto& lines : {changed, lines_between("", first), lines_between(first, "")})
       CHECK_MESSAGE(lines.find("hidden") == std::string::npos, lines);
   }

@@ -96,7 +96,7 @@ class FakeExecutor final : public platform::Executor {
 
   std::vector<std::string> manual_follow_ups() override { return follow_ups; }
 
-  std::string last_output(int) override { return "panic: no such thing"; }
+  std::string read_output(int) override { return "panic: no such thing"; }
 
   base::Result<base::CommandResult> run(const base::Command&) override {
     return base::CommandResult{};

@@ -100,7 +100,7 @@ Result<bool> FakeExecutor::runs(const base::ProcessId& id) {
   return state.running && state.running->id == id;
 }
 
-std::string FakeExecutor::last_output(int) {
+std::string FakeExecutor::read_output(int) {
   return output;
 }
 

@@ -55,7 +55,7 @@ class FakeExecutor final : public platform::Executor {
   base::Result<base::ProcessId> start(const platform::StartSpec& spec) override;
   base::Result<void> signal(platform::Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;
-  std::string last_output(int lines) override;
+  std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;

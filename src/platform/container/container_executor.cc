@@ -597,7 +597,7 @@ Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
           node_, current.pid, ports, {spec.type, engine, "kill", "-s", "HUP", current.id}));
 }
 
-std::string ContainerExecutor::last_output(int lines) {
+std::string ContainerExecutor::read_output(int lines) {
   if (unit_) return unit_->last_output(lines);
   const auto raw = engine_->request(
       {.path = fmt::format(

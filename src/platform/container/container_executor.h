@@ -53,7 +53,7 @@ class ContainerExecutor final : public Executor {
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;
   std::vector<std::string> manual_follow_ups() override;
-  std::string last_output(int lines) override;
+  std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;

@@ -699,7 +699,7 @@ Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
   auto response = TRY(run_verbs(start_report())).front();
   response = TRY(wait_for_job(response));
   const auto job_failure = [&] {
-    return has_job_ ? base::join(response.values("failure"), "\n") : "";
+    return has_job_ ? base::redacted_output(base::join(response.values("failure"), "\n")) : "";
   };
   if (!response.process() && job_failure().empty()) {
     response = TRY(begin_job("start", {.server = {}, .start = spec}));
@@ -738,7 +738,7 @@ Result<bool> HostExecutor::runs(const base::ProcessId& id) {
   return response.is_set("runs");
 }
 
-std::string HostExecutor::last_output(int lines) {
+std::string HostExecutor::read_output(int lines) {
   const auto count = std::to_string(lines);
   const auto response = node_.executor.service.empty()
                             ? run_script({"log", dir_.string(), count})

@@ -65,7 +65,7 @@ class HostExecutor final : public Executor {
   base::Result<bool> runs(const base::ProcessId& id) override;
   std::vector<std::string> manual_follow_ups() override;
   void add_runbook_details(plan::ExecutorSpec& spec) override;
-  std::string last_output(int lines) override;
+  std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;

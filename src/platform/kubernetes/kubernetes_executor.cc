@@ -167,7 +167,7 @@ Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
   return found && found->running && process_of(*found) == id;
 }
 
-std::string KubernetesExecutor::last_output(int lines) {
+std::string KubernetesExecutor::read_output(int lines) {
   for (const auto instance : {Kubectl::Instance::current, Kubectl::Instance::previous}) {
     const auto text = kubectl_.logs(pod_, container_, lines, instance);
     if (text && !base::trim(*text).empty() && !is_log_deleted(*text))

@@ -69,7 +69,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<std::optional<Removal>> removal_by_owner() override;
   std::string describe_controller() override;
   std::vector<std::string> manual_follow_ups() override;
-  std::string last_output(int lines) override;
+  std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;

@@ -254,7 +254,7 @@ Result<bool> TemporaryPodExecutor::runs(const base::ProcessId& id) {
   return pod.running && process_of(pod) == id;
 }
 
-std::string TemporaryPodExecutor::last_output(int lines) {
+std::string TemporaryPodExecutor::read_output(int lines) {
   const auto text = kubectl_.logs(temporary_.name, temporary_.container, lines);
   return text ? std::string(base::trim(*text)) : std::string();
 }
