@@ -10,7 +10,7 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 steps:
   - preflight                                                      # every server validates its new files
   - stage-release: { when: template }                              # tries the template of a StatefulSet in a trial Pod
-  - keep-config                                                    # with --config
+  - keep-config                                                    # records each server, and backs up its files
   - add-temp-node: { when: restart, only_for: system-account, gate: access-joined }
   - backup-streams: { when: restart }                              # with policy.jetstream.backup
   - add-replicas: { when: restart }                                # keeps streams with one or two replicas online
@@ -32,9 +32,12 @@ steps:
   - verify
   - rebalance-clients: { when: restart }
 
+# A server that is still running skips restart-node, unless the steps after it fail. Without the previous files, only that step remains.
 recover:
   - restore-config
-  - restart-node: { gate: serving }                                # only if the server is down
+  - restart-node: { gate: config-restored }
+  - reload-config: { when: reload, gate: config-restored }
+  - wait: { when: jetstream, gate: jetstream-healthy }
 
 # The other gates are in common/gates.yaml.
 gates:
@@ -42,5 +45,5 @@ gates:
     all: [identity-matches-plan, full-mesh, route-pools-complete, healthz-ok, gateways-connected, leafnodes-connected, jetstream-enabled]
     stable_for: 500ms
     timeout: 30s
-  serving:
-    all: [identity-matches-plan, full-mesh, healthz-ok-or-catching-up]
+  config-restored:                                                 # node-recovered, for a server that may not have restarted
+    all: [identity-matches-plan, full-mesh, route-pools-complete, routes-stable, healthz-ok-or-catching-up, jetstream-enabled]

@@ -1,4 +1,4 @@
-# Ansible owns the version and the config of the servers in the group `nats`, and natsctl restarts them safely.
+# Ansible owns the version and the config of the servers in the group `nats`, and natsctl applies them safely.
 #   ansible-playbook -i inventory -e nats_version=2.14.7 -e nats_template=nats-server.conf.j2 nats.yml
 - name: NATS servers
   hosts: nats
@@ -30,8 +30,8 @@
 
     # This takes the place of `service: state=restarted`, which restarts all servers at once. It is not a handler, since Ansible 2.14 may
     # run one more than once despite run_once.
-    - name: Restart one server at a time
-      ansible.builtin.command: "{{ natsctl }} restart {{ cluster }} --yes --accept config-edited"
+    - name: Reload one server at a time, or restart it if the change needs that
+      ansible.builtin.command: "{{ natsctl }} reload {{ cluster }} --yes"
       delegate_to: localhost
       run_once: true
       when: ansible_play_hosts | map('extract', hostvars, 'config') | select('changed') | list | length > 0

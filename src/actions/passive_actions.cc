@@ -109,6 +109,7 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
 // A sample may be late or inconsistent on a busy host, so conditions have the time of a gate to be
 // met.
 Result<void> wait_until_verified(Context& context) {
+  context.poller.ignore_jetstream(false);
   const base::Wait wait{.timeout = context.plan.policy.gates.timeout,
                         .interval = kVerifyPollInterval};
   std::vector<gates::ConditionResult> results;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "actions/reload_config.h"
 
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
+#include "actions/common/reload_observer.h"
 #include "actions/common/server.h"
 #include "base/first_few.h"
 #include "base/text.h"
@@ -13,6 +13,7 @@
 #include "net/certificate.h"
 #include "net/dialer.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/one_look.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -27,15 +28,6 @@
 // is first instructed to reload its server when that loses a route, which the first reload causes (I27).
 namespace actions {
 
-const findings::Kind kRestartRequired(
-    {.id = "restart-required",
-     .severity = findings::Severity::note,
-     .why = "natsctl continues with restarts, after the checks for them.",
-     .explanation =
-         "Without the previous files, natsctl sees only the changes that monitoring shows. Another "
-         "one may need a restart. The server then refuses the reload as a whole, and runs on "
-         "unchanged."});
-
 namespace {
 
 using base::Error;
@@ -43,9 +35,7 @@ using base::ErrorCode;
 using base::Result;
 using Members = std::vector<const plan::Node*>;
 
-constexpr base::nanoseconds kReloadPollInterval = std::chrono::milliseconds(50);
-constexpr base::nanoseconds kReloadTimeout = std::chrono::seconds(5);
-// A server retries its routes every second.
+// Limits the time for which the cluster is split. A server retries its routes every second.
 constexpr base::nanoseconds kMeshTimeout = std::chrono::seconds(15);
 
 Members members_of_step(const Context& context) {
@@ -67,12 +57,6 @@ Result<void> on_each_host(
   return errors.empty() ? Result<void>() : Error(ErrorCode::refused, base::join(errors, "\n"));
 }
 
-std::optional<nats::Varz> fetch_varz(Context& context, const plan::Node& node) {
-  const auto snapshot = context.poller.poll_now(node.name);
-  const auto* sample = snapshot.find(node.name);
-  return sample ? sample->varz : std::nullopt;
-}
-
 // ---- files
 
 playbook::FileSource source_of_run(const Context& context) {
@@ -81,6 +65,11 @@ playbook::FileSource source_of_run(const Context& context) {
 
 playbook::FileSource previous_files(const Context& context) {
   return {.restores = source_of_run(context).change};
+}
+
+// Returns the files that the step installs.
+playbook::FileSource source_of_step(const Context& context) {
+  return context.step.is_undo() ? previous_files(context) : source_of_run(context);
 }
 
 Result<void> change_files(Context& context,
@@ -92,18 +81,23 @@ Result<void> change_files(Context& context,
   return on_each_host(
       context, members_of_step(context), [&](const auto& node, auto& executor) -> Result<void> {
         const auto config = TRY(config::read_server_config(node, source));
-        if (config.new_files().empty()) return {};
+        if (config.new_files().empty() && operation != platform::FileOperation::keep) return {};
         return executor.change_files(
             operation, {source_of_run(context).change, config.new_files(), config.files()});
       });
 }
 
-Result<void> keep_present_files(Context& context) {
+// A server that exits during the change can then be started again as it was, and its user stays known.
+Result<void> record_servers_and_files(Context& context) {
+  TRY(on_each_host(context, members_of_step(context), [&](const auto& node, auto&) {
+    auto own = context_for(context, context.step);
+    return adopt(own, node);
+  }));
   return change_files(context, platform::FileOperation::keep, source_of_run(context));
 }
 
-Result<void> install_new_files(Context& context) {
-  return change_files(context, platform::FileOperation::replace, source_of_run(context));
+Result<void> install_files(Context& context) {
+  return change_files(context, platform::FileOperation::replace, source_of_step(context));
 }
 
 // ---- verification
@@ -111,10 +105,13 @@ Result<void> install_new_files(Context& context) {
 // With the old certificate, a server remains healthy until that expires.
 Result<void> verify_certificate(Context& context,
                                 const plan::Node& node,
-                                const config::ServerConfig& config) {
+                                const config::ServerConfig& config,
+                                bool may_have_new_certificate) {
   const auto tls = config.tls(config::Listener::clients);
   if (!tls || tls->certificates.empty()) return {};
   const auto& file = tls->certificates.front();
+  // A server that verifies its clients logs this handshake as an error.
+  if (tls->verifies && !may_have_new_certificate) return {};
   auto expected = net::certificate_in(TRY(context.executors.at(node.name)->read_file(file)));
   if (!expected) return std::move(expected).error().in(file);
   const auto handshake = tls->handshake_first ? net::Handshake::first : net::Handshake::after_info;
@@ -132,76 +129,27 @@ Result<void> verify_certificate(Context& context,
   return {};
 }
 
-Result<void> verify_loaded(Context& context) {
+Result<void> verify_loaded(Context& context, bool may_have_new_certificates) {
   for (const auto* node : members_of_step(context)) {
     const auto config = TRY(config::read_server_config(*node, source_of_run(context)));
-    const auto varz = fetch_varz(context, *node);
-    if (!varz) return Error(ErrorCode::timeout, node->name + " does not respond");
+    const auto varz = TRY(wait_for_varz(context, *node));
     if (!config.new_files().empty() ||
-        config::has_same_digest({*node, *varz, *context.executors.at(node->name)}) == false)
+        config::has_same_digest({*node, varz, *context.executors.at(node->name)}) == false)
       return Error(ErrorCode::refused,
                    node->name + " has not loaded the new " + node->config.string());
-    TRY(verify_certificate(context, *node, config));
+    TRY(verify_certificate(context, *node, config, may_have_new_certificates));
   }
   return {};
 }
 
-using OpenConnections = std::set<std::pair<std::string, std::uint64_t>>;  // by node and ID
-
-Result<OpenConnections> list_connections(const Context& context) {
-  OpenConnections open;
-  for (const auto& node : playbook::nodes_of_step(context.step)) {
-    for (const auto& client : TRY(context.poller.clients(node)))
-      open.emplace(node, client.cid);
-  }
-  return open;
-}
-
-// A reload closes the clients whose login is no longer valid. They move on to a server with the old config,
-// so nothing else would show that before the last server. Leaf nodes stay; only the checks can name them.
-Result<void> refuse_lock_outs(const Context& context, const OpenConnections& before) {
-  constexpr std::size_t kMaxNames = 5;
-  if (context.plan.policy.accepts_config_change("authorization")) return {};
-  std::set<std::string> names;
-  for (const auto& node : playbook::nodes_of_step(context.step)) {
-    for (const auto& client : TRY(context.poller.closed_clients(node))) {
-      if (before.contains({node, client.cid}) && cluster::is_rejected(client))
-        names.insert(cluster::instance_name(client));
-    }
-  }
-  if (names.empty()) return {};
-  Error error(ErrorCode::refused,
-              "the new config rejects the login of clients that were connected: " +
-                  base::first_few({names.begin(), names.end()}, kMaxNames));
-  error.risks = {"config-change:authorization"};
-  return error;
+// Returns whether a TLS file of the config may differ from what the server has loaded.
+bool has_pending_tls_file(const config::ServerOnHost& server, const config::ServerConfig& config) {
+  return std::ranges::any_of(config.tls_files(), [&](const auto& file) {
+    return config::may_have_changed(server, config, file);
+  });
 }
 
 // ---- reloads
-
-// Finds the reason in the server's last output: "config reload not supported for Port: old=4222, new=4333". The
-// values may be secrets.
-Error explain_refusal(Context& context, const plan::Node& node) {
-  constexpr int kLastLines = 30;
-  auto& executor = *context.executors.at(node.name);
-  const auto facts = executor.facts();
-  const auto rejection = facts && facts->running
-                             ? config::find_rejection(executor, node, facts->running->binary)
-                             : std::string();
-  if (rejection && !rejection->empty())
-    return {ErrorCode::refused,
-            node.name + " rejects its config, and keeps the previous one: " + *rejection};
-  std::string reason = "its log has the reason";
-  for (const auto& line : base::split(executor.last_output(kLastLines), '\n')) {
-    const auto at = line.find("config reload ");
-    if (at != std::string::npos && line.find("[ERR]") < at)
-      reason = line.substr(at, line.find(':', at) - at);
-  }
-  context.record_findings(
-      {kRestartRequired.at(node.name, "It needs a restart to load this change.")});
-  return {ErrorCode::refused,
-          node.name + " has refused the reload, and keeps its previous config: " + reason};
-}
 
 // As the servers see them, and as the plan has them.
 std::set<int> route_ports(const Members& members) {
@@ -215,9 +163,13 @@ std::set<int> route_ports(const Members& members) {
   return ports;
 }
 
-Result<void> signal_together(Context& context,
-                             const std::map<std::string, base::ProcessId>& servers) {
-  const auto members = members_of_step(context);
+Result<void> signal_together(Context& context, const std::vector<ReloadObserver>& observers) {
+  Members members;
+  std::map<std::string, base::ProcessId> servers;
+  for (const auto& observer : observers) {
+    members.push_back(&observer.node());
+    servers[observer.node().name] = observer.process();
+  }
   const auto follow = [&](const std::set<int>& ports) {
     return on_each_host(context, members, [&](const auto& node, auto& executor) {
       return executor.reload_when_routes_close(servers.at(node.name), ports);
@@ -231,28 +183,11 @@ Result<void> signal_together(Context& context,
   return members.size() > 1 ? follow({}) : Result<void>();
 }
 
-Result<void> reload_servers(Context& context) {
-  std::map<std::string, base::ProcessId> servers;
-  std::map<std::string, base::WallTime> loaded;
-  auto waiting = members_of_step(context);
-  for (const auto* node : waiting) {
-    servers[node->name] = TRY(verified_server(context, *node)).id;
-    const auto varz = fetch_varz(context, *node);
-    if (!varz) return Error(ErrorCode::timeout, node->name + " does not respond");
-    loaded[node->name] = varz->config_load_time;
-  }
-  TRY(signal_together(context, servers));
-  const auto have_reloaded = [&] {
-    std::erase_if(waiting, [&](const plan::Node* node) {
-      const auto varz = fetch_varz(context, *node);
-      return varz && varz->config_load_time != loaded.at(node->name);
-    });
-    return waiting.empty();
-  };
-  if (TRY(context.wait_until({"waiting for the reload", kReloadTimeout, kReloadPollInterval},
-                             have_reloaded)))
-    return {};
-  return explain_refusal(context, *waiting.front());
+Result<void> reload_servers(Context& context, std::vector<ReloadObserver>& observers) {
+  TRY(signal_together(context, observers));
+  for (auto& observer : observers)
+    TRY(observer.wait_until_applied());
+  return {};
 }
 
 Result<void> wait_for_mesh(Context& context) {
@@ -264,38 +199,50 @@ Result<void> wait_for_mesh(Context& context) {
                         {context.plan, context.step, now, context.before, context.clock.now()});
     return gates::all_met(results);
   };
-  if (TRY(context.wait_until({"waiting for the routes", kMeshTimeout, 4 * kReloadPollInterval},
-                             is_complete)))
-    return {};
+  if (TRY(context.wait_until({"waiting for the routes", kMeshTimeout}, is_complete))) return {};
   return Error(ErrorCode::refused,
                "the routes have not returned: " + gates::main_cause(results).text);
 }
 
 Result<void> load_new_config(Context& context) {
-  const auto connections = TRY(list_connections(context));
-  TRY(install_new_files(context));
-  TRY(reload_servers(context));
-  TRY(verify_loaded(context));
+  std::vector<ReloadObserver> observers;
+  bool has_new_certificates = false;
+  for (const auto* node : members_of_step(context)) {
+    const auto next = TRY(config::read_server_config(*node, source_of_run(context)));
+    const auto& current = next.replaced() ? *next.replaced() : next;
+    observers.push_back(TRY(ReloadObserver::start(context, *node, current.log_file())));
+    const auto tls = next.tls(config::Listener::clients);
+    if (!tls || !tls->verifies) continue;
+    const auto varz = TRY(wait_for_varz(context, *node));
+    has_new_certificates |=
+        tls != current.tls(config::Listener::clients) ||
+        has_pending_tls_file({*node, varz, *context.executors.at(node->name)}, next);
+  }
+  TRY(install_files(context));
+  TRY(reload_servers(context, observers));
+  TRY(verify_loaded(context, has_new_certificates));
   if (context.step.node.empty()) TRY(wait_for_mesh(context));
-  return refuse_lock_outs(context, connections);
+  for (const auto& observer : observers)
+    TRY(observer.check_clients());
+  return {};
 }
 
-// The recovery of a playbook is for one member, so a step for all of them undoes itself.
-Result<void> reload_or_roll_back(Context& context) {
-  auto loaded = load_new_config(context);
-  if (loaded || !context.step.node.empty() || loaded.error().code == ErrorCode::canceled)
-    return loaded;
-  auto error = std::move(loaded).error();
-  if (source_of_run(context).empty()) {
-    error.what += "\nIf servers lack routes, correct their files, and send SIGHUP to all of them.";
-    return error;
+// Also reloads a server that seems unchanged, because its first reload may still be in progress.
+Result<void> load_previous_config(Context& context) {
+  TRY(install_files(context));
+  std::vector<ReloadObserver> observers;
+  for (const auto* node : members_of_step(context)) {
+    const auto state = TRY(observe_server(context, *node));
+    if (state == ServerState::down) TRY(start_and_wait(context, *node));
+    if (state != ServerState::original) continue;
+    const auto log_file = TRY(config::read_server_config(*node)).log_file();
+    observers.push_back(TRY(ReloadObserver::start(context, *node, log_file)));
   }
-  auto undone = change_files(context, platform::FileOperation::replace, previous_files(context));
-  if (undone) undone = reload_servers(context);
-  if (undone) undone = wait_for_mesh(context);
-  error.what += undone ? "\nAll servers have their previous files and their routes again."
-                       : "\nThe rollback has failed, too: " + undone.error().what;
-  return error;
+  return reload_servers(context, observers);
+}
+
+Result<void> load_config(Context& context) {
+  return context.step.is_undo() ? load_previous_config(context) : load_new_config(context);
 }
 
 // A server converts its store to a new key when it starts.
@@ -311,19 +258,23 @@ Result<void> refuse_if_store_is_converted(const Context& context, const plan::No
 
 Result<void> restore_previous_config(Context& context) {
   const auto* node = TRY(node_of(context));
-  if (source_of_run(context).empty()) {
-    context.add_note("natsctl has no previous files");
-    return {};
-  }
+  if (TRY(observe_server(context, *node)) != ServerState::original)
+    TRY(refuse_if_store_is_converted(context, *node));
+  TRY(install_files(context));
+  // A supervisor may have started the server with the new files a moment ago.
+  platform::look_again();
   const auto state = TRY(observe_server(context, *node));
-  if (state != ServerState::original) TRY(refuse_if_store_is_converted(context, *node));
-  TRY(change_files(context, platform::FileOperation::replace, previous_files(context)));
-  if (state == ServerState::down || state == ServerState::restarting)
-    return {};  // the next step starts it
-  if (state != ServerState::original) return restart_at_once(context, *node);
-  const auto varz = fetch_varz(context, *node);
-  const bool is_unchanged = varz && !config::has_loaded_since(context.before.at(node->name), *varz);
-  return is_unchanged ? Result<void>() : reload_servers(context);
+  if (state == ServerState::original || state == ServerState::down ||
+      state == ServerState::restarting)
+    return {};  // the next steps reload or start it
+  const auto config = TRY(config::read_server_config(*node));
+  const auto now = context.poller.latest();
+  if (const auto* sample = now.find(node->name); sample && sample->varz) {
+    const config::ServerOnHost server{*node, *sample->varz, *context.executors.at(node->name)};
+    if (!config::find_pending_edit(server, config) && !has_pending_tls_file(server, config))
+      return {};
+  }
+  return restart_at_once(context, *node);
 }
 
 Lines reload_commands(const Manual& manual, const playbook::Step& step) {
@@ -337,17 +288,16 @@ Lines reload_commands(const Manual& manual, const playbook::Step& step) {
 }  // namespace
 
 Action keep_config() {
-  return {.name = "keep-config", .apply = keep_present_files};
+  return {.name = "keep-config", .apply = record_servers_and_files};
 }
 
 Action install_config() {
-  return {.name = "install-config", .apply = install_new_files};
+  return {.name = "install-config", .apply = install_files};
 }
 
 Action reload_config() {
-  return {.name = playbook::kReloadConfig,
-          .apply = reload_or_roll_back,
-          .manual_commands = reload_commands};
+  return {
+      .name = playbook::kReloadConfig, .apply = load_config, .manual_commands = reload_commands};
 }
 
 Action restore_config() {
@@ -355,7 +305,8 @@ Action restore_config() {
 }
 
 Action verify_config() {
-  return {.name = "verify-config", .apply = verify_loaded};
+  return {.name = "verify-config",
+          .apply = [](Context& context) { return verify_loaded(context, true); }};
 }
 
 }  // namespace actions

@@ -74,12 +74,13 @@ struct Launch {
   int errors;
   fs::path directory = {};
   bool has_own_session = false;
+  bool is_interactive = false;  // it stays in natsctl's process group, which owns the terminal
 
   // Boost.Process calls these two in the child, where only async-signal-safe functions are allowed.
   error_code on_exec_setup(bp::posix::default_launcher&,
                            const fs::path&,
                            const char* const*) const {
-    if ((has_own_session ? ::setsid() : ::setpgid(0, 0)) < 0 ||
+    if ((!is_interactive && (has_own_session ? ::setsid() : ::setpgid(0, 0)) < 0) ||
         (!directory.empty() && ::chdir(directory.c_str()) < 0))
       return {errno, boost::system::system_category()};
     // natsctl blocks and ignores some signals, see base/interrupt.h.
@@ -272,6 +273,20 @@ Result<CommandResult> run_command(const Command& command) {
              format_duration(real_clock().now() - started),
              shown);
   return result;
+}
+
+Result<bool> run_interactively(const std::vector<std::string>& argv) {
+  const int pid = TRY(launch_and_release({.argv = argv,
+                                          .environment = environment_with({}),
+                                          .input = STDIN_FILENO,
+                                          .output = STDOUT_FILENO,
+                                          .errors = STDERR_FILENO,
+                                          .is_interactive = true}));
+  int status = 0;
+  while (::waitpid(pid, &status, 0) < 0) {
+    if (errno != EINTR) return errno_error(argv.front());
+  }
+  return status == 0;
 }
 
 Result<int> start_detached(const Detached& server) {

@@ -50,6 +50,10 @@ struct Command {
 // cancellation also kills the process group, and returns ErrorCode::canceled.
 Result<CommandResult> run_command(const Command& command);
 
+// Runs a program such as an editor on natsctl's own terminal, without a time limit. Returns whether
+// it exited with status 0.
+Result<bool> run_interactively(const std::vector<std::string>& argv);
+
 struct Detached {
   std::vector<std::string> argv;  // absolute path of the binary, and arguments
   fs::path log;                   // receives stdout and stderr, appended

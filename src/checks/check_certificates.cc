@@ -76,8 +76,9 @@ class CertificateCheck {
       report_invalid(file, "or its chain is not valid now. It ends on " + next->expires_at);
     // Servers of a cluster verify each other with the same ca_file.
     if (listener == Listener::cluster) report_invalid(file, find_server_objection(tls, *pem));
-    // A server logs an error for each of these handshakes on its other ports.
-    if (listener != Listener::clients && !may_be_another_certificate(file)) return;
+    // A server logs an error for each handshake without a client certificate.
+    if ((listener != Listener::clients || tls.verifies) && !may_be_another_certificate(file))
+      return;
     // It presents its first certificate to peers that ask for no host name.
     if (file != tls.certificates.front()) {
       if (may_be_another_certificate(file))
@@ -173,10 +174,21 @@ class CertificateCheck {
     return authorities && net::is_signed_by(pem, *authorities);
   }
 
+  bool may_have_other_tls_options() const {
+    const auto* current = running_.config.replaced();
+    if (!current) return running_.pending_edit().has_value();
+    const auto differs = [&](Listener listener) {
+      return current->tls(listener) != running_.config.tls(listener);
+    };
+    return std::ranges::any_of(config::kListeners, differs) ||
+           config::find_pending_edit(
+               {running_.node, running_.varz, running_.executor, &running_.host}, *current);
+  }
+
   // An edited config may name another file than before.
   bool may_be_another_certificate(const std::string& file) {
     if (may_have_changed(file)) return true;
-    if (!may_be_edited_) may_be_edited_ = running_.pending_edit().has_value();
+    if (!may_be_edited_) may_be_edited_ = may_have_other_tls_options();
     return *may_be_edited_;
   }
 

@@ -240,8 +240,7 @@ using LoginsOf = std::optional<config::Logins> (config::ServerConfig::*)() const
 // Returns the users who get another password from the new files, as far as neither is a hash.
 std::set<std::string> users_with_new_password(const RunningNode& running, LoginsOf logins_of) {
   std::set<std::string> users;
-  if (running.config.new_files().empty()) return users;
-  const auto config = config::read_server_config(running.node);
+  const auto* config = running.config.replaced();
   const auto present = config ? (*config.*logins_of)() : std::nullopt;
   const auto next = (running.config.*logins_of)();
   if (!present || !next) return users;
@@ -378,6 +377,13 @@ findings::Finding finding_about(const ConfigChange& change, const std::vector<st
 
 }  // namespace
 
+findings::Finding clients_not_listed(const std::string& node, const base::Error& error) {
+  return kConfigNotCompared.at(
+      node,
+      fmt::format("It does not list its accounts and clients: {}.", error.what),
+      "Try again when its monitoring responds.");
+}
+
 findings::Findings check_config_changes(const Input& input) {
   std::map<ConfigChange, std::set<std::string>> nodes_by_change;
   std::mutex mutex;
@@ -385,12 +391,7 @@ findings::Findings check_config_changes(const Input& input) {
     const auto& node = running.node;
     if (node.config.empty() && node.args.empty()) return {};  // the plan does not name its config
     const auto changes = find_config_changes(running);
-    if (!changes) {
-      return {kConfigNotCompared.at(
-          node.name,
-          fmt::format("It does not list its accounts and clients: {}.", changes.error().what),
-          "Try again when its monitoring responds.")};
-    }
+    if (!changes) return {clients_not_listed(node.name, changes.error())};
     const std::lock_guard guard(mutex);
     for (const auto& change : *changes)
       nodes_by_change[change].insert(node.name);

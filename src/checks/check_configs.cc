@@ -98,6 +98,14 @@ const findings::Kind kConfigNotWritable(
          "if the server's user cannot edit it.\n\n"
          "On Kubernetes, change the ConfigMap with the tool that owns it."});
 
+const findings::Kind kJetStreamNeedsReload(
+    {.id = "jetstream-needs-reload",
+     .severity = findings::Severity::error,
+     .why = "The first server could not elect a meta leader, and would never become healthy.",
+     .explanation =
+         "An upgrade or a restart waits for each server to become healthy. `natsctl reload` "
+         "recognizes this change, and checks JetStream only after the last server has it."});
+
 const findings::Kind kFileNotUsed(
     {.id = "file-not-used",
      .severity = findings::Severity::risk,
@@ -105,7 +113,8 @@ const findings::Kind kFileNotUsed(
      .explanation =
          "A directory for --config stands for the directory of each server's config. natsctl "
          "copies the config, the files that it includes, and its certificates, keys and "
-         "authorities. They need the same names and subdirectories as on the host."});
+         "CAs. They need the same names and subdirectories as on the host. For a certificate, key "
+         "or CA elsewhere, the end of its path is enough, such as its file name."});
 
 // Observed with 2.9.10, 2.10.27 and 2.15.1.
 findings::Findings find_start_errors(const std::string& node, const config::ServerConfig& config) {
@@ -178,21 +187,12 @@ findings::Findings check_writable(const RunningNode& running) {
 
 // Returns their paths within the operator's directory, which several nodes may share.
 std::set<std::string> find_unused_files(const Input& input) {
-  const auto source = playbook::file_source_of(input.steps).path;
   std::map<std::string, bool> is_used;
-  for (const auto* node : source.empty() ? std::vector<const plan::Node*>() : input.nodes) {
+  for (const auto* node : input.nodes) {
     const auto& config = input.configs.at(node->name);
-    const auto files = config::read_operators_files(*node, source);
-    if (!config || !files) return {};
-    auto named = config->tls_files();
-    named.insert(config->files().begin(), config->files().end());
-    for (const auto& entry : *files) {
-      const auto is_it = [&](const plan::fs::path& path) {
-        return path.lexically_normal() == entry.first;
-      };
-      is_used[entry.first.lexically_relative(node->config.parent_path()).string()] |=
-          std::ranges::any_of(named, is_it) || config->new_files().contains(entry.first);
-    }
+    if (!config) return {};
+    for (const auto& [file, used] : config->supplied_files())
+      is_used[file] |= used;
   }
   std::set<std::string> unused;
   for (const auto& [file, used] : is_used) {
@@ -230,7 +230,7 @@ findings::Findings check_configs(const Input& input) {
           node->name,
           fmt::format(
               "Its {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
-          is_new ? "Correct the files of --config."
+          is_new ? "Correct the new files."
                  : "Restore or correct the file, or its path in the plan."));
     }
   }
@@ -266,6 +266,19 @@ findings::Findings check_edited_configs(const Input& input) {
   // The edit is what the operator has asked for.
   if (playbook::is_reload(input.steps)) return {};
   return check_running_nodes(input, check_edited_config);
+}
+
+findings::Findings check_enabling_jetstream(const Input& input) {
+  const auto has_jetstream = [](const auto& node) { return cluster::has_jetstream(node.second); };
+  if (input.steps.toggles_jetstream || input.plan.nodes.size() < 2 ||
+      std::ranges::any_of(input.now.nodes, has_jetstream))
+    return {};
+  return check_running_nodes(input, [](const RunningNode& running) -> findings::Findings {
+    if (!running.config.jetstream().enabled || !cluster::is_clustered(running.sample)) return {};
+    return {kJetStreamNeedsReload.at({},
+                                     "The edited configs enable JetStream.",
+                                     "Apply that change with `natsctl reload` first.")};
+  });
 }
 
 findings::Findings check_new_files(const Input& input) {

@@ -15,7 +15,7 @@ namespace {
 const findings::Kind kDirectoryMissing(
     {.id = "directory-missing",
      .severity = findings::Severity::error,
-     .why = "The server would not start again.",
+     .why = "The server would exit when it loads this config.",
      .explanation = "nats-server does not create the directories of its log file and its PID "
                     "file, and `nats-server -t` does not check them."});
 
@@ -43,6 +43,7 @@ bool lacks_directory(platform::Executor& executor,
                      const std::string& pattern = {}) {
   const auto script =
       R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -r "$at" ] || exit; )sh"
+      R"sh(case $at in /proc/*/root*) ;; /proc*) exit ;; esac; )sh"
       R"sh(for at in "$1")sh" +
       pattern + R"sh(; do [ -d "$at" ] && exit; done; echo missing)sh";
   const auto result = executor.run({{"sh", "-c", script, "sh", directory.string()}});
@@ -51,16 +52,22 @@ bool lacks_directory(platform::Executor& executor,
 
 findings::Findings find_missing_directories(const RunningNode& running) {
   const auto& node = running.node;
-  if (!running.host.running || platform::traits_of(node.executor).is_supervised) return {};
+  const auto traits = platform::traits_of(node.executor);
+  if (!running.host.running || traits.uses_images) return {};
+  // A unit may have mounts of its own, and may create directories when it starts, but not in a reload.
+  if (traits.is_supervised && running.input.occasion != Occasion::before_reload) return {};
+  const plan::fs::path root =
+      traits.is_supervised ? fmt::format("/proc/{}/root", running.host.running->id.pid) : "/";
   findings::Findings found;
   for (const auto& file : running.config.output_files()) {
-    if (!lacks_directory(running.executor, config::absolute_path(node, file).parent_path()))
+    if (!lacks_directory(running.executor,
+                         root / config::absolute_path(node, file).parent_path().relative_path()))
       continue;
     found.push_back(kDirectoryMissing.at(node.name,
                                          fmt::format("The directory of {} does not exist.", file),
                                          "Create it for the server's user."));
   }
-  if (!has_file_streams(running.sample)) return found;
+  if (traits.is_supervised || !has_file_streams(running.sample)) return found;
   const auto& reported = running.sample.jetstream->jsz.config.store_dir;
   if (reported.empty()) return found;
   const auto store = config::absolute_path(node, reported);

@@ -68,8 +68,9 @@ findings::Findings check_rolled_login(const RunningNode& running) {
   const bool may_have_login =
       !running.config.route_logins().empty() || !running.config.new_files().empty();
   if (!may_have_login || !running.pending_edit() ||
-      changes_route_login(running.input.plan, running.node, running.executor, running.config) !=
-          true)
+      changes_route_login(running.input.plan,
+                          {running.node, running.varz, running.executor, &running.host},
+                          running.config) != true)
     return {};
   return {kRouteLoginRejected.at(
       running.node.name,
@@ -101,23 +102,25 @@ findings::Findings compare_route_logins(const Input& input) {
 }  // namespace
 
 std::optional<bool> changes_route_login(const plan::Plan& plan,
-                                        const plan::Node& node,
-                                        platform::Executor& executor,
+                                        const config::ServerOnHost& server,
                                         const config::ServerConfig& config) {
+  const auto& node = server.node;
   const auto peers = plan.nodes_of_cluster(plan.cluster_of(node));
   const auto peer = std::ranges::find_if(
       peers, [&](const auto* other) { return other->name != node.name && other->route; });
   if (peer == peers.end()) return false;
   const auto logins = config.route_logins();
   std::optional<bool> differs_from_files;
-  if (!config.new_files().empty()) {
-    if (const auto present = config::read_server_config(node))
-      differs_from_files =
-          !present->route_logins().empty() && !are_same_logins(present->route_logins(), logins);
-  }
+  const auto* current = config.replaced();
+  if (current)
+    differs_from_files =
+        !current->route_logins().empty() && !are_same_logins(current->route_logins(), logins);
   if (differs_from_files == true || logins.empty()) return differs_from_files.value_or(false);
-  // The server may not have loaded the present files either.
-  const auto identity = route_identity(executor, config);
+  // A peer logs each attempt as an error, so the files decide if the server has loaded them.
+  if (current && !config::find_pending_edit(server, *current)) return false;
+  // An attempt with TLS needs the private key, which `reload --edit` promises not to read.
+  if (current && config.tls(config::Listener::cluster)) return std::nullopt;
+  const auto identity = route_identity(server.executor, config);
   const auto is_accepted =
       identity ? is_accepted_by(**peer, logins.front(), *identity) : std::nullopt;
   return is_accepted ? std::optional(!*is_accepted) : differs_from_files;

@@ -68,6 +68,8 @@ const std::vector<Check>& check_table() {
       {check_config_changes,
        live_cluster,
        {before_run, before_reload, before_node, before_rollback}},
+      {check_permissions, live_cluster, {before_run, before_reload, before_node, before_rollback}},
+      {check_enabling_jetstream, live_cluster, {before_run}},
       {check_certificates, live_cluster, {before_run, before_reload, before_node, before_rollback}},
       {check_route_logins, live_cluster, {before_run, before_reload, before_node, before_rollback}},
       {check_stored_streams,

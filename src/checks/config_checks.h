@@ -2,12 +2,14 @@
 #pragma once
 
 #include "checks/check.h"
+#include "config/config_files.h"
 
 // The checks of what a server's next start or reload will do with the files on its host (I5).
 namespace checks {
 
 extern const findings::Kind kConfigEdited;
 extern const findings::Kind kConfigMaybeEdited;
+extern const findings::Kind kPermissionRevoked;
 
 // Checks that each config can be read, and has none of the mistakes that `nats-server -t` misses.
 findings::Findings check_configs(const Input& input);
@@ -25,8 +27,7 @@ findings::Findings check_edited_configs(const Input& input);
 // Returns whether the other members would reject the route login of an edited config, or it theirs. Returns
 // nothing if that is unknown. May log in at the route port of one member.
 std::optional<bool> changes_route_login(const plan::Plan& plan,
-                                        const plan::Node& node,
-                                        platform::Executor& executor,
+                                        const config::ServerOnHost& server,
                                         const config::ServerConfig& config);
 
 // Checks that a changed route login is reloaded on all members at once, and is then the same on all.
@@ -41,6 +42,15 @@ findings::Findings check_stored_streams(const Input& input);
 // Reports the differences between each config and its running server, as far as monitoring shows
 // them. Sends requests for accounts and clients.
 findings::Findings check_config_changes(const Input& input);
+
+// Returns the error for a server that does not list its accounts or clients.
+findings::Finding clients_not_listed(const std::string& node, const base::Error& error);
+
+// Reports the live subscriptions and the active streams that an edited config denies to connected users.
+findings::Findings check_permissions(const Input& input);
+
+// Checks that a run does not enable JetStream by accident, since one server cannot elect a meta leader.
+findings::Findings check_enabling_jetstream(const Input& input);
 
 // Reports certificates and authorities on disk with which new connections would fail, and notes
 // changed ones for which that is unknown. Starts TLS handshakes with each server: on its client port, and

@@ -64,9 +64,7 @@ class Assets {
           continue;
         }
         auto asset = asset_of(account.name, stream);
-        const auto last = base::parse_time(stream.state.last_ts);
-        if (has_clients_ && stream.state.last_seq > 0 &&
-            (!last || jsz.now - *last < std::chrono::hours(1)))
+        if (has_clients_ && nats::was_written_recently(stream, jsz.now))
           asset.settings.set("publishers", true);
         for (const auto& consumer : stream.consumer_detail)
           add_asset(asset_of(asset.name, stream.config, consumer));

@@ -33,6 +33,9 @@ void add_reload_options(CLI::App& app, UpgradeOptions& options) {
                  "New config, or a directory with it; {node} is each server's name")
       ->transform([](const std::string& path) { return plan::fs::absolute(path).string(); })
       ->type_name("PATH");
+  app.add_flag(
+         "--edit", options.edits_configs, "Edit the servers' configs in $VISUAL or $EDITOR first")
+      ->excludes("--config");
 }
 
 void add_repair_options(CLI::App& app, UpgradeOptions& all) {
@@ -101,6 +104,7 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
   app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
   auto dry_run = std::make_shared<bool>(false);
   app.add_flag("--dry-run", *dry_run, "Only show what would happen; with -v, every step");
+  if (auto* edit = app.get_option_no_throw("--edit")) edit->excludes("--dry-run");
   add_run_options(app, options->run_options);
   return [options, dry_run](const Globals& globals) {
     const auto& source = options->source;

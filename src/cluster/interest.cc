@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "base/workers.h"
 #include "nats/monitoring.h"
+#include "nats/subject.h"
 
 #include <algorithm>
 #include <functional>
@@ -168,30 +169,16 @@ Result<Interest> fetch_interest(MonitoringClient& server) {
 
 namespace {
 
-enum class Match { all, some };
-
-// Returns whether the filter matches all or some of the messages of a subscription to `subject`.
-bool filter_matches(const std::string& filter, const std::string& subject, Match match) {
-  const auto expected = base::split(filter, '.');
-  const auto tokens = base::split(subject, '.');
-  for (std::size_t i = 0; i < std::min(expected.size(), tokens.size()); ++i) {
-    if (expected[i] == ">") return true;
-    if (tokens[i] == ">") return match == Match::some;
-    if (expected[i] != "*" && expected[i] != tokens[i] && (tokens[i] != "*" || match == Match::all))
-      return false;
-  }
-  return expected.size() == tokens.size();
-}
-
 // Returns whether cluster permissions may keep the subject from other servers on purpose.
 bool may_be_filtered(const std::map<std::string, Interest>& servers, const std::string& subject) {
-  const auto matches = [&](const std::vector<std::string>& filters, Match match) {
-    return std::ranges::any_of(
-        filters, [&](const auto& filter) { return filter_matches(filter, subject, match); });
+  const auto covers = [&](const auto& filter) { return nats::covers_subject(filter, subject); };
+  const auto overlaps = [&](const auto& filter) {
+    return nats::intersect_subjects(filter, subject).has_value();
   };
   for (const auto& [name, server] : servers) {
     for (const auto& [allow, deny] : server.filters) {
-      if ((!allow.empty() && !matches(allow, Match::all)) || matches(deny, Match::some))
+      if ((!allow.empty() && std::ranges::none_of(allow, covers)) ||
+          std::ranges::any_of(deny, overlaps))
         return true;
     }
   }
@@ -246,10 +233,6 @@ std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>
     }
   }
   return missing;
-}
-
-bool covers_subject(const std::string& filter, const std::string& subject) {
-  return filter_matches(filter, subject, Match::all);
 }
 
 }  // namespace cluster

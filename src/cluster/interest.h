@@ -72,7 +72,4 @@ struct MissingInterest {
 // yet, so only one that is missing in two consecutive calls is lost. Pure.
 std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& servers);
 
-// Returns whether the filter matches every message of `subject`, which may have wildcards, too.
-bool covers_subject(const std::string& filter, const std::string& subject);
-
 }  // namespace cluster

@@ -61,6 +61,16 @@ struct NodePoller {
 
 using NodePollerPtr = std::shared_ptr<NodePoller>;
 
+void remove_jetstream(Sample& sample) {
+  if (!has_jetstream(sample)) return;
+  sample.varz->jetstream = base::Json::object();
+  sample.jetstream = sample.jetstream_before = sample.jetstream_first = nullptr;
+  sample.jetstream_earlier.clear();
+  // A server checks its meta group only after its listeners. Source: nats-server server/monitor.go.
+  if (sample.healthz && sample.healthz->error.find("meta leader") != std::string::npos)
+    sample.healthz = nats::Healthz{.status = "ok"};
+}
+
 base::Json connz_options() {
   return base::Json::object({{"auth", true}, {"limit", kClientsPerPage}});
 }
@@ -91,6 +101,7 @@ struct Poller::State {
   std::stop_source cancel_requests;         // at shutdown
   base::nanoseconds kept_for{};
   bool is_stopping = false;
+  bool ignores_jetstream = false;
   bool has_leader = false;
   std::map<std::string, NodePollerPtr> pollers;
   std::vector<std::thread> threads;
@@ -197,6 +208,7 @@ struct Poller::State {
     lock.lock();
     --busy;
     poller.is_polling = false;
+    if (ignores_jetstream) remove_jetstream(sample);
     has_access = has_access || gives_access(sample);
     // A started server has caught up. The gates need to know what its leaders report now.
     const bool is_healthy = sample.healthz && sample.healthz->ok();
@@ -300,6 +312,11 @@ Snapshot Poller::poll_now(const std::string& only) {
   return latest();
 }
 
+void Poller::ignore_jetstream(bool is_ignored) {
+  const std::lock_guard lock(state_->mutex);
+  state_->ignores_jetstream = is_ignored;
+}
+
 void Poller::renew_jetstream() {
   const std::lock_guard lock(state_->mutex);
   state_->renew_jetstream();
@@ -320,6 +337,7 @@ base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& nod
                                                           Subjects subjects) const {
   auto options = connz_options();
   if (subjects == Subjects::list) options.set("subscriptions", true);
+  if (subjects == Subjects::detail) options.set("subscriptions_detail", true);
   std::vector<nats::ConnInfo> all;
   for (;;) {
     options.set("offset", static_cast<std::int64_t>(all.size()));

@@ -24,7 +24,8 @@ namespace cluster {
 // Thread-safe.
 class Poller {
  public:
-  enum class Subjects { omit, list };  // in ConnInfo::subscriptions_list
+  // Whether ConnInfo has subscriptions_list, subscriptions_list_detail, or neither.
+  enum class Subjects { omit, list, detail };
 
   static constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
 
@@ -54,6 +55,10 @@ class Poller {
   // the server has many streams and consumers (take_sample.h). Happens by itself when an added node
   // becomes healthy for the first time.
   void renew_jetstream();
+
+  // While this is set, new samples show the servers as if they had no JetStream.
+  // See playbook::Steps::toggles_jetstream.
+  void ignore_jetstream(bool is_ignored);
 
   // Queries all clients of a polled node. A sample contains the first ones only.
   base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,

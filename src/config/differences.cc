@@ -9,6 +9,7 @@
 #include "config/read_config.h"
 #include "config/server_settings.h"
 #include "nats/config_writer.h"
+#include "rules/pattern.h"
 
 #include <algorithm>
 #include <map>
@@ -20,15 +21,11 @@ using nats::ConfigValue;
 
 namespace {
 
-// Each of these includes the keys below it.
-constexpr const char* kReloadedKeys =
-    "accounts authorization client_advertise connect_error_reports debug default_sentinel log_file "
-    "logtime logtime_utc mappings max_connections max_control_line max_payload max_traced_msg_len "
-    "no_fast_producer_stall ocsp ocsp_cache pid_file ping_interval ping_max ports_file_dir "
-    "prof_block_rate proxies reconnect_error_reports remote_syslog resolver_preload resolver_tls "
-    "server_metadata server_tags syslog tls trace trace_headers trace_verbose write_deadline "
-    "cluster.advertise cluster.authorization cluster.compression cluster.no_advertise "
-    "cluster.permissions cluster.routes";
+rules::Edit classify_edit(const std::string& from, const std::string& to) {
+  const auto before = base::parse_int(from);
+  const auto after = base::parse_int(to);
+  return before && after && *after > *before ? rules::Edit::increased : rules::Edit::changed;
+}
 
 // A value, and its counterpart in a tree without secrets and unknown keys.
 struct Part {
@@ -86,7 +83,8 @@ void compare(const std::string& key,
     found.push_back({key,
                      from != to         ? from + " → " + to
                      : present.has_name ? "changed"
-                                        : "changed in " + to});
+                                        : "changed in " + to,
+                     classify_edit(from, to)});
     return;
   }
   const auto before = parts_of(present);
@@ -100,19 +98,34 @@ void compare(const std::string& key,
     } else {
       found.push_back({key_of(name, part),
                        is_block(part) ? "removed " + in_one_line(part.shown)
-                                      : in_one_line(part.shown) + " → unset"});
+                                      : in_one_line(part.shown) + " → unset",
+                       rules::Edit::removed});
     }
   }
   for (const auto& [name, part] : after) {
     if (!before.contains(name))
-      found.push_back(
-          {key_of(name, part), (is_block(part) ? "added " : "unset → ") + in_one_line(part.shown)});
+      found.push_back({key_of(name, part),
+                       (is_block(part) ? "added " : "unset → ") + in_one_line(part.shown),
+                       rules::Edit::added});
   }
+}
+
+// `jetstream` may be missing, a flag or a block, and its sizes may be texts such as "10G".
+ConfigValue normalized_tree(const ServerConfig& config) {
+  auto tree = config.tree();
+  const auto jetstream = config.jetstream();
+  put(tree, "jetstream.enabled", ConfigValue::boolean(jetstream.enabled));
+  for (const auto& [key, limit] :
+       {std::pair("jetstream.max_file_store", jetstream.limits.file),
+        std::pair("jetstream.max_memory_store", jetstream.limits.memory)}) {
+    if (limit) put(tree, key, ConfigValue::integer(static_cast<std::int64_t>(*limit)));
+  }
+  return tree;
 }
 
 ConfigValue shown_of(ServerConfig config) {
   ConfigEditor(config).remove_secrets();
-  auto tree = config.tree();
+  auto tree = normalized_tree(config);
   remove_unknown_keys(tree);
   return tree;
 }
@@ -123,7 +136,9 @@ std::vector<Difference> differences_between(const ServerConfig& present, const S
   const auto shown_now = shown_of(present);
   const auto shown_next = shown_of(next);
   std::vector<Difference> found;
-  compare({}, {&present.tree(), &shown_now}, {&next.tree(), &shown_next}, found);
+  const auto tree_now = normalized_tree(present);
+  const auto tree_next = normalized_tree(next);
+  compare({}, {&tree_now, &shown_now}, {&tree_next, &shown_next}, found);
   return found;
 }
 
@@ -146,14 +161,24 @@ std::vector<ChangedSetting> changed_settings(const plan::Node& node,
   return changed;
 }
 
-bool needs_restart(const std::string& key) {
-  if (key.starts_with("authorization.auth_callout")) return true;
-  if (key.starts_with("cluster.tls.") || key.ends_with(".tls.cert_file") ||
-      key.ends_with(".tls.key_file") || key.ends_with(".tls.ca_file"))
-    return false;
-  return std::ranges::none_of(base::split(kReloadedKeys, ' '), [&](const std::string& reloaded) {
-    return key == reloaded || key.starts_with(reloaded + ".");
-  });
+Difference ChangedSetting::to_difference() const {
+  const auto shown = [](const std::string& value) { return value.empty() ? "none" : value; };
+  return {key == "jetstream" ? "jetstream.enabled" : key,
+          shown(present) + " → " + shown(next),
+          classify_edit(present, next)};
+}
+
+rules::ReloadFacts reload_facts(const nats::Version& version,
+                                bool has_jetstream,
+                                const ServerConfig& next,
+                                const std::vector<Difference>& differences) {
+  rules::ReloadFacts facts{.version = version,
+                           .has_jetstream = has_jetstream,
+                           .conf = rules::settings_of(next.tree()),
+                           .file = rules::settings_of(next.tree_without_flags())};
+  for (const auto& difference : differences)
+    facts.changes.push_back({difference.key, difference.edit});
+  return facts;
 }
 
 }  // namespace config

@@ -4,6 +4,7 @@
 #include "cluster/sample.h"
 #include "config/server_config.h"
 #include "plan/plan.h"
+#include "rules/reload_prediction.h"
 
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@ namespace config {
 struct Difference {
   std::string key;   // "accounts.APP.users.bob.password"
   std::string text;  // "1048576 → 2097152", "added { user: bob, password: *** }"; never a secret
+  rules::Edit edit = rules::Edit::changed;
 
   bool operator==(const Difference&) const = default;
 };
@@ -26,6 +28,8 @@ struct ChangedSetting {
   std::string key;  // as in server_settings.h, or "client_advertise"
   std::string present;
   std::string next;
+
+  Difference to_difference() const;
 };
 
 // Compares a config with what monitoring shows of the node's running server, which has these accounts.
@@ -34,8 +38,10 @@ std::vector<ChangedSetting> changed_settings(const plan::Node& node,
                                              const std::vector<std::string>& accounts,
                                              const ServerConfig& config);
 
-// Returns whether a server needs a restart for a change of this key. That holds for all keys of which it is
-// not known that every release reloads them. Pure. Source: nats-server server/reload.go, diffOptions.
-bool needs_restart(const std::string& key);
+// Returns the catalog's input for a server of that version, which is to load `next`. Pure.
+rules::ReloadFacts reload_facts(const nats::Version& version,
+                                bool has_jetstream,
+                                const ServerConfig& next,
+                                const std::vector<Difference>& differences);
 
 }  // namespace config

@@ -6,6 +6,7 @@
 #include "base/redact.h"
 #include "base/text.h"
 #include "config/config_editor.h"
+#include "config/draft.h"
 #include "config/server_args.h"
 #include "nats/config_parser.h"
 #include "plan/secret_arguments.h"
@@ -62,48 +63,6 @@ class ServerProcessContext {
   std::optional<base::Result<platform::ServerContext>> context_;
 };
 
-// The files of a node's host as they will be when those of a source are in place.
-class NextFiles {
- public:
-  NextFiles(const plan::Node& node, const playbook::FileSource& source, platform::Files of_operator)
-      : node_(node),
-        source_(source),
-        of_operator_(std::move(of_operator)),
-        read_(platform::reader_for(node)) {}
-
-  base::Result<std::string> read(const plan::fs::path& file) {
-    const auto next = TRY(find_new(file));
-    if (!next) return read_(file);
-    return *next;
-  }
-
-  // Returns nothing if the source lacks the file.
-  base::Result<std::optional<std::string>> find_new(const plan::fs::path& path) {
-    const auto file = path.lexically_normal();
-    std::optional<std::string> next;
-    if (of_operator_.contains(file)) next = of_operator_.at(file);
-    if (!source_.restores.empty())
-      next = TRY(read_if_present(platform::copy_of(node_, source_.restores, file)));
-    if (next && next != TRY(read_if_present(file))) differing[file] = *next;
-    return next;
-  }
-
-  platform::Files differing;  // from the present ones, of those that were asked for
-
- private:
-  base::Result<std::optional<std::string>> read_if_present(const plan::fs::path& file) const {
-    auto text = read_(file);
-    if (text) return std::optional(*std::move(text));
-    if (text.error().code != base::ErrorCode::not_found) return text.error();
-    return std::optional<std::string>();
-  }
-
-  const plan::Node& node_;
-  const playbook::FileSource& source_;
-  const platform::Files of_operator_;
-  const nats::ReadText read_;
-};
-
 constexpr std::string_view kJwtStart = "eyJ";  // the start of every JWT, in base64
 
 // Extracts the JWT from the lines that nsc writes around it.
@@ -121,32 +80,28 @@ base::Error describe_config_error(const base::Error& error, const ServerProcessC
   return {error.code, what};
 }
 
-}  // namespace
-
-plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path) {
-  return ServerProcessContext(node).absolute(path);
-}
-
-base::Result<platform::Files> read_operators_files(const plan::Node& node,
-                                                   const std::string& path) {
+// A single file is the node's config. The files of a directory belong in the directory of that config.
+base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const std::string& path) {
   constexpr std::size_t kMaxFiles = 1000;
   const auto mistake = [](std::string what) {
     return base::Error(base::ErrorCode::invalid, std::move(what));
   };
+  if (path.empty()) return SuppliedFiles();
+  if (is_draft(path)) return read_draft(path, node.name);
   if (node.config.empty()) return mistake(node.name + " runs without a config file");
   const plan::fs::path from = base::replace_all(path, "{node}", node.name);
   const auto config = node.config.lexically_normal();
   std::error_code failure;
   if (!plan::fs::is_directory(from, failure))
-    return platform::Files{{config, TRY(base::read_file(from))}};
-  platform::Files files;
+    return SuppliedFiles{{config, {.text = TRY(base::read_file(from))}}};
+  SuppliedFiles files;
   plan::fs::recursive_directory_iterator entry(from, failure);
   for (; !failure && entry != end(entry); entry.increment(failure)) {
     if (entry->path().filename().string().starts_with('.')) {
       entry.disable_recursion_pending();
     } else if (entry->is_regular_file(failure)) {
-      files[config.parent_path() / entry->path().lexically_relative(from)] =
-          TRY(base::read_file(entry->path()));
+      const auto name = entry->path().lexically_relative(from);
+      files[config.parent_path() / name] = {TRY(base::read_file(entry->path())), name};
     }
     if (files.size() > kMaxFiles)
       return mistake(from.string() + " has too many files for a config");
@@ -156,17 +111,109 @@ base::Result<platform::Files> read_operators_files(const plan::Node& node,
   return files;
 }
 
+}  // namespace
+
+// The files of a node's host as they will be when those of a source are in place.
+class NextFiles {
+ public:
+  NextFiles(const plan::Node& node, const playbook::FileSource& source, SuppliedFiles supplied)
+      : node_(node),
+        source_(source),
+        supplied_(std::move(supplied)),
+        read_(platform::reader_for(node)) {}
+
+  base::Result<std::string> read(const plan::fs::path& file) {
+    const auto next = TRY(find_new(file));
+    if (!next) return read_(file);
+    return *next;
+  }
+
+  // Looks up the TLS files of the parsed config, and records in it what the source replaces.
+  base::Result<void> complete(ServerConfig& config) {
+    std::set<plan::fs::path> tls_files;
+    for (const plan::fs::path file : config.tls_files())
+      tls_files.insert(file.lexically_normal());
+    TRY(match_by_name(tls_files));
+    for (const auto& file : tls_files)
+      TRY(find_new(file));
+    for (const auto& [path, file] : supplied_) {
+      if (!file.name.empty()) config.supplied_files_[file.name] |= used_.contains(path);
+    }
+    config.new_files_ = differing_;
+    if (differing_.empty()) return {};
+    if (auto current = read_server_config(node_))
+      config.replaced_ = std::make_shared<const ServerConfig>(*std::move(current));
+    return {};
+  }
+
+ private:
+  // Certificates often live outside the config directory. The end of their path identifies them.
+  base::Result<void> match_by_name(const std::set<plan::fs::path>& tls_files) {
+    for (const auto& [path, file] : SuppliedFiles(supplied_)) {
+      if (file.name.empty() || used_.contains(path) || tls_files.contains(path)) continue;
+      std::vector<std::string> matches;
+      for (const auto& candidate : tls_files) {
+        if (!supplied_.contains(candidate) && candidate.string().ends_with("/" + file.name))
+          matches.push_back(candidate);
+      }
+      if (matches.size() > 1)
+        return base::Error(base::ErrorCode::invalid,
+                           file.name + " could replace " + base::join(matches, " or ") +
+                               "; put it in a subdirectory named like the one on the host");
+      if (!matches.empty()) supplied_[matches.front()] = file;
+    }
+    return {};
+  }
+
+  // Returns nothing if the source does not have the file.
+  base::Result<std::optional<std::string>> find_new(const plan::fs::path& path) {
+    const auto file = path.lexically_normal();
+    used_.insert(file);
+    const auto supplied = supplied_.find(file);
+    std::optional<std::string> next;
+    if (supplied != supplied_.end()) next = supplied->second.text;
+    if (!source_.restores.empty())
+      next = TRY(read_if_present(platform::copy_of(node_, source_.restores, file)));
+    if (!next) return next;
+    const auto current = TRY(read_if_present(file));
+    if (next == current) return next;
+    if (supplied != supplied_.end() && supplied->second.conflicts_with(current.value_or("")))
+      return base::Error(
+          base::ErrorCode::refused,
+          "conflict: " + file.string() + " changed on the host while you were editing it");
+    differing_[file] = *next;
+    return next;
+  }
+
+  base::Result<std::optional<std::string>> read_if_present(const plan::fs::path& file) const {
+    auto text = read_(file);
+    if (text) return std::optional(*std::move(text));
+    if (text.error().code != base::ErrorCode::not_found) return text.error();
+    return std::optional<std::string>();
+  }
+
+  const plan::Node& node_;
+  const playbook::FileSource& source_;
+  SuppliedFiles supplied_;
+  const nats::ReadText read_;
+  std::set<plan::fs::path> used_;
+  platform::Files differing_;  // the used files that differ from those on the host
+};
+
+plan::fs::path absolute_path(const plan::Node& node, const plan::fs::path& path) {
+  return ServerProcessContext(node).absolute(path);
+}
+
 base::Result<std::string> identify_change(const plan::Plan& plan,
                                           const playbook::FileSource& source) {
   constexpr std::size_t kDigits = 16;
   std::set<std::string> digests = {source.restores};
   std::set<std::string> errors;
   for (const auto& node : plan.nodes) {
-    const auto files =
-        source.path.empty() ? platform::Files() : read_operators_files(node, source.path);
+    const auto files = read_supplied_files(node, source.path);
     if (!files) errors.insert(files.error().what);
-    for (const auto& [file, text] : files ? *files : platform::Files())
-      digests.insert(node.name + file.string() + base::sha256(text));
+    for (const auto& [path, file] : files ? *files : SuppliedFiles())
+      digests.insert(node.name + path.string() + base::sha256(file.text));
   }
   if (!errors.empty())
     return base::Error(base::ErrorCode::invalid, base::join({errors.begin(), errors.end()}, "\n"));
@@ -177,10 +224,7 @@ base::Result<std::string> identify_change(const plan::Plan& plan,
 base::Result<ServerConfig> read_server_config(const plan::Node& node,
                                               const playbook::FileSource& source) {
   ServerProcessContext process(node);
-  NextFiles files(
-      node,
-      source,
-      source.path.empty() ? platform::Files() : TRY(read_operators_files(node, source.path)));
+  NextFiles files(node, source, TRY(read_supplied_files(node, source.path)));
   const auto read = [&](const plan::fs::path& file) { return files.read(file); };
   const plan::fs::path argument = find_config_argument(node.args);
   const auto file = argument.empty() ? node.config : process.absolute(argument);
@@ -202,9 +246,7 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
     const auto jwt = text ? extract_jwt(*text) : "";
     return jwt.empty() ? value : jwt;
   });
-  for (const auto& tls_file : config.tls_files())
-    TRY(files.find_new(tls_file));
-  config.set_new_files(std::move(files.differing));
+  TRY(files.complete(config));
   return config;
 }
 

@@ -21,10 +21,6 @@ namespace config {
 base::Result<ServerConfig> read_server_config(const plan::Node& node,
                                               const playbook::FileSource& source = {});
 
-// Returns the operator's files for this node, by their paths on its host. A single file is the node's
-// config. The files of a directory belong into the directory of that config. ErrorCode::invalid: there are none.
-base::Result<platform::Files> read_operators_files(const plan::Node& node, const std::string& path);
-
 // Returns the value of FileSource::change. It differs whenever one of the operator's files does.
 base::Result<std::string> identify_change(const plan::Plan& plan,
                                           const playbook::FileSource& source);

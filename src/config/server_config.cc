@@ -124,6 +124,7 @@ bool is_application_account(const std::string& account, const std::string& syste
 ServerConfig::ServerConfig(ConfigValue file, const std::vector<std::string>& args)
     : tree_(std::move(file)) {
   replace_aliases(tree_);
+  tree_without_flags_ = tree_;
   apply_arguments(tree_, args);
 }
 
@@ -176,8 +177,12 @@ base::nanoseconds ServerConfig::duration(const std::string& key, base::nanosecon
   return parsed ? *parsed : fallback;
 }
 
+std::string ServerConfig::log_file() const {
+  return text_at(tree_, "log_file");
+}
+
 std::vector<std::string> ServerConfig::output_files() const {
-  std::vector<std::string> paths = {text_at(tree_, "log_file"), text_at(tree_, "pid_file")};
+  std::vector<std::string> paths = {log_file(), text_at(tree_, "pid_file")};
   std::erase(paths, "");
   return paths;
 }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,8 +21,10 @@
 //   read_config.h       reads it from a node's host
 //   config_editor.h     changes it
 //   access.h            compares the users of two configs
+//   permissions.h       evaluates the permissions of a user
 //   server_settings.h   compares it with a running server, as does flows.h
 //   differences.h       lists what a new config changes
+//   draft.h             holds the local copies of `reload --edit`
 //   store_key.h         tries its keys on the store of a server
 //   config_files.h      asks a host and a binary about its files
 //
@@ -48,6 +51,8 @@ struct TlsOptions {
   bool verifies = false;         // peers need a certificate
   bool insecure = false;         // it does not verify the servers to which it connects
   bool handshake_first = false;  // it accepts a handshake before its INFO line
+
+  bool operator==(const TlsOptions&) const = default;
 };
 
 struct LameDuck {
@@ -90,6 +95,9 @@ class ServerConfig {
   // All keys, also unknown ones, without aliases (known_keys.h).
   const nats::ConfigValue& tree() const { return tree_; }
 
+  // The keys of the files alone, as they were read.
+  const nats::ConfigValue& tree_without_flags() const { return tree_without_flags_; }
+
   // Returns a config file with the same effect, without includes.
   std::string text() const;
 
@@ -105,9 +113,11 @@ class ServerConfig {
     return found == new_files_.end() ? nullptr : &found->second;
   }
 
-  void set_new_files(std::map<std::filesystem::path, std::string> files) {
-    new_files_ = std::move(files);
-  }
+  // The config that the new files replace. Null without new files, or if that config cannot be read.
+  const ServerConfig* replaced() const { return replaced_.get(); }
+
+  // The files in the operator's directory, each with whether this config uses it.
+  const std::map<std::string, bool>& supplied_files() const { return supplied_files_; }
 
   // Both are empty if the server generates one at its start.
   std::string name() const;
@@ -122,6 +132,7 @@ class ServerConfig {
 
   // Returns the log file and the PID file, as far as it has them.
   std::vector<std::string> output_files() const;
+  std::string log_file() const;  // empty if it logs to stderr or syslog
 
   // ---- Connections
 
@@ -179,9 +190,13 @@ class ServerConfig {
 
  private:
   friend class ConfigEditor;
+  friend class NextFiles;
 
   nats::ConfigValue tree_ = nats::ConfigValue::map();
+  nats::ConfigValue tree_without_flags_ = nats::ConfigValue::map();
   std::map<std::filesystem::path, std::string> new_files_;
+  std::shared_ptr<const ServerConfig> replaced_;
+  std::map<std::string, bool> supplied_files_;
 };
 
 // Returns whether a password or a token in a config is a hash: "$2a$11$…".

@@ -230,4 +230,9 @@ bool has_no_limits(const StreamSettings& stream) {
          stream.max_age <= base::nanoseconds{};
 }
 
+bool was_written_recently(const StreamDetail& stream, base::WallTime now) {
+  const auto last = base::parse_time(stream.state.last_ts);
+  return stream.state.last_seq > 0 && (!last || now - *last < std::chrono::hours(1));
+}
+
 }  // namespace nats

@@ -230,4 +230,7 @@ bool has_no_limits(const StreamSettings& stream);
 // Returns whether the stream has a size limit, at which it rejects new messages.
 bool rejects_when_full(const StreamSettings& stream);
 
+// Returns whether the stream received a message in the hour before `now`, or at an unknown time.
+bool was_written_recently(const StreamDetail& stream, base::WallTime now);
+
 }  // namespace nats

@@ -320,16 +320,17 @@ std::string overview_of_reload(const plan::Plan& plan,
              terminal) +
          row("restarts",
              followed(order_of(restarted, view),
-                      outlook.restart_keys.empty()
+                      outlook.restart_reasons.empty()
                           ? ""
-                          : ", for " + base::first_few(outlook.restart_keys, kMaxListed)),
+                          : ", for " + base::first_few(outlook.restart_reasons, kMaxListed)),
              terminal) +
+         rows("note", outlook.caveats, kMaxChanges, terminal) +
          row("leaves",
              followed(base::first_few(unchanged, kMaxOrderedNodes), " unchanged"),
              terminal) +
          row("during", temporary_changes(plan, preview, outlook.kept_online), terminal) +
          row("undo",
-             source.empty()        ? "none; with --config, natsctl would keep the old files"
+             source.empty() ? "none; with --edit or --config, natsctl would keep the old files"
              : source.path.empty() ? ""
                                    : "natsctl rollback",
              terminal);

@@ -62,7 +62,8 @@ std::string overview_of_replacement(const plan::Plan& plan,
 struct ReloadOutlook {
   std::vector<std::string> changes;  // "max_payload: 1048576 → 2097152"
   std::vector<std::string> edited;   // the files whose previous content natsctl does not know
-  std::vector<std::string> restart_keys;
+  std::vector<std::string> restart_reasons;
+  std::vector<std::string> caveats;
   std::vector<std::string> replaced;  // files
   std::vector<std::string> kept_online;
   std::optional<run::RunRecord> predecessor = {};

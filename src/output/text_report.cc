@@ -31,6 +31,8 @@ std::string head(const RunResult& result) {
     text += fmt::format("readers   {}\n", readers);
   if (const auto jetstream = jetstream_summary(result); !jetstream.empty())
     text += fmt::format("jetstream {}\n", jetstream);
+  for (const auto& change : state.changes)
+    text += fmt::format("change    {}\n", change);
   for (const auto& skipped : state.steps.skipped)
     text += fmt::format("skipped   {}: {}\n", skipped.node, skipped.reason);
   for (const auto& finding : state.findings)

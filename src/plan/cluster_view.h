@@ -81,6 +81,7 @@ struct ClusterView {
   bool can_share_temp_node = true;
   // The route password may change, so that a server with the new config cannot talk to one with the old.
   bool reloads_together = false;
+  bool toggles_jetstream = false;  // see playbook::Steps
 
   bool operator==(const ClusterView&) const = default;
 };

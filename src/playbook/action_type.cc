@@ -141,7 +141,8 @@ const std::vector<ActionType>& action_types() {
        .duration = 1min,
        .maintains_host = true},
       {.name = "keep-config",
-       .meaning = "copies the files that `natsctl reload --config` will replace, on their hosts",
+       .meaning = "records the user, binary and process context of each server, and backs up the "
+                  "files that `natsctl reload` will replace",
        .effect = keeps_config,
        .duration = 200ms},
       {.name = "install-config",
@@ -149,14 +150,15 @@ const std::vector<ActionType>& action_types() {
        .effect = reloads_config,
        .scope = each_node},
       {.name = "reload-config",
-       .meaning = "does the same, reloads the server and verifies that it has its config, its "
-                  "certificate and its clients; outside of each-node, all servers reload at once, "
-                  "and go back together if their routes do not return",
+       .meaning =
+           "does the same, reloads the server and verifies that it has its config, its "
+           "certificate, its clients and their subscriptions; outside of each-node, all servers "
+           "reload at once; in `recover`, it loads the previous files",
        .effect = reloads_config,
        .duration = 700ms},
       {.name = "restore-config",
-       .meaning = "puts the previous files back, and lets a server that has loaded the new ones "
-                  "load them again",
+       .meaning = "restores the previous files, and restarts a server that was started with the "
+                  "new ones",
        .effect = reloads_config,
        .scope = each_node},
       {.name = "verify-config",

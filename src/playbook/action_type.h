@@ -89,8 +89,8 @@ struct ActionType {
 
   // Whether what the step does on a host is beyond the knowledge of the executor.
   bool is_opaque() const {
-    return maintains_host || effect == Effect::runs_command || effect == Effect::reloads_config ||
-           effect == Effect::retires_server || effect == Effect::reinstates_server;
+    return maintains_host || effect == Effect::runs_command || effect == Effect::retires_server ||
+           effect == Effect::reinstates_server;
   }
 
   bool stops_server() const {

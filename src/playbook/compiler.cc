@@ -49,6 +49,7 @@ class StepListBuilder {
   Steps build() {
     steps_.skipped = node_order_.skipped;
     steps_.order = playbook_.order;
+    steps_.toggles_jetstream = view_.toggles_jetstream;
     for (const auto& phase : playbook_.phases) {
       if (phase.each_node) {
         if (!view_.reloads_together) add_nodes(phase);

@@ -28,7 +28,7 @@ const Step* find_step_with_source(const Steps& steps) {
 void add_file_source(Playbook& playbook, const FileSource& source) {
   for (auto& phase : playbook.phases) {
     std::erase_if(phase.steps, [&](const StepTemplate& step) {
-      return source.empty() && (step.action == "keep-config" || step.action == "install-config");
+      return source.empty() && step.action == "install-config";
     });
     for (auto& step : phase.steps) {
       if (step.action != kPreflight) continue;
@@ -37,6 +37,9 @@ void add_file_source(Playbook& playbook, const FileSource& source) {
       if (!source.empty()) step.args[kChangeId] = source.change;
     }
   }
+  if (source.empty())
+    std::erase_if(playbook.recover,
+                  [](const auto& step) { return !step.type().restarts_member(); });
   std::erase_if(playbook.phases, [](const Phase& phase) { return phase.steps.empty(); });
 }
 

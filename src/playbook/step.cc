@@ -94,7 +94,8 @@ base::Json to_json(const Steps& steps) {
                              {"recovery", std::move(recovery)},
                              {"skipped", std::move(skipped)},
                              {"order", base::Json(steps.order)},
-                             {"temp_node", steps.temp_node}});
+                             {"temp_node", steps.temp_node},
+                             {"toggles_jetstream", steps.toggles_jetstream}});
 }
 
 base::Result<Steps> steps_from_json(const base::Json& json) {
@@ -109,6 +110,7 @@ base::Result<Steps> steps_from_json(const base::Json& json) {
   }
   steps.order = json["order"].texts();
   steps.temp_node = json["temp_node"].text();
+  steps.toggles_jetstream = json["toggles_jetstream"].boolean();
   return steps;
 }
 

@@ -69,6 +69,9 @@ struct Steps {
   std::vector<std::string> order = {};
   // "C is used: ..." or why it is not; empty if the playbook has none
   std::string temp_node = {};
+  // The run turns JetStream on or off in a cluster without streams. The meta group has no quorum for a
+  // part of such a run, and no data depends on it, so only the final verification checks JetStream.
+  bool toggles_jetstream = false;
 
   bool operator==(const Steps&) const = default;
 };

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "cluster/interest.h"
+#include "nats/subject.h"
 
 #include <algorithm>
 
@@ -87,9 +88,7 @@ LoadSubjects::LoadSubjects(const Json& stream_config, const std::vector<std::str
     variety_ = kVariety;
   is_transformed_ = stream_config["subject_transform"].is_object();
   for (const auto& filter : filters) {
-    const auto covers = [&](const auto& pattern) {
-      return cluster::covers_subject(pattern, filter);
-    };
+    const auto covers = [&](const auto& pattern) { return nats::covers_subject(pattern, filter); };
     if (!is_transformed_ && !base::contains(patterns_, filter) &&
         std::ranges::any_of(patterns_, covers))
       filters_.push_back(filter);

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cluster/interest.h"
+#include "nats/subject.h"
 
 #include <algorithm>
 #include <utility>
@@ -148,7 +149,7 @@ bool StreamLedger::may_be_removed(std::uint64_t sequence) const {
   const auto finished = [&](const auto& each) { return each.second.has_finished(sequence); };
   const auto is_copied = [&](const std::string& filter) {
     return config_["subject_transform"].is_object() ||
-           cluster::covers_subject(filter, messages_.at(sequence).subject);
+           nats::covers_subject(filter, messages_.at(sequence).subject);
   };
   if (retention == "workqueue")
     return std::ranges::any_of(consumers_, finished) || std::ranges::any_of(copied_, is_copied);

@@ -54,6 +54,11 @@ inline constexpr Change kIgnoresOldVotes{2, 10, 12};
 // Source: server/jetstream_api.go, getStepDownPreferredPlacement.
 inline constexpr Change kPreferredLeader{2, 11, 0};
 
+// A server may start without the ability to send Raft responses. The second change corrects that.
+// Source: server/sendq.go, internalLoop.
+inline constexpr Change kMayLoseRaftResponses{2, 10, 23};
+inline constexpr Change kKeepsRaftResponses{2, 11, 0};
+
 // ---- Replicas
 
 // The leader of a consumer that is scaled up begins to replicate. Earlier, the next leader continues

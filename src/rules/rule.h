@@ -93,12 +93,25 @@ struct Advisory {
   std::string what;  // a phrase
 };
 
+// What a reload does with certain keys, or with a certain config. See reload_prediction.h.
+struct ReloadRule {
+  enum class Effect { reload, restart };
+
+  std::vector<std::string> keys;  // each includes the keys below it; empty: any change
+  Range versions;
+  base::Json when;  // a pattern (pattern.h); null: always
+  Effect effect = Effect::reload;
+  std::string what;  // a phrase for the operator, in which {key} is the changed key; may be empty
+};
+
 struct Rules {
   std::string reviewed;              // the date up to which the catalog reaches: "2026-12-27"
   std::vector<Series> series;        // oldest first
   std::vector<Advisory> advisories;  // oldest first
   std::vector<Incompatibility> incompatibilities;
-  std::vector<Milestone> milestones;  // oldest first
+  std::vector<Milestone> milestones;    // oldest first
+  std::vector<ReloadRule> reload_keys;  // the first match applies
+  std::vector<ReloadRule> reload_bugs;  // every match applies
 
   const Incompatibility* find(std::string_view id) const;
   Rules only(Kind kind) const;  // a copy without the rules of other kinds

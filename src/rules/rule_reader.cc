@@ -116,6 +116,24 @@ Milestone read_milestone(const base::Yaml& yaml) {
   return milestone;
 }
 
+std::vector<ReloadRule> read_reload_rules(const base::Yaml& list) {
+  using enum ReloadRule::Effect;
+  std::vector<ReloadRule> rules;
+  for (const auto& item : list.items()) {
+    base::YamlMap map(item);
+    auto& rule = rules.emplace_back();
+    if (const auto keys = map.optional("keys")) rule.keys = read_argument(keys).texts();
+    rule.versions = read_range(map.optional("versions"));
+    if (const auto when = map.optional("when")) rule.when = read_argument(when);
+    if (const auto effect = map.optional("effect"))
+      rule.effect =
+          parse_enum<ReloadRule::Effect>(effect, {{"reload", reload}, {"restart", restart}});
+    if (const auto what = map.optional("what")) rule.what = what.text();
+    map.finish();
+  }
+  return rules;
+}
+
 Series read_series(const base::Yaml& yaml) {
   base::YamlMap map(yaml);
   Series series{.last = read_version(map.required("last")),
@@ -149,6 +167,8 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
     rules.advisories.push_back(read_advisory(item));
   for (const auto& item : map.required("milestones").items())
     rules.milestones.push_back(read_milestone(item));
+  rules.reload_keys = read_reload_rules(map.required("reload_keys"));
+  rules.reload_bugs = read_reload_rules(map.required("reload_bugs"));
   for (const auto& item : map.required("incompatibilities").items()) {
     auto incompatibility = read_incompatibility(item);
     const auto& id = incompatibility.description.id;

@@ -71,6 +71,60 @@ milestones:
   - { since: 2.14.0, index: 4, api_level: 4 }
   - { since: 2.15.0, index: 4, api_level: 5 }
 
+# The keys that a reload applies. The first matching row decides, and a key without a row needs a restart, as in nats-server.
+# reload_prediction.h lists what `when` can match. tests/config/reload_catalog_test.cc sends each change to real servers.
+# Source: nats-server server/reload.go, diffOptions, in every tag from 2.9.0 to 2.14.5; seen with 2.15.1.
+reload_keys:
+  - { keys: [authorization.auth_callout, tls.connection_rate_limit, tls.verify_and_map], effect: restart }
+  # A connection keeps what it was told or given in its handshake. Source: issue 4200; server/client.go, initClient.
+  - { keys: [max_payload, write_deadline], what: "connected clients keep the old {key} until they reconnect" }
+  - { keys: [tls], what: connected clients keep their TLS session until they reconnect }
+  - keys: [accounts, authorization, client_advertise, connect_error_reports, debug, log_file, logtime, mappings, max_connections,
+           max_control_line, max_traced_msg_len, ocsp, pid_file, ping_interval, ping_max, ports_file_dir, reconnect_error_reports,
+           remote_syslog, resolver_preload, resolver_tls, server_tags, syslog, trace, trace_verbose]
+  - keys: [cluster.advertise, cluster.authorization, cluster.no_advertise, cluster.permissions, cluster.routes]
+  - keys: [mqtt.ack_wait, mqtt.max_ack_pending, mqtt.stream_replicas, mqtt.consumer_memory_storage, mqtt.consumer_inactive_threshold]
+  # A server accepts a reload that turns TLS for routes on or off, but its open routes would hide a mismatch.
+  - { keys: [cluster.tls], when: { key: "!cluster.tls" } }
+  - keys: [gateway.tls.cert_file, gateway.tls.key_file, gateway.tls.ca_file, leafnodes.tls.cert_file, leafnodes.tls.key_file,
+           leafnodes.tls.ca_file, websocket.tls.cert_file, websocket.tls.key_file, websocket.tls.ca_file, mqtt.tls.cert_file,
+           mqtt.tls.key_file, mqtt.tls.ca_file, gateway.gateways.*.tls.cert_file, gateway.gateways.*.tls.key_file,
+           gateway.gateways.*.tls.ca_file]
+  # A member of a cluster accepts this too, but the meta group cannot place a stream afterwards. Seen with every series from 2.9 to 2.15.
+  - { keys: [jetstream.enabled, jetstream.store_dir, store_dir, jetstream.max_file_store, jetstream.max_memory_store],
+      when: { has_jetstream: "false", conf.cluster: "!set" } }
+  - { keys: [logtime_utc, ocsp_cache], versions: ">=2.9.21" }
+  - { keys: [cluster.compression, leafnodes.compression], versions: ">=2.10" }
+  - { keys: [prof_block_rate], versions: ">=2.10.2" }
+  - { keys: [no_fast_producer_stall], versions: ">=2.10.26" }
+  - { keys: [default_sentinel, trace_headers], versions: ">=2.11.2" }
+  - { keys: [jetstream.meta_compact, jetstream.meta_compact_size], versions: ">=2.11.11 <2.12 or >=2.12.2" }
+  - { keys: [server_metadata], versions: ">=2.12" }
+  - { keys: [proxies.trusted], versions: ">=2.12" }  # with the whole block added or removed, diffOptions dereferences nil
+  - { keys: [jetstream.meta_compact_sync], versions: ">=2.12.5" }
+  - { keys: [jetstream.max_file_store, jetstream.max_memory_store], versions: ">=2.12.7", when: { edit: increased } }
+  - { keys: [leafnodes.remotes], versions: ">=2.14", when: { edit: added } }
+
+# Reloads that a server accepts, but gets wrong. Every matching row applies.
+reload_bugs:
+  # Source: commit b3e043195.
+  - { versions: "<2.9.4", when: { conf.allow_non_tls: "true" }, effect: restart, what: a reload bug that drops allow_non_tls }
+  # Source: commits 7477ce825 and 2b252469c.
+  - { versions: ">=2.9.17 <2.9.21", when: { conf.accounts: set }, effect: restart, what: a reload bug that breaks service imports }
+  # Source: issues 6606 and 2990; seen with 2.9.10 and 2.10.27.
+  - versions: "<2.10.28"
+    when:
+      - { conf.jetstream: set, file.jetstream: "!set" }
+      - { has_jetstream: "true", conf.store_dir: set, file.store_dir: "!set" }
+    effect: restart
+    what: a reload bug that drops the flags -js and -sd
+  # Source: commit 4aa328fa0.
+  - { keys: [gateway.tls], versions: "<2.11.4", what: gateways that were discovered keep the old certificate until a restart }
+  # Source: issue 8606, and PR 8609 of September 2026. Which patch of 2.14 has that fix is not reviewed.
+  - versions: "<2.15"
+    when: { conf.operator: set, clients: [nats.js, nats.ws, nats.deno] }
+    what: nats.js clients with a JWT may be disconnected once (nats-server issue 8606)
+
 incompatibilities:
   # ---- Findings that take the place of another one. evaluate_rules.h says when.
 

@@ -43,6 +43,7 @@ void map_fields(RunStarted& data, auto&& field) {
   field("servers", data.servers);
   field("temp_node", data.temp_node);
   field("verified", data.verified);
+  field("changes", data.changes);
   field("forecast", data.forecast);
   field("steps", data.steps);
   field("oversight", data.oversight);

@@ -58,6 +58,7 @@ struct RunStarted {
   std::vector<std::string> servers = {};  // the members, in the order of the plan
   std::string temp_node = {};
   std::string verified = {};  // the result if all steps succeed: "prod runs 2.10.29 (was 2.10.27)"
+  std::vector<std::string> changes = {};  // of a config, without secrets: "ping_max: 2 → 3"
   std::map<std::string, base::milliseconds> forecast = {};  // by step
   playbook::Steps steps = {};
   Oversight oversight = {};

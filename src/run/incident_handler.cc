@@ -51,12 +51,15 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   // Help that has failed is no harm, so it is no reason for a recovery or a rollback (I29).
   if (type.is_help() && !failure.risks.empty() && changed_the_cluster(state))
     return Outcome::paused(Reason::step_failed, failure.what).unless_accepted(failure.risks);
-  if (step.action == playbook::kMaintainHost)
+  // A reload that is still in progress may yet succeed (I34).
+  if (step.action == playbook::kMaintainHost || failure.code == ErrorCode::inconclusive)
     return Outcome::paused(Reason::step_failed, failure.what);
+  const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
   if (step.is_of_member()) {
-    const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
     if (auto early = TRY(settle_node(run_, step.node, Intent::recover, cause)))
       return *std::move(early);
+  } else if (type.effect == playbook::Effect::reloads_config) {
+    if (auto early = TRY(recover_together(run_, step, cause))) return *std::move(early);
   } else if (state.undo == std::vector{type.undo} && !step.node.empty()) {
     TRY(undo_effects());  // a server that has not joined is of no use
   }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/recovery.h"
 
+#include "base/contains.h"
+#include "config/config_files.h"
 #include "playbook/maintenance.h"
+#include "playbook/reload.h"
 #include "run/rollback_checks.h"
 
 #include <algorithm>
@@ -24,7 +27,10 @@ class Settlement {
       : run_(run), node_(node), cause_(cause) {}
 
   Result<EarlyOutcome> settle(Intent intent) {
-    const auto phase = run_.state().phase_of(node_);
+    return settle(intent, run_.state().phase_of(node_));
+  }
+
+  Result<EarlyOutcome> settle(Intent intent, NodePhase phase) {
     const auto seen = observe();
     // A host that cannot be reached is no reason to touch its server.
     if (!seen && intent != Intent::roll_back && (is_changed(phase) || phase == NodePhase::pending))
@@ -63,6 +69,16 @@ class Settlement {
   Result<void> execute(const Step& step) { return run_.execute(step, run_.options.immediate); }
 
   Result<Observation> observe() { return run_.context.observe(run_.state(), node_); }
+
+  // Returns whether the run has made the server reload its config. False if the server does not respond.
+  bool has_reloaded() const {
+    const auto& state = run_.state();
+    if (!base::contains(playbook::reloaded_nodes(state.steps), node_)) return false;
+    const auto now = run_.context.poller.poll_now(node_);
+    const auto* sample = now.find(node_);
+    return sample && sample->varz &&
+           config::has_loaded_since(state.before.at(node_), *sample->varz);
+  }
 
   Result<EarlyOutcome> skip_ahead() {
     const auto text =
@@ -122,13 +138,22 @@ class Settlement {
     }
     TRY(run_.recorder.record(
         {.node = node_, .text = cause_, .data = RecoveryStarted{is_rollback}}));
-    for (const auto& step : list) {
+    for (auto step : list) {
       // All other steps look at the node first.
       if (step.type().effect == playbook::Effect::runs_command &&
           run_.state().done.contains(step.id))
         continue;
-      if (auto done = execute(step); !done)
+      // A server that has neither restarted nor reloaded needs no health check.
+      if (step.gate && !restarts && !step.type().changes() && !has_reloaded()) step.gate.reset();
+      auto done = execute(step);
+      if (done) continue;
+      const auto code = done.error().code;
+      if (restarts || code == ErrorCode::canceled || code == ErrorCode::inconclusive ||
+          !has_reloaded())
         return give_up(move, std::move(done).error().in(step.id));
+      // A reload has not undone the change. The server still has clients, so it needs the quorum checks.
+      TRY(run_.record_failure(step, done.error()));
+      return go_back(Move::recover, true);
     }
     if (is_rollback) {
       if (auto early = TRY(compare_data())) return early;
@@ -182,7 +207,8 @@ class Settlement {
                         fmt::format("{}\n{} was not recovered: {}\nIt needs manual intervention.",
                                     cause_,
                                     node_,
-                                    why.what)));
+                                    why.what))
+            .unless_accepted(why.risks));
   }
 
   Execution& run_;
@@ -197,6 +223,24 @@ Result<EarlyOutcome> settle_node(Execution& run,
                                  Intent intent,
                                  const std::string& cause) {
   return Settlement(run, node, cause).settle(intent);
+}
+
+Result<EarlyOutcome> recover_together(Execution& run,
+                                      const Step& failed,
+                                      const std::string& cause) {
+  if (!playbook::file_source_of(run.state().steps).empty()) {
+    const Step undo{playbook::kUndoPrefix + failed.id, failed.action, {}, failed.args};
+    if (const auto done = run.execute(undo, run.options.immediate); !done) {
+      if (done.error().code == ErrorCode::canceled) return done.error();
+      TRY(run.record_failure(undo, done.error()));
+    }
+  }
+  for (const auto& node : playbook::nodes_of_step(failed)) {
+    if (auto early =
+            TRY(Settlement(run, node, cause).settle(Intent::recover, NodePhase::recovering)))
+      return early;
+  }
+  return EarlyOutcome();
 }
 
 }  // namespace run

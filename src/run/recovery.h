@@ -18,4 +18,10 @@ base::Result<EarlyOutcome> settle_node(Execution& run,
                                        Intent intent,
                                        const std::string& cause);
 
+// Undoes a step that has reloaded several members at once, again on all of them at once. Then verifies or
+// recovers each of them. Returns like settle_node().
+base::Result<EarlyOutcome> recover_together(Execution& run,
+                                            const playbook::Step& failed,
+                                            const std::string& cause);
+
 }  // namespace run

@@ -36,6 +36,7 @@ struct Transition {
     state.playbook = started.playbook;
     state.release = started.release;
     state.verified = started.verified;
+    state.changes = started.changes;
     state.command = started.command;
     state.plan_file = started.plan_file;
     state.arguments = started.arguments;

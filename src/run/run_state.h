@@ -58,6 +58,7 @@ struct RunState {
   std::string command;    // "upgrade"
   std::string plan_file;  // path as specified; the text is stored next to the journal
   std::vector<std::string> arguments;  // see RunStarted
+  std::vector<std::string> changes;
   std::string state_dir;
   std::string user;  // who started it
   Oversight oversight;

@@ -94,6 +94,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
                                .stop = run_.options.immediate,
                                .stop_cleanup = base::wait_context().stop_cleanup,
                                .keep_alive = [this] { run_.leases.keep(); }});
+  run_.context.poller.ignore_jetstream(state().steps.toggles_jetstream);
   platform::look_again();
   auto outcome = work();
   // The clean-up is a change, too.

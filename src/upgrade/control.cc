@@ -2,6 +2,7 @@
 #include "upgrade/control.h"
 
 #include "base/user_name.h"
+#include "checks/config_checks.h"
 #include "output/console.h"
 #include "output/overview.h"
 #include "plan/plan_reader.h"
@@ -130,7 +131,8 @@ int undo_by_new_run(const Settings& settings,
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   // A rollback changes the same keys, with other effects.
   std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
-    return findings::id_of(entry) == plan::kConfigChangeRisk;
+    return findings::id_of(entry) == plan::kConfigChangeRisk ||
+           findings::id_of(entry) == checks::kPermissionRevoked.id;
   });
   if (state.phase != run::Phase::finished) plan->policy.accept.add("unfinished-run:" + state.run);
   if (options.dry_run) return check_plan(settings, *source);

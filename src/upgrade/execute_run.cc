@@ -66,6 +66,7 @@ run::RunStarted first_event(const Session& session,
                           .plan_sha256 = base::sha256(plan_text),
                           .temp_node = plan.temp_node ? plan.temp_node->node.name : "",
                           .verified = new_run.verified,
+                          .changes = new_run.changes,
                           .steps = new_run.steps,
                           .predecessor = new_run.predecessor,
                           .paused_run = new_run.paused_run};

@@ -22,8 +22,9 @@ struct NewRun {
   playbook::Steps steps;
   playbook::Forecast forecast;
   std::string playbook;
-  std::string command;       // "upgrade"; for messages and the state lock
-  std::string verified;      // success message: "every node runs 2.10.29"
+  std::string command;                    // "upgrade"; for messages and the state lock
+  std::string verified;                   // success message: "every node runs 2.10.29"
+  std::vector<std::string> changes = {};  // see run::RunStarted
   std::string repeats = {};  // ID of a failed run, whose missing clients this one expects, too
   findings::Findings findings =
       {};  // of the checks before the run, for the journal and the reports

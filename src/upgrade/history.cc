@@ -6,6 +6,7 @@
 #include "output/reports.h"
 #include "output/run_view.h"
 #include "output/table.h"
+#include "playbook/reload.h"
 #include "run/journal.h"
 #include "run/next_steps.h"
 #include "run/run_state.h"
@@ -45,9 +46,12 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
   const auto status = word_for(status_of(state, is_running)) + ": ";
   const auto done = fmt::format(
       "{}/{}", state.steps.list.size() - state.remaining_steps().size(), state.steps.list.size());
+  const bool is_rollback = !playbook::file_source_of(state.steps).restores.empty();
   const bool only_restarts = state.command == "upgrade" && run::keeps_release(state.steps);
   return {run,
-          only_restarts ? state.playbook : state.command,
+          is_rollback     ? "rollback"
+          : only_restarts ? state.playbook
+                          : state.command,
           done,
           state.reason ? std::to_string(exit_code_of(*state.reason)) : "-",
           state.reason ? std::string(id_of(*state.reason))

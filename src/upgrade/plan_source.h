@@ -43,7 +43,7 @@ struct PlanSource {
 
   // These are no arguments.
   discover::Purpose purpose = discover::Purpose::change;
-  bool must_restart = false;  // a server has refused to reload
+  std::vector<std::string> backed_up = {};  // the nodes whose files a rollback restores
   std::optional<plan::Plan> of_run =
       {};  // the plan of the run to undo, instead of all of the above that find one
 

@@ -24,6 +24,7 @@ struct ConfigChange {
   std::vector<config::Difference> differences = {};
   std::vector<std::string> replaced = {};  // the files that natsctl puts in place
   std::vector<std::string> edited = {};  // those that may have changed since the server loaded them
+  rules::ReloadPrediction prediction = {};
 };
 
 struct Review {
@@ -38,6 +39,7 @@ struct Review {
   std::optional<run::RunRecord> predecessor = {};  // the unfinished run that the steps take over
   std::optional<run::RunRecord> paused_run = {};   // the one that they leave paused
   std::map<std::string, ConfigChange> config_changes = {};  // by node
+  std::vector<std::string> change_lines = {};               // "max_payload: 1048576 → 2097152"
 
   std::vector<std::string> subjects_of(const findings::Kind& kind) const;
   bool has_error() const;

@@ -10,6 +10,7 @@
 #include "release/complete_releases.h"
 #include "rules/release_path.h"
 #include "run/ways_out.h"
+#include "upgrade/edit_configs.h"
 #include "upgrade/lookout.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/oversight.h"
@@ -180,6 +181,7 @@ NewRun run_of(const Review& review) {
           .playbook = review.playbook,
           .command = "upgrade",
           .verified = operation_for(review).result(review),
+          .changes = review.change_lines,
           .findings = review.findings,
           .target = target_of(review.path),
           .predecessor = review.predecessor,
@@ -218,12 +220,6 @@ Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
     return run_next_hop(again, consent, std::move(options));
   options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
   auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
-  if (const auto adapt = operation_for(review).adapt; adapt && !summary.is_asked_to_stop) {
-    if (const auto next = adapt(again.source, run::fold(summary.events)); !next.empty()) {
-      output::print_error(next);
-      return run_next_hop(again, {.yes = yes}, std::move(options));
-    }
-  }
   if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
   output::print_error("continuing without the temporary node");
   again.plan.temp_node->use = plan::TempNode::Use::never;
@@ -299,6 +295,12 @@ int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   announce_review(settings);
   auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
+  if (options.edits_configs) {
+    return with_edited_configs(*session, [&, &edited = *session] {
+      const auto hop = run_next_hop(edited, {options.yes}, *run_options);
+      return hop.index() == 0 ? std::get<RunSummary>(hop).exit_code() : std::get<int>(hop);
+    });
+  }
   auto hop =
       run_next_hop(*session, {options.yes, options.rehearse, options.must_rehearse}, *run_options);
   const auto running = session->plan.release.version;

@@ -15,6 +15,7 @@ struct UpgradeOptions {
   RunOptions run_options;
   Rehearse rehearse = nullptr;  // null: the command has no rehearsal
   bool must_rehearse = false;   // --rehearse
+  bool edits_configs = false;   // --edit
 };
 
 // `natsctl upgrade`: checks the cluster, shows the steps and the findings, asks for confirmation,

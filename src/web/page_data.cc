@@ -272,6 +272,8 @@ Json record_json(const PageState& page) {
     if (!text.empty()) rows.push(Json::Array{name, text});
   };
   if (state.reason) add("Result", output::describe_result(state));
+  for (const auto& change : state.changes)
+    add("Change", change);
   add("Test traffic", output::traffic_sentence(page.result.traffic));
   add("JetStream", output::jetstream_summary(page.result));
   add("Playbook", state.playbook);

@@ -11,7 +11,7 @@ namespace {
 
 std::string lines_between(const std::string& present, const std::string& next) {
   std::string lines;
-  for (const auto& [key, text] :
+  for (const auto& [key, text, edit] :
        config::differences_between(support::server_config(present), support::server_config(next)))
     lines += key + ": " + text + "\n";
   return lines;
@@ -49,24 +49,6 @@ TEST_SUITE("config: differences") {
     CHECK_MESSAGE(std::ranges::count(changed, '\n') == 8, changed);
     for (const auto& lines : {changed, lines_between("", first), lines_between(first, "")})
       CHECK_MESSAGE(lines.find("hidden") == std::string::npos, lines);
-  }
-
-  TEST_CASE("only keys that every release reloads need no restart") {
-    for (const auto* key : {"accounts.A.users.b",
-                            "max_payload",
-                            "tls.cert_file",
-                            "cluster.tls.ca_file",
-                            "cluster.routes",
-                            "leafnodes.tls.key_file"})
-      CHECK_MESSAGE(!config::needs_restart(key), key);
-    for (const auto* key : {"max_pending",
-                            "max_payload_x",
-                            "jetstream.key",
-                            "cluster.name",
-                            "cluster.tls",
-                            "authorization.auth_callout.issuer",
-                            "unheard_of"})
-      CHECK_MESSAGE(config::needs_restart(key), key);
   }
 
   TEST_CASE("settings are derived as the server derives them") {

@@ -14,8 +14,12 @@
 #include "tests/support/findings.h"
 #include "tests/support/ports.h"
 
+#include <csignal>
+
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 namespace {
 
@@ -102,6 +106,13 @@ struct SecuredRoutes {
   }
 };
 
+e2e::TestbedOptions single_server(const std::string& config = {}, bool jetstream = false) {
+  auto options = options_for(Release::real("newest"), config);
+  options.members = {"A"};
+  options.jetstream = jetstream;
+  return options;
+}
+
 void check_succeeded(const CommandOutput& result) {
   CHECK_MESSAGE(result.exit_code == 0, result.text);
 }
@@ -136,9 +147,11 @@ TEST_CASE(
 
     // Monitoring does not show this key, so only the server knows that it needs a restart.
     testbed.file("B.conf", servers.config("B") + "max_closed_clients: 77\n");
-    const auto restarted = servers.reload();
-    check_succeeded(restarted);
-    CHECK(restarted.has("continuing with restarts"));
+    const auto stopped = servers.reload();
+    CHECK_MESSAGE(support::ended_with(stopped, run::Reason::step_failed), stopped.text);
+    CHECK(stopped.has("--accept restart-required"));
+    CHECK(testbed.server_ids() == first);
+    check_succeeded(servers.reload({"--accept", "restart-required"}));
     CHECK(testbed.server_ids().at("A") == first.at("A"));
     CHECK(testbed.server_ids().at("B") != first.at("B"));
 
@@ -283,8 +296,8 @@ TEST_CASE_FIXTURE(SecuredRoutes,
   testbed.file("new/D.conf", base::replace_all(servers.config("D"), "first-word", "third-word"));
   const auto undone =
       servers.reload({"--config", servers.new_configs(), "--accept", "route-logins-differ"});
-  CHECK_MESSAGE(undone.has("All servers have their previous files and their routes again"),
-                undone.text);
+  CHECK_MESSAGE(support::ended_with(undone, run::Reason::step_failed), undone.text);
+  CHECK(servers.all_have("remotes", 2));
   CHECK(servers.config("A").find("second-word") == std::string::npos);
 
   servers.edit("", "first-word", "second-word");
@@ -411,6 +424,195 @@ TEST_CASE("a single server with streams neither joins a cluster nor leaves its s
   servers.edit("", "# cluster {", "cluster {");
   check_refused(servers.reload(), "streams-orphaned");
   check_refused(testbed.natsctl({"restart", "--yes", testbed.before()}), "streams-orphaned");
+}
+
+TEST_CASE("a reload that is still in progress pauses the run, and restarts nothing") {
+  auto options = single_server();
+  options.gate_timeout = "6s";
+  const Servers servers{options};
+  const auto& testbed = servers.testbed;
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  // The server blocks until someone reads its new PID file.
+  const auto pipe = testbed.path("pid").string();
+  REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
+  servers.edit("new/", "", "pid_file: " + pipe);
+  const auto paused = servers.reload_new();
+  CHECK_MESSAGE(paused.has("neither applied nor rejected"), paused.text);
+  const base::Descriptor reader(::open(pipe.c_str(), O_RDWR | O_CLOEXEC));
+  check_succeeded(testbed.natsctl({"resume"}));
+  CHECK(testbed.server_ids() == ids);
+}
+
+TEST_CASE("a server that crashes in a reload is reported, and started with its previous config") {
+  const Servers servers{single_server()};
+  const auto& testbed = servers.testbed;
+  testbed.manual_start("A", servers.options.from.binary);
+  support::eventually("it runs", [&] { return testbed.answers("A"); });
+  servers.edit("new/", "", "log_file: /");
+  const auto failed = servers.reload_new();
+  CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
+  CHECK(failed.has("A crashed during the reload"));
+  CHECK(failed.has("error opening file"));
+  CHECK(servers.config("A") == testbed.config_of("A"));
+  CHECK(testbed.answers("A"));
+}
+
+TEST_CASE("a change that a reload cannot undo is undone by a restart") {
+  auto options = options_for(Release::real("newest"), kUsers);
+  options.jetstream = true;
+  const Servers servers{options};
+  const auto& testbed = servers.testbed;
+  servers.edit("", "", "jetstream { max_file_store: 100MB }");
+  for (const auto& node : options.members)
+    testbed.file(node + ".conf",
+                 base::replace_all(servers.config(node),
+                                   "100MB",
+                                   "100MB, store_dir: " + testbed.path("store" + node).string()));
+  testbed.up();
+  const auto ids = testbed.server_ids();
+  const auto client = servers.connect("app:first-word", "A");
+  servers.edit("new/", "first-word", "'$2a$04$" + std::string(53, 'a') + "'");
+  for (const auto& node : options.members) {
+    const auto file = "new/" + node + ".conf";
+    testbed.file(file, base::replace_all(*base::read_file(testbed.path(file)), "100MB", "200MB"));
+  }
+  // No check can compare the hash, and no reload can lower the limit again.
+  const auto failed = servers.reload_new();
+  CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
+  CHECK(testbed.server_ids().at("A") != ids.at("A"));
+  CHECK(testbed.server_ids().at("B") == ids.at("B"));
+  CHECK(servers.connect("app:first-word", "A"));
+}
+
+TEST_CASE("a rollback fails if the hosts have pruned its backup") {
+  const Servers servers{single_server()};
+  const auto& testbed = servers.testbed;
+  testbed.up();
+  std::string first;
+  for (const auto* line : {"ping_max: 3", "ping_max: 4", "ping_max: 5"}) {
+    servers.edit("new/", "", line);
+    // This plan names the next version.
+    check_succeeded(
+        testbed.natsctl({"reload",
+                         "--yes",
+                         testbed.file("next.yaml",
+                                      base::replace_all(*base::read_file(testbed.before()),
+                                                        "version: " + servers.options.from.version,
+                                                        "version: 2.99.0")),
+                         "--config",
+                         servers.new_configs()}));
+    if (first.empty()) first = testbed.newest_run().filename();
+  }
+  CHECK(testbed.natsctl({"report"}).has("ping_max: 4 → 5"));
+  const auto failed = testbed.natsctl({"rollback", first, "--yes"});
+  CHECK_MESSAGE((failed.exit_code != 0 && failed.has("no backup")), failed.text);
+  check_succeeded(testbed.natsctl({"rollback", "--yes"}));
+  CHECK(testbed.natsctl({"runs"}).has("rollback"));
+}
+
+TEST_CASE("revoking a permission that is in use is a risk, and widening one is not") {
+  const Servers servers{
+      single_server("no_auth_user: app\nauthorization { users: [ { user: app, password: x, "
+                    "permissions: { sub: [news, '_INBOX.>'], pub: { deny: none } } } ] }\n",
+                    true)};
+  servers.edit("", "cluster {", "# cluster {");
+  servers.testbed.up();
+  const auto client = servers.connect("app:x", "A");
+  e2e::JetStreamClient jetstream({servers.testbed.urls()});
+  jetstream.api("STREAM.CREATE.ORDERS", base::Json::object({{"name", "ORDERS"}}));
+  REQUIRE(client->subscribe("news", [](const auto&) {}));
+  REQUIRE(client->flush(std::chrono::minutes(1)));
+  servers.edit("new/", "news,", "news, sports,");
+  check_succeeded(servers.reload_new());
+  servers.edit("new/", "deny: none", "deny: ORDERS");
+  CHECK_FALSE(
+      servers.reload({"--config", servers.new_configs(), "--dry-run"}).has("permission-revoked"));
+  REQUIRE(jetstream.publish("ORDERS"));
+  check_refused(servers.reload_new(), "permission-revoked");
+  servers.edit("", "news,", "new,");
+  const auto refused = servers.reload();
+  check_refused(refused, "permission-revoked");
+  CHECK(refused.has("till"));
+}
+
+TEST_CASE("a subscription that a server removes unexpectedly stops the run after that server") {
+  Servers servers{options_for(Release::real("2.10"), kUsers)};
+  auto& testbed = servers.testbed;
+  testbed.up();
+  servers.edit("", "first-word", "first-word, permissions: { sub: other }");
+  const auto times = servers.load_times();
+  testbed.kill_at("suspend step_started A/reload-config");
+  const auto natsctl = testbed.start_natsctl({"reload", "--yes", testbed.before()});
+  natsctl->wait_until_suspended();
+  const auto client = servers.connect("app:first-word", "A");
+  REQUIRE(client->subscribe("news", [](const auto&) {}));
+  REQUIRE(client->flush(std::chrono::minutes(1)));
+  natsctl->signal(SIGCONT);
+  const auto stopped = natsctl->wait();
+  CHECK_MESSAGE(support::ended_with(stopped, run::Reason::step_failed), stopped.text);
+  CHECK(stopped.has("till"));
+  CHECK(servers.load_times().at("B") == times.at("B"));
+}
+
+TEST_CASE("JetStream is enabled on a running cluster, even if the first run is killed") {
+  Servers servers{options_for(Release::real("newest"))};
+  auto& testbed = servers.testbed;
+  testbed.up();
+  for (const auto& node : servers.options.members)
+    testbed.file(
+        node + ".conf",
+        servers.config(node) + fmt::format("jetstream {{ store_dir: '{}', max_file: 1GB }}\n",
+                                           testbed.path(node).string()));
+  check_refused(testbed.natsctl({"restart", "--yes", testbed.before()}), "jetstream-needs-reload");
+  e2e::run_until(testbed, {"reload", "--yes", testbed.before()}, "after step_started B/wait");
+  check_succeeded(servers.reload());
+  e2e::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
+}
+
+TEST_CASE("a certificate outside the config directory is found by its name") {
+  const support::Authority authority;
+  const auto old = authority.issue("server", "server");
+  const Servers servers{single_server(authority.tls_block(old))};
+  const auto& testbed = servers.testbed;
+  testbed.up();
+  const auto renewed = authority.issue("renewed", "server");
+  testbed.file("new" / old.cert.filename(), *base::read_file(renewed.cert));
+  testbed.file("new" / old.key.filename(), *base::read_file(renewed.key));
+  check_succeeded(servers.reload({"--config", testbed.path("new")}));
+  CHECK(*base::read_file(old.cert) == *base::read_file(renewed.cert));
+}
+
+TEST_CASE("--edit opens shared files once, keeps a failed edit, and detects a conflict") {
+  const support::Authority authority;
+  const Servers servers{options_for(
+      Release::real("newest"),
+      "include shared.conf\n" + authority.tls_block(authority.issue("server", "server")))};
+  const auto& testbed = servers.testbed;
+  const auto shared = testbed.file("shared.conf", "ping_max: 3\n");
+  testbed.up();
+  const auto edit = [&](const std::string& script) {
+    const support::ScopedVariable editor("VISUAL", "sh " + testbed.file("editor", script));
+    return servers.reload({"--edit"});
+  };
+  const auto untouched =
+      edit(R"sh(echo "$# files:" $(stat -c %a "$@" "${1%/*/*}"); echo "${1%/*/*}" >"$0.draft")sh");
+  CHECK_MESSAGE(untouched.has("4 files: 600 600 600 600 700"), untouched.text);
+  const fs::path draft(base::trim(*base::read_file(testbed.path("editor.draft"))));
+  CHECK_FALSE(fs::exists(draft));
+
+  check_refused(edit(R"(sed -i 's/ping_max: 3/pong_max: 4/' "$@")"), "config-rejected");
+  check_succeeded(edit(R"(sed -i s/pong_max/ping_max/ "$@")"));
+  CHECK(servers.all_have("ping_max", 4));
+  CHECK_FALSE(fs::exists(draft));
+
+  const auto conflict =
+      edit(R"(sed -i 's/ping_max: 4/ping_max: 5/' "$@"; echo '# theirs' >>)" + shared);
+  CHECK_MESSAGE((conflict.exit_code == 3 && conflict.has("conflict")), conflict.text);
+  check_succeeded(edit(R"(sed -i 's/ping_max: 4/ping_max: 6/' "$@")"));
+  CHECK(*base::read_file(shared) == "ping_max: 6\n# theirs\n");
+  check_succeeded(testbed.natsctl({"rollback", "--yes"}));
+  CHECK(servers.all_have("ping_max", 4));
 }
 
 TEST_SUITE_END();

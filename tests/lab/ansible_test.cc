@@ -98,7 +98,7 @@ void write_table(const std::string& table) {
 }  // namespace
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
-  TEST_CASE("the Ansible example upgrades, restarts for a new config, and then changes nothing") {
+  TEST_CASE("the Ansible example upgrades, reloads a new config, and then changes nothing") {
     const lab::Cluster cluster;
     const auto dir = cluster.hosts().dir();
     const auto config = cluster.on(0, "cat /etc/nats-server.conf");
@@ -123,7 +123,8 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
       REQUIRE(done.exit_code == 0);
       CHECK(done.has("changed: [") == changes);
       cluster.check_upgraded();
-      CHECK(cluster.starts(0) == 2);
+      CHECK(cluster.starts(0) == 1);
+      CHECK(cluster.on(0, "journalctl -u nats-server | grep -c 'Reloaded server'") == "1\n");
     }
   }
 

@@ -234,7 +234,12 @@ TEST_SUITE("lab: machines") {
     e2e::StreamWorkload load(site.urls());
 
     operators.edit("{ user: shop }", "{ user: shop }, { user: bob, password: third-word }");
+    const auto errors = [&] {
+      return site.on(1, "journalctl -u nats-server | grep -F '[ERR]' || true");
+    };
+    const auto errors_before = errors();
     require_success(site.natsctl(operators.command()));
+    CHECK(errors() == errors_before);
     CHECK(site.on(2, "stat -c '%U:%G %a' /etc/nats-server.conf /var/lib/natsctl/n2/config/*/*") ==
           "root:nats 640\nroot:nats 640\n");
 
@@ -284,6 +289,49 @@ setsid setpriv --reuid nats --regid nats --clear-groups nats-server -c /srv/own/
     require_success(site.natsctl({"reload", "--yes", "--config", "new.conf"}, "h1"));
     CHECK(site.on(1, "stat -c %U /etc/other/root.conf; grep -c debug /etc/other/root.conf") ==
           "nats\n1\n");
+  }
+
+  TEST_CASE("root follows no symlink that replaces the config directory of a crashed server") {
+    const Machines site(1, 1);
+    site.on(1, R"sh(set -e; systemctl disable --now nats-server
+mkdir /etc/other && echo '# of root' >/etc/other/x.conf && install -d -o nats /srv/own && cd /srv/own
+setpriv --reuid nats --regid nats --clear-groups sh -c 'mkdir conf; printf "server_name: n1\nhttp: 8222\n" >conf/x.conf
+setsid -f sh -c "echo \$\$ >pid; exec nats-server -c /srv/own/conf/x.conf"
+setsid -f sh -c "until grep -q debug conf/x.conf; do sleep .02; done; mv conf old; ln -s /etc/other conf; kill -9 \$(cat pid)"
+' >/dev/null 2>&1 </dev/null)sh");
+    support::eventually("it runs", [&] { return site.ask(1, "varz").is_object(); });
+    site.hosts.as_operator("alice", "deploy", {});
+    REQUIRE(base::write_file(site.hosts.dir() / "alice/new.conf",
+                             "server_name: n1\nhttp: 8222\ndebug: true\n"));
+    const auto failed = site.natsctl({"reload", "--yes", "--config", "new.conf"}, "h1");
+    CHECK_MESSAGE(failed.has("does not own"), failed.text);
+    CHECK(site.on(1, "cat /etc/other/*; pgrep -u root nats-server || true") == "# of root\n");
+  }
+
+  TEST_CASE("root replaces a certificate only if the server's user cannot have chosen its path") {
+    const Machines site(1, 1);
+    const support::Authority authority;
+    const auto issued = authority.issue("server", "server");
+    site.on(
+        1,
+        fmt::format(
+            R"(set -e; mkdir /srv/tls; printf %s {} >/srv/tls/cert.pem; printf %s {} >/srv/tls/key.pem
+printf 'server_name: n1\nhttp: 8222\ntls {{ cert_file: /srv/tls/cert.pem, key_file: /srv/tls/key.pem }}\n' >/etc/nats-server.conf
+chown nats /etc/nats-server.conf; systemctl restart nats-server)",
+            base::shell_word(*base::read_file(issued.cert)),
+            base::shell_word(*base::read_file(issued.key))));
+    support::eventually("it runs", [&] { return site.ask(1, "varz").is_object(); });
+    site.hosts.as_operator("alice", "deploy", {});
+    authority.shorten(issued, 24h * 90);
+    REQUIRE(base::create_directory(site.hosts.dir() / "alice/new"));
+    REQUIRE(
+        base::write_file(site.hosts.dir() / "alice/new/cert.pem", *base::read_file(issued.cert)));
+    const auto refused = site.natsctl({"reload", "--yes", "--config", "new"}, "h1");
+    CHECK_MESSAGE(support::finds(refused.text, "config-not-writable"), refused.text);
+    CHECK(refused.has("/srv/tls/cert.pem"));
+    site.on(1, "chown root /etc/nats-server.conf");
+    require_success(site.natsctl({"reload", "--yes", "--config", "new"}, "h1"));
+    CHECK(site.on(1, "cat /srv/tls/cert.pem") == *base::read_file(issued.cert));
   }
 
   TEST_CASE("a host that would not come back is refused, and one that does not pauses the run") {

@@ -156,20 +156,13 @@ base::fs::path closed_port_file(const Context& context) {
   return context.run_directory / "needs-closed-port";
 }
 
-base::nanoseconds limit_of_lame_duck_mode(const Context& context, const plan::Node& node) {
-  const auto before = context.before.find(node.name);
-  const bool has_jetstream = before != context.before.end() && before->second.jetstream;
-  return drain_limit(
-      context.plan, node, has_jetstream ? std::ssize(before->second.jetstream->consumers) : 0);
-}
-
 base::Result<void> stop_and_record(Context& context,
                                    const plan::Node& node,
                                    const platform::RunningServer& server,
                                    DrainRecorder& recorder) {
   StrandedClients stranded(context, node);
   const GracePeriod grace(context, node.name);
-  const auto limit = limit_of_lame_duck_mode(context, node);
+  const auto limit = drain_limit(context.plan, node, count_consumers_before(context, node));
   bool moves_rest = false;
   if (!is_in_lame_duck_mode(server, node)) {
     const auto named = base::read_file(closed_port_file(context));

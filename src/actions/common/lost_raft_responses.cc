@@ -2,6 +2,7 @@
 #include "actions/common/lost_raft_responses.h"
 
 #include "actions/common/server.h"
+#include "rules/changes.h"
 
 #include <algorithm>
 #include <optional>
@@ -20,6 +21,7 @@ constexpr base::nanoseconds kContactPollInterval = std::chrono::milliseconds(250
 constexpr int kMaxRestarts = 3;
 
 struct RaftContact {
+  std::string version = {};           // of the server
   std::string leader = {};            // empty: no leader has the server among its peers
   base::nanoseconds since_contact{};  // time since the leader's last contact with the server
   bool knows_leader = false;          // whether the server knows the leader
@@ -31,6 +33,7 @@ RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& n
   RaftContact contact;
   const auto* own = now.find(node);
   if (!own || !own->varz) return contact;
+  contact.version = own->varz->version;
   contact.has_all_samples = !cluster::has_jetstream(*own) ||
                             std::all_of(now.nodes.begin(), now.nodes.end(), [](const auto& each) {
                               return each.second.error.empty();
@@ -74,7 +77,10 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
     return {};
   for (int restarts = 0; restarts < kMaxRestarts; ++restarts) {
     const auto lost = TRY(find_lost_contact(context, node));
-    if (!lost) return {};
+    // With any other version, the silence only shows that the server is slow (I34).
+    if (!lost || !rules::kMayLoseRaftResponses.is_in(lost->version) ||
+        rules::kKeepsRaftResponses.is_in(lost->version))
+      return {};
     if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
       context.add_note(
           fmt::format("{}: restart required, because the JetStream meta leader {} receives no "

@@ -3,7 +3,7 @@
 
 #include "actions/action.h"
 
-// Workaround for a nats-server defect (2.10.23 until 2.11): a server receives the messages of its
+// Workaround for a nats-server defect (rules::kMayLoseRaftResponses): a server receives the messages of its
 // Raft peers, but they do not receive its responses. The goroutine that sends the responses of all
 // Raft groups (sendq.go, internalLoop) reads the system account once, possibly before it is set
 // (server.go, setSystemAccount); then all responses are dropped until the server is restarted. The

@@ -23,6 +23,11 @@ constexpr base::nanoseconds kStartTimeout = std::chrono::seconds(20);  // until 
 constexpr base::nanoseconds kExitTimeout =
     std::chrono::seconds(10);  // a busy server exits about one second after SIGINT
 
+// A server that is still closing its consumers is not stuck, and must not be killed (I34).
+base::nanoseconds exit_timeout(const Context& context, const plan::Node& node) {
+  return kExitTimeout + playbook::shutdown_time(count_consumers_before(context, node));
+}
+
 // A server usually starts or exits within milliseconds, and is down until this is noticed.
 base::nanoseconds growing_interval(base::nanoseconds waited) {
   return std::min<base::nanoseconds>(kPollInterval / 10 + waited, kPollInterval);
@@ -202,7 +207,7 @@ Result<void> stop_with_escalation(Context& context,
       if (sent.error().code == ErrorCode::not_found) return {};
       return sent;
     }
-    auto exited = wait_for_exit(context, node, id, kExitTimeout);
+    auto exited = wait_for_exit(context, node, id, exit_timeout(context, node));
     if (exited || exited.error().code != ErrorCode::timeout) return exited;
   }
   return Error(ErrorCode::timeout,
@@ -213,11 +218,12 @@ Result<void> restart_at_once(Context& context, const plan::Node& node) {
   context.facts.reset();
   auto* executor = TRY(executor_of(context, node.name));
   const auto server = verified_server(context, node);
-  const auto requested = server ? executor->restart({.server = server->id,
-                                                     .signal = platform::Signal::interrupt,
-                                                     .stop_timeout = 2 * kExitTimeout,
-                                                     .start = platform::start_spec(node)})
-                                : server.error();
+  const auto requested = server
+                             ? executor->restart({.server = server->id,
+                                                  .signal = platform::Signal::interrupt,
+                                                  .stop_timeout = 2 * exit_timeout(context, node),
+                                                  .start = platform::start_spec(node)})
+                             : server.error();
   if (!requested && requested.error().code != ErrorCode::not_found) return requested.error();
   return start_and_wait(context, node);
 }
@@ -234,6 +240,12 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   }
   context.facts.reset();
   return executor->adopt(sample->varz->version);
+}
+
+std::int64_t count_consumers_before(const Context& context, const plan::Node& node) {
+  const auto before = context.before.find(node.name);
+  const bool has_jetstream = before != context.before.end() && before->second.jetstream;
+  return has_jetstream ? std::ssize(before->second.jetstream->consumers) : 0;
 }
 
 base::nanoseconds drain_limit(const plan::Plan& plan,

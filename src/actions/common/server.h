@@ -60,6 +60,9 @@ base::Result<void> restart_at_once(Context& context, const plan::Node& node);
 // nothing if no server is running.
 base::Result<void> adopt(Context& context, const plan::Node& node);
 
+// Returns the number of consumers in the node's baseline.
+std::int64_t count_consumers_before(const Context& context, const plan::Node& node);
+
 // Returns the max duration of the node's lame duck mode: the larger of the plan's duration and the
 // server's own. The latter is nats-server's default if the config does not set it or cannot be
 // read. Adds the time that the server needs to close its `consumers`.

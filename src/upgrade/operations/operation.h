@@ -44,9 +44,6 @@ struct Operation {
   base::Result<void> (*verify_names)(const Session&, const Review&) = nullptr;
   // Returns the only line to print if there is nothing to do; otherwise nothing.
   std::optional<std::string> (*describe_idle)(const Review&) = nullptr;
-  // Changes the options so that another run can do what a failed one could not. Returns what it will do
-  // differently; empty: there is no such run.
-  std::string (*adapt)(PlanSource&, const run::RunState&) = nullptr;
   // Returns the options of a run that undoes an earlier one. Null: a run is rolled back by its own steps.
   base::Result<PlanSource> (*undo)(const run::RunState&) = nullptr;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // `natsctl reload`: applies changed configs and certificates, by a reload or a restart of each server.
-#include "actions/reload_config.h"
+#include "actions/common/reload_observer.h"
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
@@ -11,6 +11,7 @@
 #include "net/certificate.h"
 #include "output/overview.h"
 #include "platform/for_each_node_parallel.h"
+#include "rules/rule_reader.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/unfinished_run.h"
 
@@ -25,9 +26,34 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-constexpr const char* kFilePrefix = "file ";  // of a config::Difference::key
+// A plan file may name the next version. A reload keeps the running one.
+void keep_running_version(Session& session) {
+  std::set<std::string> versions;
+  for (const auto& [name, node] : session.view().nodes) {
+    if (node.reachable && session.plan.is_member(name)) versions.insert(node.version);
+  }
+  auto& release = session.plan.release;
+  if (versions.size() == 1 && !versions.contains(release.version))
+    release = {.version = *versions.begin(), .mirror = release.mirror};
+}
+
+base::Result<void> check_backups(const Session& session) {
+  Texts missing;
+  for (const auto& name : session.source.backed_up) {
+    const auto marker = session.executors.at(name)->read_file(
+        platform::backup_marker(*session.plan.find(name), session.source.files.restores));
+    if (!marker && marker.error().code != base::ErrorCode::not_found) return marker.error();
+    if (!marker) missing.push_back(name);
+  }
+  if (missing.empty()) return {};
+  return base::Error(
+      base::ErrorCode::not_found,
+      "cannot roll back: there is no backup from that run for " + base::first_few(missing, 3) +
+          ".\nHosts keep the files of the last two reloads. Use `natsctl reload --edit`.");
+}
 
 base::Result<void> name_files(playbook::Playbook& playbook, const Session& session) {
+  TRY(check_backups(session));
   auto files = session.source.files;
   auto change = config::identify_change(session.plan, files);
   if (!change) return std::move(change).error().in("--config");
@@ -45,11 +71,9 @@ void add_changed_settings(ConfigChange& change,
   const auto accounts = session.poller->accounts(node.name);
   for (const auto& setting :
        config::changed_settings(node, sample, accounts ? *accounts : next.accounts(), next)) {
-    if (std::ranges::count(change.differences, setting.key, &config::Difference::key) == 0)
-      change.differences.push_back({setting.key,
-                                    fmt::format("{} → {}",
-                                                setting.present.empty() ? "none" : setting.present,
-                                                setting.next.empty() ? "none" : setting.next)});
+    auto difference = setting.to_difference();
+    if (std::ranges::count(change.differences, difference.key, &config::Difference::key) == 0)
+      change.differences.push_back(std::move(difference));
   }
 }
 
@@ -70,14 +94,41 @@ void add_replaced_certificates(ConfigChange& change,
     const auto from = present ? describe_pem(*present) : "none";
     const auto to = describe_pem(*text);
     change.differences.push_back(
-        {kFilePrefix + file.filename().string(), from == to ? "changed" : from + " → " + to});
+        {"file " + file.filename().string(), from == to ? "changed" : from + " → " + to});
   }
+}
+
+rules::ReloadPrediction predict_reload(const Session& session,
+                                       const plan::Node& node,
+                                       const cluster::Sample& sample,
+                                       const config::ServerConfig& next,
+                                       const ConfigChange& change) {
+  const auto version = nats::Version::parse(sample.varz->version);
+  auto facts = config::reload_facts(version ? *version : nats::Version(),
+                                    cluster::has_jetstream(sample),
+                                    next,
+                                    change.differences);
+  for (const auto listener : config::kListeners) {
+    const auto tls = next.tls(listener);
+    const auto is_new = [&](const std::string& file) {
+      return next.new_text_of(file) || base::contains(change.edited, file);
+    };
+    const auto block = config::block_of(listener);
+    if (tls && std::ranges::any_of(tls->certificates, is_new))
+      facts.changes.push_back({(block.empty() ? "" : block + ".") + "tls.cert_file"});
+  }
+  if (const auto clients = session.poller->clients(node.name)) {
+    for (const auto& client : *clients)
+      facts.clients.push_back(client.lang);
+  }
+  return rules::predict_reload(rules::built_in_rules(), facts);
 }
 
 struct Examination {
   ConfigChange change;
   bool is_known = false;  // otherwise the checks say why not
-  std::optional<bool> changes_route_login = false;
+  bool may_change_route_login = false;
+  bool toggles_jetstream = false;
 };
 
 Examination examine_server(const Session& session,
@@ -91,7 +142,7 @@ Examination examine_server(const Session& session,
   auto& change = result.change;
   for (const auto& [file, text] : next->new_files())
     change.replaced.push_back(file.string());
-  const auto present = change.replaced.empty() ? next : config::read_server_config(node);
+  const auto* present = change.replaced.empty() ? &*next : next->replaced();
   if (present) change.differences = config::differences_between(*present, *next);
   const auto edit = present ? config::find_pending_edit(server, *present)
                             : config::PendingEdit{{node.config.string()}};
@@ -103,45 +154,14 @@ Examination examine_server(const Session& session,
     if (!next->new_text_of(file) && config::may_have_changed(server, *next, file))
       change.edited.push_back(file);
   }
-  if (edit || !change.differences.empty())
-    result.changes_route_login = checks::changes_route_login(session.plan, node, executor, *next);
+  change.prediction = predict_reload(session, node, *sample, *next, change);
+  // In doubt, a split cluster is worse than losing the chance to stop after the first server.
+  result.may_change_route_login =
+      (edit || !change.differences.empty()) &&
+      checks::changes_route_login(session.plan, server, *next).value_or(true);
+  result.toggles_jetstream = next->jetstream().enabled != cluster::has_jetstream(*sample);
   add_replaced_certificates(change, executor, *next);
   return result;
-}
-
-Texts restart_keys_of(const ConfigChange& change) {
-  Texts keys;
-  for (const auto& difference : change.differences) {
-    if (!difference.key.starts_with(kFilePrefix) && config::needs_restart(difference.key))
-      keys.push_back(difference.key);
-  }
-  return keys;
-}
-
-void examine_configs(const Session& session, Review& review, plan::ClusterView& view) {
-  using plan::ConfigLoad;
-  std::vector<const plan::Node*> nodes;
-  for (const auto& node : session.plan.nodes)
-    nodes.push_back(&node);
-  std::mutex mutex;
-  bool has_restarts = false;
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    const auto result = examine_server(session, node, review.now.find(node.name));
-    const auto& change = result.change;
-    const std::lock_guard guard(mutex);
-    auto& load = view.nodes.at(node.name).config_load;
-    if (result.is_known && change.replaced.empty() && change.edited.empty()) {
-      load = ConfigLoad::none;
-      return;
-    }
-    if (session.source.must_restart || !restart_keys_of(change).empty()) load = ConfigLoad::restart;
-    has_restarts = has_restarts || load == ConfigLoad::restart;
-    // In doubt, a split of the cluster weighs more than the chance to stop after the first server.
-    view.reloads_together = view.reloads_together || result.changes_route_login.value_or(true);
-    review.config_changes[node.name] = change;
-  });
-  view.reloads_together = view.reloads_together && !has_restarts;
-  view.left_over.restarted.clear();  // what a server has loaded decides
 }
 
 // Returns each text that `texts_of` has for any server once. With `names_nodes`, one that only some have names them.
@@ -165,9 +185,51 @@ Texts collect(const Review& review,
 
 Texts lines_of_change(const ConfigChange& change) {
   Texts lines;
-  for (const auto& [key, text] : change.differences)
+  for (const auto& [key, text, edit] : change.differences)
     lines.push_back(fmt::format("{}: {}", key, text));
   return lines;
+}
+
+bool may_have_streams(const cluster::Snapshot& now) {
+  return std::ranges::any_of(now.nodes, [](const auto& node) {
+    const auto& sample = node.second;
+    return cluster::has_jetstream(sample) &&
+           (!sample.jetstream || sample.jetstream->jsz.streams > 0);
+  });
+}
+
+void examine_configs(const Session& session, Review& review, plan::ClusterView& view) {
+  using plan::ConfigLoad;
+  std::vector<const plan::Node*> nodes;
+  for (const auto& node : session.plan.nodes)
+    nodes.push_back(&node);
+  const bool must_restart = session.plan.policy.accept.mentions(actions::kRestartRequired.id);
+  std::mutex mutex;
+  bool has_restarts = false;
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const auto result = examine_server(session, node, review.now.find(node.name));
+    const auto& change = result.change;
+    const std::lock_guard guard(mutex);
+    auto& load = view.nodes.at(node.name).config_load;
+    if (result.is_known && change.replaced.empty() && change.edited.empty()) {
+      load = ConfigLoad::none;
+      return;
+    }
+    if (must_restart || !change.prediction.restart_reasons.empty()) load = ConfigLoad::restart;
+    has_restarts = has_restarts || load == ConfigLoad::restart;
+    view.reloads_together = view.reloads_together || result.may_change_route_login;
+    view.toggles_jetstream = view.toggles_jetstream || result.toggles_jetstream;
+    review.config_changes[node.name] = change;
+  });
+  view.reloads_together = view.reloads_together && !has_restarts;
+  view.toggles_jetstream = view.toggles_jetstream && !may_have_streams(review.now);
+  // An earlier run may have stopped halfway, with a meta group that has no quorum.
+  if (view.toggles_jetstream && review.config_changes.size() < nodes.size()) {
+    session.poller->ignore_jetstream(true);
+    review.now = session.poller->poll_now();
+  }
+  review.change_lines = collect(review, lines_of_change, true);
+  view.left_over.restarted.clear();  // what a server has loaded decides
 }
 
 Texts keys_of_change(const ConfigChange& change) {
@@ -193,7 +255,7 @@ bool is_rollback(const Review& review) {
 std::optional<std::string> describe_loaded_configs(const Review& review) {
   if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
   if (is_rollback(review))
-    return "Nothing to do: the hosts have no other files from before that run.";
+    return "Nothing to do: every server already has the files from before that run.";
   return "Nothing to do: every server has loaded these files.";
 }
 
@@ -202,9 +264,12 @@ std::string screen_of_reload(const Session& session, const Review& review) {
       review.plan,
       review.preview,
       review.now,
-      {.changes = collect(review, lines_of_change, true),
+      {.changes = review.change_lines,
        .edited = collect(review, [](const ConfigChange& change) { return change.edited; }),
-       .restart_keys = collect(review, restart_keys_of),
+       .restart_reasons = collect(
+           review, [](const ConfigChange& change) { return change.prediction.restart_reasons; }),
+       .caveats =
+           collect(review, [](const ConfigChange& change) { return change.prediction.caveats; }),
        .replaced = collect(review, [](const ConfigChange& change) { return change.replaced; }),
        .kept_online = review.subjects_of(checks::kStreamCopied),
        .predecessor = review.predecessor},
@@ -232,14 +297,6 @@ std::string result_of_reload(const Review& review) {
          (parts.empty() ? "its config" : base::join(parts, " and "));
 }
 
-std::string restart_instead(PlanSource& source, const run::RunState& failed) {
-  if (source.must_restart ||
-      findings::with_id(failed.findings, actions::kRestartRequired.id).empty())
-    return {};
-  source.must_restart = true;
-  return "continuing with restarts";
-}
-
 // A repeated rollback restores the same files.
 base::Result<PlanSource> restore_files(const run::RunState& run) {
   const auto files = playbook::file_source_of(run.steps);
@@ -247,8 +304,10 @@ base::Result<PlanSource> restore_files(const run::RunState& run) {
     return base::Error(base::ErrorCode::invalid,
                        "cannot roll back: without --config, natsctl has not kept the old "
                        "files.\nRestore them, and reload again.");
+  const auto* backup = run.find_action("keep-config");
   return PlanSource{.playbook = playbook::kReload,
-                    .files = {.restores = files.path.empty() ? files.restores : files.change}};
+                    .files = {.restores = files.path.empty() ? files.restores : files.change},
+                    .backed_up = backup ? playbook::nodes_of_step(*backup) : Texts()};
 }
 
 }  // namespace
@@ -256,11 +315,12 @@ base::Result<PlanSource> restore_files(const run::RunState& run) {
 Operation reload_operation() {
   return {.playbook = playbook::kReload,
           .other_run = Operation::OtherRun::refuses,
+          .prepare_session = keep_running_version,
           .prepare_playbook = name_files,
           .settle = complete_last_restart,
           .examine = examine_configs,
           .describe_idle = describe_loaded_configs,
-          .adapt = restart_instead,
+
           .undo = restore_files,
           .screen = screen_of_reload,
           .question = question_of_reload,

@@ -9,7 +9,7 @@ const curve = (label, values, index) => ({ label, values, color: NODE_COLORS[ind
 const CHARTS = [
   {
     title: "Connected clients",
-    hint: "Stacked by server. Clients leave a server before it restarts.",
+    hint: "Stacked by server",
     stacked: true,
     curves: (data) => data.clients.map(({ node, values }, index) => curve(node, values, index))
       .filter(({ values }, index) => index === 0 || values?.some((clients) => clients > 0)),
@@ -103,6 +103,7 @@ function chartOptions({ stacked = false }, data, curves, width) {
 
 // Creates or updates the chart. A figure without measurements is hidden.
 function drawChart(figure, kind, data) {
+  document.getElementById("restart-hint").hidden = data.restarts.length === 0;
   const curves = kind.curves(data).filter(({ values }) => values);
   figure.hidden = curves.length === 0;
   if (figure.hidden) return;

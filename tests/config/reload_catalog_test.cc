@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Checks the catalog's reload rules against every real server in $NATS_SERVERS.
+#include "base/files.h"
+#include "base/text.h"
+#include "config/differences.h"
+#include "config/key_paths.h"
+#include "nats/config_writer.h"
+#include "rules/rule_reader.h"
+#include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
+#include "tests/support/ports.h"
+#include "tests/support/server_config.h"
+#include "tests/support/server_process.h"
+
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/core.h>
+
+namespace {
+
+rules::ReloadPrediction predict(const std::string& version,
+                                const config::ServerConfig& current,
+                                const config::ServerConfig& next) {
+  return rules::predict_reload(rules::built_in_rules(),
+                               config::reload_facts(*nats::Version::parse(version),
+                                                    current.jetstream().enabled,
+                                                    next,
+                                                    config::differences_between(current, next)));
+}
+
+// Returns whether the server has applied the config.
+bool reload(const support::ServerProcess& server, const std::string& text) {
+  const auto before = server.log().size();
+  REQUIRE(base::write_file(server.config_file(), text));
+  server.signal(SIGHUP);
+  const auto has_logged = [&](const char* line) {
+    return server.log().find(line, before) != std::string::npos;
+  };
+  support::eventually("the reload has an outcome", [&] {
+    return has_logged("Reloaded server configuration") || has_logged("Failed to reload");
+  });
+  return has_logged("Reloaded server configuration");
+}
+
+// "KEY VALUE", applied one after the other. Omits the keys that redirect the log or need an operator.
+constexpr const char* kEdits = R"(max_payload 2000000
+write_deadline "3s"
+tls.timeout 3
+tls.cert_file DIR/copy.pem
+tls.connection_rate_limit 100
+accounts.A { users: [ { user: a } ] }
+authorization.timeout 4
+client_advertise "localhost:1"
+connect_error_reports 7
+reconnect_error_reports 7
+debug true
+trace true
+trace_verbose true
+trace_headers true
+logtime_utc true
+logtime false
+mappings { a: b }
+max_connections 100
+max_control_line 9000
+max_traced_msg_len 10
+pid_file DIR/pid
+ports_file_dir DIR
+ping_interval "50s"
+ping_max 4
+server_tags [ x ]
+server_metadata { a: b }
+prof_block_rate 1
+no_fast_producer_stall true
+ocsp_cache false
+max_pending 99000000
+max_subscriptions 1000
+max_closed_clients 7
+lame_duck_duration "40s"
+no_auth_user a
+leafnodes.tls.cert_file DIR/copy.pem
+leafnodes.compression s2_best
+leafnodes.no_advertise true
+leafnodes.remotes [ { url: "nats://127.0.0.1:1" } ]
+websocket.tls.cert_file DIR/copy.pem
+websocket.same_origin true
+)";
+
+constexpr const char* kClusterEdits = R"(cluster.advertise "localhost:2"
+cluster.no_advertise true
+cluster.authorization { user: r, password: p }
+cluster.permissions { import: ">", export: ">" }
+cluster.routes [ "nats://127.0.0.1:1" ]
+cluster.compression s2_fast
+cluster.tls.cert_file DIR/copy.pem
+gateway.tls.cert_file DIR/copy.pem
+gateway.connect_retries 3
+)";
+
+constexpr const char* kJetStreamEdits =
+    R"(jetstream { store_dir: DIR, max_file_store: 10MB, max_memory_store: 10MB, domain: d }
+jetstream { store_dir: DIR, max_file_store: 10MB, max_memory_store: 10MB }
+jetstream.max_file_store "20M"
+jetstream.max_memory_store 20MB
+jetstream.max_file_store 5MB
+jetstream.store_dir DIR/other
+jetstream.meta_compact 100
+jetstream.meta_compact_size 1MB
+jetstream.meta_compact_sync true
+)";
+
+constexpr const char* kMqttEdits = R"(mqtt.ack_wait "9s"
+mqtt.max_ack_pending 9
+mqtt.stream_replicas 1
+mqtt.consumer_memory_storage true
+mqtt.consumer_inactive_threshold "9m"
+mqtt.tls.cert_file DIR/copy.pem
+mqtt.js_domain d
+)";
+
+// In the texts, DIR is a directory, TLS a tls block, and each LISTEN a free address.
+void compare_with_servers(std::string initial, const std::string& edits) {
+  const support::Authority authority;
+  const auto certificate = authority.issue("server", "server");
+  while (initial.find("LISTEN") != std::string::npos)
+    initial.replace(
+        initial.find("LISTEN"), 6, fmt::format("listen: '127.0.0.1:{}'", support::free_port()));
+  for (const auto& release : support::Release::installed()) {
+    const support::TempDir dir;
+    const auto directory =
+        std::filesystem::path(dir.file("copy.pem", *base::read_file(certificate.cert)))
+            .parent_path()
+            .string();
+    const auto parse = [&](const std::string& text) {
+      return support::server_config(base::replace_all(
+          base::replace_all(text, "DIR", directory), "TLS", authority.tls_block(certificate)));
+    };
+    auto current = parse("server_name: A\n" + initial);
+    const support::ServerProcess server({.release = release, .config = current.text()});
+    server.wait_for_log("Server is ready");
+    for (const auto& edit : base::split(base::trim(edits), '\n')) {
+      const auto space = edit.find(' ');
+      auto tree = current.tree();
+      config::put(
+          tree, edit.substr(0, space), *parse("value:" + edit.substr(space)).tree().find("value"));
+      const config::ServerConfig next(tree);
+      const bool is_applied = reload(server, next.text());
+      CHECK_MESSAGE(predict(release.version, current, next).restart_reasons.empty() == is_applied,
+                    release.version << ": " << edit);
+      if (is_applied) current = next;
+    }
+  }
+}
+
+}  // namespace
+
+TEST_SUITE("config: reload catalog") {
+  TEST_CASE("real servers reload exactly the keys that the catalog lists") {
+    compare_with_servers("TLS\nleafnodes { LISTEN, TLS }\nwebsocket { LISTEN, TLS }", kEdits);
+    compare_with_servers("cluster { name: c, LISTEN, TLS }\ngateway { name: c, LISTEN, TLS }",
+                         kClusterEdits);
+    compare_with_servers("", kJetStreamEdits);
+    compare_with_servers("jetstream { store_dir: DIR }\nmqtt { LISTEN, TLS }", kMqttEdits);
+  }
+
+  TEST_CASE("exactly the servers that drop -js in a reload are restarted instead") {
+    for (const auto& release : support::Release::installed()) {
+      const support::TempDir dir;
+      const std::vector<std::string> flags = {"-js", "-sd", dir / "store"};
+      const support::ServerProcess server(
+          {.release = release, .config = "server_name: A", .arguments = flags});
+      const auto* next = "server_name: A, ping_max: 4";
+      const bool is_intact =
+          reload(server, next) && server.log().find("JetStream Shutdown") == std::string::npos;
+      CHECK_MESSAGE(predict(release.version,
+                            support::server_config("server_name: A", flags),
+                            support::server_config(next, flags))
+                            .restart_reasons.empty() == is_intact,
+                    release.version);
+    }
+  }
+
+  TEST_CASE("unknown keys and changes that a reload would only seem to apply need a restart") {
+    for (const auto* next : {"cluster { name: a }, unheard_of: 1",
+                             "cluster { name: a }, max_payload_x: 1",
+                             "cluster { name: b }",
+                             "cluster { name: a, tls {} }"})
+      CHECK_MESSAGE(
+          predict(
+              "2.15.1", support::server_config("cluster { name: a }"), support::server_config(next))
+                  .restart_reasons.size() == 1,
+          next);
+  }
+
+  TEST_CASE("only changes that affect connected clients have a caveat") {
+    CHECK(predict("2.14.5", {}, support::server_config("max_payload: 8MB")).caveats.size() == 1);
+    CHECK(predict("2.14.5", {}, support::server_config("ping_max: 3")).caveats.empty());
+    auto facts = config::reload_facts({2, 14, 5}, false, support::server_config("operator: x"), {});
+    facts.clients = {"go"};
+    CHECK(rules::predict_reload(rules::built_in_rules(), facts).caveats.empty());
+    facts.clients.emplace_back("nats.js");
+    CHECK(rules::predict_reload(rules::built_in_rules(), facts).caveats.size() == 1);
+  }
+}
