@@ -84,15 +84,18 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
                            "raft-groups-have-leader",
                            "replicas-complete",
                            "streams-caught-up",
-                           "no-consumer-state-lost",
                            "sources-followed"},
                           context.step);
-  const auto& operation =
-      playbook::operation_of(context.steps ? *context.steps : playbook::Steps());
-  if (!operation.restores_messages) {
-    for (auto& result : evaluate({"no-stream-data-lost"}, context.step))
-      results.push_back(std::move(result));
+  static const playbook::Steps kNoSteps;
+  const auto& steps = context.steps ? *context.steps : kNoSteps;
+  const auto& operation = playbook::operation_of(steps);
+  std::vector<std::string> comparisons;  // with the streams before the run, if there were any
+  if (!steps.toggles_jetstream) {
+    comparisons.emplace_back("no-consumer-state-lost");
+    if (!operation.restores_messages) comparisons.emplace_back("no-stream-data-lost");
   }
+  for (auto& result : evaluate(comparisons, context.step))
+    results.push_back(std::move(result));
   if (!operation.takes_turns) return results;
   for (auto& result : evaluate({"on-target-version"}, context.step))
     results.push_back(std::move(result));

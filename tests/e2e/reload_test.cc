@@ -521,7 +521,7 @@ TEST_CASE("revoking a permission that is in use is a risk, and widening one is n
   const auto client = servers.connect("app:x", "A");
   e2e::JetStreamClient jetstream({servers.testbed.urls()});
   jetstream.api("STREAM.CREATE.ORDERS", base::Json::object({{"name", "ORDERS"}}));
-  REQUIRE(client->subscribe("news", [](const auto&) {}));
+  REQUIRE(client->subscribe("news", "", [](const auto&) {}));
   REQUIRE(client->flush(std::chrono::minutes(1)));
   servers.edit("new/", "news,", "news, sports,");
   check_succeeded(servers.reload_new());
@@ -546,7 +546,7 @@ TEST_CASE("a subscription that a server removes unexpectedly stops the run after
   const auto natsctl = testbed.start_natsctl({"reload", "--yes", testbed.before()});
   natsctl->wait_until_suspended();
   const auto client = servers.connect("app:first-word", "A");
-  REQUIRE(client->subscribe("news", [](const auto&) {}));
+  REQUIRE(client->subscribe("news", "", [](const auto&) {}));
   REQUIRE(client->flush(std::chrono::minutes(1)));
   natsctl->signal(SIGCONT);
   const auto stopped = natsctl->wait();
