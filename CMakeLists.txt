@@ -14,6 +14,9 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -Wno-stringop-overflow -Wno-restrict -Wno-array-bounds -Wno-stringop-overread")
 endif()
+# Dev is the build type of `make demo` and `make test`. It is made to compile quickly: see docs/building.md.
+set(CMAKE_CXX_FLAGS_DEV "-O0 -fno-pie")
+set(CMAKE_EXE_LINKER_FLAGS_DEV -no-pie)
 set(SANITIZE "" CACHE STRING "address,undefined or thread")
 # Unity builds (all builds but the preset `debug`) halve the time of a clean build. They require that names are unique within a directory,
 # also in anonymous namespaces.
