@@ -6,6 +6,7 @@
 #include "config/access.h"
 #include "config/config_files.h"
 #include "platform/platform.h"
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
@@ -264,7 +265,7 @@ findings::Findings check_release_accepts_configs(const Input& input) {
 
 findings::Findings check_edited_configs(const Input& input) {
   // The edit is what the operator has asked for.
-  if (playbook::is_reload(input.steps)) return {};
+  if (playbook::operation_of(input.steps).applies_config_edits) return {};
   return check_running_nodes(input, check_edited_config);
 }
 

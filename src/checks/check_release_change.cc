@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/version_checks.h"
 #include "nats/version.h"
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -47,7 +48,7 @@ const findings::Kind kDowngrade(
 // Returns whether a restart alone brings the node to the plan's image.
 bool restarts_with_release(const Input& input, const plan::Node& node) {
   const auto* host = input.host(node.name);
-  const bool may_only_reload = playbook::is_reload(input.steps);
+  const bool may_only_reload = playbook::operation_of(input.steps).applies_config_edits;
   return host && !host->next_image.empty() && !may_only_reload &&
          host->next_image == input.plan.release_of(node).image;
 }

@@ -192,7 +192,7 @@ findings::Findings check_before_run(const plan::Plan& plan,
                                     const playbook::Steps& steps,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live) {
-  const auto occasion = playbook::operation_of(steps).checks;
+  const auto occasion = playbook::occasion_of(steps);
   // A Pod that an earlier attempt has removed from the meta group fails its health checks, and has no streams.
   auto checked = plan;
   std::erase_if(checked.excluded_nodes, [&](const plan::Node& node) {

@@ -5,6 +5,7 @@
 #include "cluster/replication.h"
 #include "config/temp_node_config.h"
 #include "playbook/maintenance.h"
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -19,7 +20,7 @@ bool is_restarted(const Input& input, const std::string& node) {
   const bool stops_members = std::ranges::any_of(input.steps.list, [](const playbook::Step& step) {
     return step.type().stops_server() && !step.type().concerns_temp_node();
   });
-  const bool is_spared = playbook::is_reload(input.steps) &&
+  const bool is_spared = playbook::operation_of(input.steps).applies_config_edits &&
                          std::ranges::none_of(input.steps.list, [&](const playbook::Step& step) {
                            return step.node == node && step.type().restarts_member();
                          });

@@ -4,7 +4,9 @@
 #include "upgrade/upgrade.h"
 
 #include "cli/command.h"
+#include "nats/version.h"
 #include "rehearsal/rehearse.h"
+#include "run/ways_out.h"
 
 #include <algorithm>
 
@@ -13,6 +15,34 @@
 namespace cli {
 
 namespace {
+
+bool is_same_series(const std::string& one, const std::string& other) {
+  const auto a = nats::Version::parse(one);
+  const auto b = nats::Version::parse(other);
+  return a && b && a->major == b->major && a->minor == b->minor;
+}
+
+// If `restart` installs a new version on one host, the others will get it, too. So it continues as the
+// command `upgrade`, which takes over the paused run.
+int run_operation(Globals globals, upgrade::UpgradeOptions options) {
+  const auto result = upgrade::upgrade_cluster(globals, options);
+  const auto& version = result.installed_version;
+  if (version.empty() || options.source.playbook != "restart" || !options.source.only.empty())
+    return result.exit_code;
+  options.source.playbook = "rolling";
+  options.source.to = version;
+  auto& arguments = globals.arguments;
+  if (const auto command = std::ranges::find(arguments, "restart"); command != arguments.end())
+    *command = "upgrade";
+  arguments.insert(arguments.end(), {"--to", version});
+  if (options.yes && !is_same_series(result.planned_version, version)) {
+    output::print_error("--yes has confirmed no other series. To go on with it: " +
+                        run::command_line({}, arguments));
+    return result.exit_code;
+  }
+  output::print_error("continuing as an upgrade to " + version);
+  return upgrade::upgrade_cluster(globals, options).exit_code;
+}
 
 using upgrade::UpgradeOptions;
 
@@ -72,7 +102,6 @@ void add_replace_options(CLI::App& app, UpgradeOptions& options) {
 void add_restart_options(CLI::App& app, UpgradeOptions& options) {
   auto& source = options.source;
   source.playbook = "restart";
-  options.follows_new_release = true;
   add_cluster_options(app, source);
   app.add_option("--only", source.only, "Restart only these servers")
       ->type_name("SERVERS")
@@ -110,8 +139,7 @@ Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOpti
     const auto& source = options->source;
     if (source.playbook.empty() && !source.is_file() && !source.names_release())
       return report_missing_release(source);
-    return *dry_run ? upgrade::show_plan(globals, source)
-                    : upgrade::upgrade_cluster(globals, *options);
+    return *dry_run ? upgrade::show_plan(globals, source) : run_operation(globals, *options);
   };
 }
 

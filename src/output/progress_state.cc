@@ -33,8 +33,8 @@ std::string bar(std::size_t done, std::size_t all, std::size_t width) {
 std::string head_line(const ProgressState& progress, const Terminal& terminal) {
   const auto& state = progress.state;
   const auto* direction = state.request == run::ControlRequest::rollback ? "back from" : "to";
-  const auto change =
-      playbook::is_reload(state.steps) ? "reload" : fmt::format("{} {}", direction, state.release);
+  const auto& heading = playbook::operation_of(state.steps).heading;
+  const auto change = heading.empty() ? fmt::format("{} {}", direction, state.release) : heading;
   return fmt::format("{}  {}",
                      terminal.paint(Color::bold, state.cluster + " " + change),
                      terminal.paint(Color::dim, "run " + state.run));

@@ -140,7 +140,7 @@ std::string summary_text(const ProgressState& progress,
   } else {
     text += cause_of_stop(state, ending.reason, terminal);
     if (!playbook::members_of(state.steps).empty() ||
-        playbook::operation_of(state.steps).describe_stop)
+        playbook::describe_progress(state.steps, state.done, state.undo))
       add(run::describe_servers(state));
     if (ending.harm.empty()) add(what_readers_noticed(ending.readers));
   }

@@ -7,6 +7,7 @@
 #include "plan/variables.h"
 #include "playbook/maintenance.h"
 #include "playbook/node_order.h"
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "playbook/temp_node_choice.h"
 
@@ -47,6 +48,7 @@ class StepListBuilder {
             view.nodes, [](const auto& node) { return node.second.has_template; })) {}
 
   Steps build() {
+    steps_.operation = operation_kind_of(playbook_);
     steps_.skipped = node_order_.skipped;
     steps_.order = playbook_.order;
     steps_.toggles_jetstream = view_.toggles_jetstream;

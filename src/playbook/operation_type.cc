@@ -9,40 +9,81 @@
 
 namespace playbook {
 
-const OperationType& operation_of(const Steps& steps) {
+namespace {
+
+const std::vector<OperationType>& operation_types() {
   static const std::vector<OperationType> table = {
-      {.playbook = kRepair,
-       .noun = "repair",
-       .has_steps = is_repair,
-       .checks = Occasion::before_repair,
-       .restores_messages = true},
-      {.playbook = kReplace,
-       .noun = "replacement",
-       .has_steps = [](const Steps& some) { return static_cast<bool>(replacement_of(some)); },
-       .checks = Occasion::before_replacement,
-       .describe_stop = describe_stopped_replacement},
-      {.playbook = kReload,
+      {.kind = OperationKind::rolling_change,
+       .name = "rolling-change",
+       .noun = "change",
+       .takes_turns = true},
+      {.kind = OperationKind::reload,
+       .name = kReload,
        .noun = "config change",
-       .has_steps =
-           [](const Steps& some) {
-             return is_reload(some) && !has_effect(some, Effect::restarts_server);
-           },
+       .heading = "reload",
        .checks = Occasion::before_reload,
        .takes_turns = true,
        .ends_on_failure = true,
-       .describe_stop = describe_stopped_reload},
-      {.playbook = kReload,
-       .noun = "config change",
-       .has_steps = is_reload,
-       .takes_turns = true,
-       .ends_on_failure = true,
-       .describe_stop = describe_stopped_reload},
-      {.playbook = {},
-       .noun = "change",
-       .has_steps = [](const Steps&) { return true; },
-       .takes_turns = true},
+       .applies_config_edits = true,
+       .is_undone_by_new_run = true},
+      {.kind = OperationKind::repair,
+       .name = kRepair,
+       .noun = "repair",
+       .heading = "repair",
+       .checks = Occasion::before_repair,
+       .restores_messages = true},
+      {.kind = OperationKind::replace,
+       .name = kReplace,
+       .noun = "replacement",
+       .heading = "replacement",
+       .checks = Occasion::before_replacement},
   };
-  return *std::ranges::find_if(table, [&](const auto& row) { return row.has_steps(steps); });
+  return table;
+}
+
+}  // namespace
+
+const OperationType& operation_of(const Steps& steps) {
+  return *std::ranges::find(operation_types(), steps.operation, &OperationType::kind);
+}
+
+OperationKind operation_kind_of(const Playbook& playbook) {
+  std::set<Effect> effects;
+  for (const auto& phase : playbook.phases) {
+    for (const auto& step : phase.steps) {
+      if (step.action == "retire-server") return OperationKind::replace;
+      effects.insert(step.type().effect);
+    }
+  }
+  if (effects.contains(Effect::rebuilds_replicas) && !effects.contains(Effect::restarts_server))
+    return OperationKind::repair;
+  return effects.contains(Effect::reloads_config) ? OperationKind::reload
+                                                  : OperationKind::rolling_change;
+}
+
+base::Result<OperationKind> parse_operation(const std::string& name) {
+  const auto row = std::ranges::find(operation_types(), name, &OperationType::name);
+  if (row == operation_types().end())
+    return base::Error(base::ErrorCode::invalid, "unknown operation '" + name + "'");
+  return row->kind;
+}
+
+Occasion occasion_of(const Steps& steps) {
+  return has_effect(steps, Effect::restarts_server) ? Occasion::before_run
+                                                    : operation_of(steps).checks;
+}
+
+std::optional<std::string> describe_progress(const Steps& steps,
+                                             const std::set<std::string>& done,
+                                             const std::vector<std::string>& undo) {
+  switch (steps.operation) {
+    case OperationKind::reload:
+      return describe_stopped_reload(steps, done);
+    case OperationKind::replace:
+      return describe_stopped_replacement(steps, done, undo);
+    default:
+      return std::nullopt;
+  }
 }
 
 }  // namespace playbook

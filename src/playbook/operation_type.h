@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "playbook/playbook.h"
 #include "playbook/step.h"
 
 #include <set>
@@ -23,10 +24,10 @@ enum class Occasion {
 };
 
 struct OperationType {
-  std::string playbook;  // its built-in playbook; empty: all others
-  std::string noun;      // "replacement"
-  // Returns whether these are its steps. The journal has only those.
-  bool (*has_steps)(const Steps&) = nullptr;
+  OperationKind kind = OperationKind::rolling_change;
+  std::string name;          // in the journal
+  std::string noun;          // "replacement"
+  std::string heading = {};  // of the progress display; empty: the target version
   Occasion checks = Occasion::before_run;
   // Each member has a turn, and ends on the plan's release. Otherwise they may run any releases.
   bool takes_turns = false;
@@ -34,13 +35,25 @@ struct OperationType {
   bool restores_messages = false;
   // The failure of a member's change ends the run, after its recovery. The operator has to correct the input.
   bool ends_on_failure = false;
-  // Returns how far a stopped run has come, from the IDs of its completed steps and its pending undo.
-  // Null: the turns of the members tell that.
-  std::string (*describe_stop)(const Steps&,
-                               const std::set<std::string>& done,
-                               const std::vector<std::string>& undo) = nullptr;
+  // Pending edits of the config are intended, and a server restarts only if they require it.
+  bool applies_config_edits = false;
+  bool is_undone_by_new_run = false;  // otherwise a rollback is a part of the run
 };
 
 const OperationType& operation_of(const Steps& steps);
+
+// Decides by the actions, so that an edited copy of a built-in playbook keeps its kind.
+OperationKind operation_kind_of(const Playbook& playbook);
+
+base::Result<OperationKind> parse_operation(const std::string& name);
+
+// Returns which checks precede the steps. Steps that restart a server get all checks of a restart.
+Occasion occasion_of(const Steps& steps);
+
+// Returns how far a stopped run has come, from the IDs of its completed steps and its pending undo.
+// Returns nothing if the versions of the servers tell that.
+std::optional<std::string> describe_progress(const Steps& steps,
+                                             const std::set<std::string>& done,
+                                             const std::vector<std::string>& undo);
 
 }  // namespace playbook

@@ -49,10 +49,6 @@ FileSource file_source_of(const Steps& steps) {
   return {step->argument(kSourcePath), step->argument(kRestoredChange), step->argument(kChangeId)};
 }
 
-bool is_reload(const Steps& steps) {
-  return find_step_with_source(steps) != nullptr || has_effect(steps, Effect::reloads_config);
-}
-
 std::vector<std::string> nodes_of_step(const Step& step) {
   if (!step.node.empty()) return {step.node};
   auto nodes = base::split(step.argument(kNodes), ',');
@@ -87,9 +83,7 @@ std::vector<std::string> nodes_with_new_config(const Steps& steps,
   return nodes;
 }
 
-std::string describe_stopped_reload(const Steps& steps,
-                                    const std::set<std::string>& done,
-                                    const std::vector<std::string>&) {
+std::string describe_stopped_reload(const Steps& steps, const std::set<std::string>& done) {
   constexpr std::size_t kMaxNames = 4;
   const auto nodes = nodes_with_new_config(steps, done);
   return "The change is complete on " +

@@ -29,8 +29,6 @@ struct FileSource {
 void add_file_source(Playbook& playbook, const FileSource& source);
 FileSource file_source_of(const Steps& steps);
 
-bool is_reload(const Steps& steps);
-
 // Returns the members that reload their config in this step, or whose files it concerns.
 std::vector<std::string> nodes_of_step(const Step& step);
 
@@ -43,9 +41,7 @@ bool reloads_together(const Steps& steps);
 std::vector<std::string> nodes_with_new_config(const Steps& steps,
                                                const std::set<std::string>& done);
 
-// See OperationType::describe_stop.
-std::string describe_stopped_reload(const Steps& steps,
-                                    const std::set<std::string>& done,
-                                    const std::vector<std::string>& undo);
+// See describe_progress() in operation_type.h.
+std::string describe_stopped_reload(const Steps& steps, const std::set<std::string>& done);
 
 }  // namespace playbook

@@ -59,9 +59,4 @@ RepairOptions repair_options_of(const Steps& steps) {
   return options;
 }
 
-bool is_repair(const Steps& steps) {
-  return has_effect(steps, Effect::rebuilds_replicas) &&
-         !has_effect(steps, Effect::restarts_server);
-}
-
 }  // namespace playbook

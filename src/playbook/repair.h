@@ -26,7 +26,4 @@ struct RepairOptions {
 void add_arguments(Playbook& playbook, const RepairOptions& options);
 RepairOptions repair_options_of(const Steps& steps);
 
-// Returns whether the steps are those of a repair, which does not depend on the plan's release.
-bool is_repair(const Steps& steps);
-
 }  // namespace playbook

@@ -38,7 +38,7 @@ void add_arguments(Playbook& playbook, const Replacement& replacement);
 Replacement replacement_of(const Step& step);
 Replacement replacement_of(const Steps& steps);
 
-// See OperationType::describe_stop.
+// See describe_progress() in operation_type.h.
 std::string describe_stopped_replacement(const Steps& steps,
                                          const std::set<std::string>& done,
                                          const std::vector<std::string>& undo);

@@ -2,6 +2,7 @@
 #include "playbook/step.h"
 
 #include "base/contains.h"
+#include "playbook/operation_type.h"
 
 #include <fmt/format.h>
 
@@ -90,7 +91,8 @@ base::Json to_json(const Steps& steps) {
   auto skipped = base::Json::array();
   for (const auto& [node, reason] : steps.skipped)
     skipped.push(base::Json::object({{"node", node}, {"reason", reason}}));
-  return base::Json::object({{"steps", to_json(steps.list)},
+  return base::Json::object({{"operation", operation_of(steps).name},
+                             {"steps", to_json(steps.list)},
                              {"recovery", std::move(recovery)},
                              {"skipped", std::move(skipped)},
                              {"order", base::Json(steps.order)},
@@ -111,6 +113,8 @@ base::Result<Steps> steps_from_json(const base::Json& json) {
   steps.order = json["order"].texts();
   steps.temp_node = json["temp_node"].text();
   steps.toggles_jetstream = json["toggles_jetstream"].boolean();
+  if (const auto* name = json.find("operation"))
+    steps.operation = TRY(parse_operation(name->text()));
   return steps;
 }
 

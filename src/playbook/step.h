@@ -59,6 +59,9 @@ struct Skipped {
   bool operator==(const Skipped&) const = default;
 };
 
+// What the operator has asked for; see operation_type.h.
+enum class OperationKind { rolling_change, reload, repair, replace };
+
 // The result of compile(): input of preview, runbook, rehearsal, run, resume, rollback and report.
 struct Steps {
   std::vector<Step> list = {};
@@ -72,6 +75,7 @@ struct Steps {
   // The run turns JetStream on or off in a cluster without streams. The meta group has no quorum for a
   // part of such a run, and no data depends on it, so only the final verification checks JetStream.
   bool toggles_jetstream = false;
+  OperationKind operation = OperationKind::rolling_change;
 
   bool operator==(const Steps&) const = default;
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/control_request.h"
 
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "run/journal.h"
 #include "run/next_steps.h"
@@ -53,7 +54,7 @@ std::string describe_idle_run(const RunState& state) {
 }
 
 std::optional<std::string> reject_rollback(const RunState& state, bool is_active) {
-  if (playbook::is_reload(state.steps))
+  if (playbook::operation_of(state.steps).is_undone_by_new_run)
     return "cannot roll back while the run is live; first pause it with: " +
            command_line(state.state_dir, {"pause", state.run});
   if (keeps_release(state.steps)) return "cannot roll back: this run changed no release";

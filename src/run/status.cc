@@ -71,7 +71,7 @@ std::string subject_of(const RunState& state) {
       break;
   }
   const bool only_restarts = playbook::has_effect(state.steps, playbook::Effect::restarts_server) &&
-                             !playbook::is_reload(state.steps);
+                             !playbook::operation_of(state.steps).applies_config_edits;
   return fmt::format("The {} of {}",
                      only_restarts ? "restart" : playbook::operation_of(state.steps).noun,
                      state.cluster);

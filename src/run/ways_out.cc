@@ -175,8 +175,8 @@ std::string describe_wait(const RunState& state) {
 std::string describe_servers(const RunState& state) {
   if (state.reason == Reason::superseded) return "This run changes nothing any more.";
   if (state.ever_touched.empty()) return "Nothing was changed.";
-  if (const auto describe = playbook::operation_of(state.steps).describe_stop)
-    return describe(state.steps, state.done, state.undo);
+  if (auto progress = playbook::describe_progress(state.steps, state.done, state.undo))
+    return *std::move(progress);
   const auto changes_member = [](const playbook::ActionType& type) {
     return !type.concerns_temp_node() &&
            (type.stops_server() || type.effect == playbook::Effect::reloads_config);

@@ -6,6 +6,7 @@
 #include "output/console.h"
 #include "output/overview.h"
 #include "plan/plan_reader.h"
+#include "playbook/operation_type.h"
 #include "run/control_request.h"
 #include "run/journal.h"
 #include "run/rollback_checks.h"
@@ -125,7 +126,7 @@ std::optional<int> review_rollback(Session& session,
 int undo_by_new_run(const Settings& settings,
                     const run::RunState& state,
                     const ControlOptions& options) {
-  auto source = operation_for(state.playbook).undo(state);
+  auto source = operation_for(state.steps).undo(state);
   if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
   auto& plan = source->of_run = load_plan_of_run(settings.store(), state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
@@ -137,7 +138,8 @@ int undo_by_new_run(const Settings& settings,
   if (state.phase != run::Phase::finished) plan->policy.accept.add("unfinished-run:" + state.run);
   if (options.dry_run) return check_plan(settings, *source);
   return upgrade_cluster(
-      settings, {.source = *source, .yes = options.yes, .run_options = options.run_options});
+             settings, {.source = *source, .yes = options.yes, .run_options = options.run_options})
+      .exit_code;
 }
 
 }  // namespace
@@ -199,7 +201,7 @@ int send_or_execute(const Settings& settings,
   const auto state = run::fold(*events);
   const bool is_running = store.is_active(*run);
   const bool is_rollback = request == run::ControlRequest::rollback;
-  if (is_rollback && !is_running && operation_for(state.playbook).undo)
+  if (is_rollback && !is_running && playbook::operation_of(state.steps).is_undone_by_new_run)
     return undo_by_new_run(settings, state, options);
   auto rejection = run::rejection_reason(request, state, is_running);
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);

@@ -278,9 +278,7 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     return {.exit_code = exit_code};
   for (const auto& note : discovered->notes)
     output::print_error(note);
-  const auto& operation = operation_for(source.playbook);
-  const auto departing =
-      operation.departing ? operation.departing(source) : std::vector<std::string>();
+  const auto departing = operation_for(source.playbook).departing(source);
   findings::Findings unplanned;
   for (const auto& name : discovered->down) {
     if (!discovered->plan.is_member(name) && !base::contains(departing, name))
@@ -318,10 +316,8 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   auto loaded =
       is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
   if (!loaded.plan) return loaded;
-  if (const auto prepare = operation_for(source.playbook).prepare_plan) {
-    if (const auto prepared = prepare(*loaded.plan, source); !prepared)
-      return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
-  }
+  const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
+  if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
   auto& playbook = loaded.plan->policy.playbook;
   if (!is_file && !source.names_release()) playbook = "restart";
   if (!source.playbook.empty())

@@ -351,7 +351,7 @@ Review review_cluster(const Session& session,
   if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
   if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
     look_at_templates(session, view);
-  if (const auto examine = operation_for(playbook.name).examine) examine(session, review, view);
+  operation_for(playbook.name).examine(session, review, view);
   // It takes a request to each host, and matters only for a node that takes clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
     view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
@@ -365,8 +365,7 @@ Review review_cluster(const Session& session,
 }
 
 int verify_names(const Session& session, const Review& review) {
-  const auto verify = operation_for(review).verify_names;
-  const auto verified = verify ? verify(session, review) : base::Result<void>();
+  const auto verified = operation_for(review).verify_names(session, review);
   if (verified) return run::kSuccess;
   return output::fail(session.settings.output, run::Reason::usage_error, verified.error().what);
 }

@@ -55,7 +55,7 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
   }
   for (const auto& node : plan.excluded_nodes)
     poller->add(node);
-  if (const auto prepare = operation_for(plan.policy.playbook).prepare_session) prepare(*this);
+  operation_for(plan.policy.playbook).prepare_session(*this);
   if (!plan.temp_node) return;
   const auto& temp = plan.temp_node->node;
   executors[temp.name] = platform::make_executor(temp);
@@ -122,8 +122,7 @@ std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan) {
 std::optional<playbook::Playbook> load_playbook(const Session& session) {
   auto playbook = load_playbook(session.plan);
   if (!playbook) return playbook;
-  const auto prepare = operation_for(playbook->name).prepare_playbook;
-  const auto prepared = prepare ? prepare(*playbook, session) : base::Result<void>();
+  const auto prepared = operation_for(playbook->name).prepare_playbook(*playbook, session);
   if (prepared) return playbook;
   output::print_error(prepared.error().what);
   return std::nullopt;

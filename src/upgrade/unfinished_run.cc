@@ -155,7 +155,7 @@ Succession succession_of(const std::optional<run::RunRecord>& record,
   if (record->paused_run) return {.taken_over = record, .left_paused = *record->paused_run};
   const bool stays_paused =
       record->playbook != playbook.name && record->is_under_way() &&
-      operation_for(playbook.name).other_run == Operation::OtherRun::leaves_paused;
+      operation_for(playbook.name).other_run() == Operation::OtherRun::leaves_paused;
   return stays_paused ? Succession{.left_paused = record} : Succession{.taken_over = record};
 }
 
@@ -185,7 +185,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
                               "Repeat its command.")};
   }
   if (is_other && !record->server_ids.empty() &&
-      operation_for(playbook.name).other_run == Operation::OtherRun::refuses) {
+      operation_for(playbook.name).other_run() == Operation::OtherRun::refuses) {
     return {kOtherRunFirst.at(
         record->run,
         "That run has changed servers, and is not finished.",

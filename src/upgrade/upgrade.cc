@@ -6,6 +6,7 @@
 #include "cluster/snapshot_summary.h"
 #include "plan/plan_reader.h"
 #include "plan/temp_node.h"
+#include "playbook/operation_type.h"
 #include "playbook/table.h"
 #include "release/complete_releases.h"
 #include "rules/release_path.h"
@@ -104,7 +105,8 @@ findings::Findings suspect_edited_config(const Review& review) {
   const auto& steps = review.preview.steps;
   const bool is_edited = !review.subjects_of(checks::kConfigEdited).empty() ||
                          !review.subjects_of(checks::kConfigMaybeEdited).empty() ||
-                         (playbook::is_reload(steps) && playbook::file_source_of(steps).empty());
+                         (playbook::operation_of(steps).applies_config_edits &&
+                          playbook::file_source_of(steps).empty());
   if (!is_edited) return {};
   return {
       kEditBlocksRoutes.at({},
@@ -138,8 +140,7 @@ std::optional<int> end_without_question(const Session& session, const Review& re
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(session, review)) return exit_code;
   const auto& accepted = review.plan.policy.accept;
-  const auto describe_idle = operation_for(review).describe_idle;
-  const auto idle = describe_idle ? describe_idle(review) : std::nullopt;
+  const auto idle = operation_for(review).describe_idle(review);
   if (!idle || !findings::blocking(review.findings, accepted).empty()) return std::nullopt;
   if (settings.output != output::Output::text)
     return print_verdict(settings, review.findings, accepted);
@@ -188,44 +189,59 @@ NewRun run_of(const Review& review) {
           .paused_run = review.paused_run};
 }
 
-// Checks the cluster, asks the operator, and runs the first release of the path.
-Hop run_next_hop(Session& session, const Consent& consent, RunOptions options) {
-  const bool yes = consent.yes;
+// Completes what an unfinished run or a broken template has left. Returns 0 to go on.
+int recover_cluster(Session& session,
+                    const playbook::Playbook& playbook,
+                    const run::Leases::Status& unfinished,
+                    bool yes,
+                    const RunOptions& options) {
+  const auto& operation = operation_for(playbook.name);
+  if (const int exit_code = operation.heal(session, playbook, yes)) return exit_code;
+  return unfinished.record ? operation.settle(session, *unfinished.record, yes, options)
+                           : run::kSuccess;
+}
+
+// Takes the cluster to the first release of its path: plan, check, confirm, run. It starts over at most twice:
+// when a download has been confirmed, and when the temporary node cannot join.
+Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
   const auto playbook = load_playbook(session);
   if (!playbook) return run::kUsageError;
-  if (const int exit_code = verify_start(session, options)) return exit_code;
-  const auto unfinished = read_unfinished_run(session, options.take_over);
-  if (!unfinished.obstacle.empty())
-    return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
-  Lookout lookout(session);
-  if (const int exit_code = lookout.open(yes)) return exit_code;
-  if (const auto heal = operation_for(playbook->name).heal) {
-    if (const int exit_code = heal(session, *playbook, yes)) return exit_code;
+  while (true) {
+    if (const int exit_code = verify_start(session, options)) return exit_code;
+    const auto unfinished = read_unfinished_run(session, options.take_over);
+    if (!unfinished.obstacle.empty())
+      return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
+    Lookout lookout(session);
+    if (const int exit_code = lookout.open(consent.yes)) return exit_code;
+    if (const int exit_code = recover_cluster(session, *playbook, unfinished, consent.yes, options))
+      return exit_code;
+
+    // Plan and check.
+    auto review = review_cluster(session, *playbook, unfinished);
+    findings::append(review.findings, check_deadline(review, options));
+    findings::append(review.findings, consent.of_last_attempt);
+    if (const auto exit_code = end_without_question(session, review)) return *exit_code;
+    const auto reviewed_at = session.clock->now();
+
+    // Confirm. The answer also holds for the next attempt.
+    auto hop = session.with(review.plan);
+    if (const int exit_code = ask(hop, *playbook, review, consent)) return exit_code;
+    auto& temp_node = session.plan.temp_node;
+    session.plan.policy.accept = hop.plan.policy.accept;
+    if (temp_node) temp_node->use = hop.plan.temp_node->use;
+    // The binary may be downloaded only now, so the checks have not seen it yet.
+    if (!review.subjects_of(release::kMirrorUnencrypted).empty()) continue;
+
+    // Run.
+    options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
+    auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
+    if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
+
+    output::print_error("continuing without the temporary node");
+    temp_node->use = plan::TempNode::Use::never;
+    session.poller->remove(temp_node->node.name);
+    consent = {.yes = consent.yes, .of_last_attempt = suspect_edited_config(review)};
   }
-  if (const auto settle = operation_for(playbook->name).settle; settle && unfinished.record) {
-    if (const int exit_code = settle(session, *unfinished.record, yes, options)) return exit_code;
-  }
-  auto review = review_cluster(session, *playbook, unfinished);
-  findings::append(review.findings, check_deadline(review, options));
-  findings::append(review.findings, consent.of_last_attempt);
-  if (const auto exit_code = end_without_question(session, review)) return *exit_code;
-  const auto reviewed_at = session.clock->now();
-  auto hop = session.with(review.plan);
-  if (const int exit_code = ask(hop, *playbook, review, consent)) return exit_code;
-  auto again = session.with(session.plan);
-  again.plan.policy.accept = hop.plan.policy.accept;
-  if (again.plan.temp_node) again.plan.temp_node->use = hop.plan.temp_node->use;
-  // The binary may be downloaded only now, so the checks have not seen it yet.
-  if (!review.subjects_of(release::kMirrorUnencrypted).empty())
-    return run_next_hop(again, consent, std::move(options));
-  options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
-  auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
-  if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
-  output::print_error("continuing without the temporary node");
-  again.plan.temp_node->use = plan::TempNode::Use::never;
-  session.poller->remove(again.plan.temp_node->node.name);
-  return run_next_hop(
-      again, {.yes = yes, .of_last_attempt = suspect_edited_config(review)}, std::move(options));
 }
 
 std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {
@@ -279,53 +295,33 @@ int pause_between_hops(const Settings& settings,
                                   run::command_line(state.state_dir, {"resume", state.run})));
 }
 
-bool is_same_series(const std::string& one, const std::string& other) {
-  const auto a = nats::Version::parse(one);
-  const auto b = nats::Version::parse(other);
-  return a && b && a->major == b->major && a->minor == b->minor;
-}
-
 }  // namespace
 
-int upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
+UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& options) {
   const auto& deadline = options.run_options.deadline;
-  if (!deadline.empty() && !duration_option("--deadline", deadline)) return run::kUsageError;
+  if (!deadline.empty() && !duration_option("--deadline", deadline)) return {run::kUsageError};
   const auto run_options = with_site(settings, options.run_options);
-  if (!run_options) return run::kUsageError;
+  if (!run_options) return {run::kUsageError};
   announce_review(settings);
   auto [session, failure] = open_session(settings, options.source);
-  if (!session) return failure;
+  if (!session) return {failure};
+  const Consent consent{options.yes, options.rehearse, options.must_rehearse};
   if (options.edits_configs) {
-    return with_edited_configs(*session, [&, &edited = *session] {
-      const auto hop = run_next_hop(edited, {options.yes}, *run_options);
+    return {with_edited_configs(*session, [&, &edited = *session] {
+      const auto hop = run_next_hop(edited, consent, *run_options);
       return hop.index() == 0 ? std::get<RunSummary>(hop).exit_code() : std::get<int>(hop);
-    });
+    })};
   }
-  auto hop =
-      run_next_hop(*session, {options.yes, options.rehearse, options.must_rehearse}, *run_options);
-  const auto running = session->plan.release.version;
+  auto hop = run_next_hop(*session, consent, *run_options);
+  if (const auto* exit_code = std::get_if<int>(&hop)) return {*exit_code};
+  UpgradeResult result{.planned_version = session->plan.release.version};
   session.reset();  // stops its polling
-  if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
-  const auto changed = findings::with_id(run::fold(std::get<RunSummary>(hop).events).findings,
-                                         actions::kReleaseChanged.id);
-  if (changed.empty() || !options.follows_new_release || !options.source.only.empty())
-    return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
-  // The other hosts will get that release, too. The upgrade takes the paused run over.
-  auto upgrade = options;
-  upgrade.source.playbook = "rolling";
-  upgrade.source.to = changed.front().subject;
-  auto of_upgrade = settings;
-  if (const auto command = std::ranges::find(of_upgrade.arguments, "restart");
-      command != of_upgrade.arguments.end())
-    *command = "upgrade";
-  of_upgrade.arguments.insert(of_upgrade.arguments.end(), {"--to", upgrade.source.to});
-  if (options.yes && !is_same_series(running, upgrade.source.to)) {
-    output::print_error("--yes has confirmed no other series. To go on with it: " +
-                        run::command_line({}, of_upgrade.arguments));
-    return follow_path(settings, std::get<RunSummary>(std::move(hop)), *run_options);
-  }
-  output::print_error("continuing as an upgrade to " + upgrade.source.to);
-  return upgrade_cluster(of_upgrade, upgrade);
+  auto& summary = std::get<RunSummary>(hop);
+  const auto changed =
+      findings::with_id(run::fold(summary.events).findings, actions::kReleaseChanged.id);
+  if (!changed.empty()) result.installed_version = changed.front().subject;
+  result.exit_code = follow_path(settings, std::move(summary), *run_options);
+  return result;
 }
 
 bool has_next_hop(const Settings& settings, const run::RunState& state) {

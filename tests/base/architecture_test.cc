@@ -186,6 +186,34 @@ TEST_SUITE("architecture") {
     }
   }
 
+  TEST_CASE("only the definitions of the operations ask which operation runs") {
+    for (const auto& file : sources(path_of(""))) {
+      const auto directory = file.parent_path().filename();
+      const auto text = text_of(file);
+      CAPTURE(file.string());
+      for (const std::string word : {"is_reload(", "is_repair(", "is_replacement("})
+        CHECK_MESSAGE(text.find(word) == std::string::npos, word);
+      if (directory == "playbook" || directory == "operations") continue;
+      for (const std::string word : {"OperationKind",
+                                     "steps.operation",
+                                     "== playbook::kReload)",
+                                     "== playbook::kRepair)",
+                                     "== playbook::kReplace)"})
+        CHECK_MESSAGE(text.find(word) == std::string::npos, word);
+    }
+  }
+
+  TEST_CASE("the analysis of a cluster does no I/O") {
+    for (const auto& file : sources(path_of("cluster"))) {
+      if (file.parent_path().filename() == "io") continue;
+      for (const auto& include : includes_of(file)) {
+        for (const auto* forbidden :
+             {"cluster/io/", "net/", "base/wait.h", "base/files.h", "base/process.h"})
+          CHECK_MESSAGE(!include.starts_with(forbidden), file.string() << " includes " << include);
+      }
+    }
+  }
+
   TEST_CASE("every source directory is listed") {
     for (const auto* top : {"src", "broker"}) {
       for (const auto& entry : fs::directory_iterator(fs::path(support::in_project()) / top)) {

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "cluster/client_library.h"
 #include "gates/auth_failures.h"
+#include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -186,7 +187,8 @@ base::Error rejected_logins_error(const Connections& rejected,
 }
 
 bool may_have_edited_config(const Context& context) {
-  if (context.steps != nullptr && playbook::is_reload(*context.steps)) return true;
+  if (context.steps != nullptr && playbook::operation_of(*context.steps).applies_config_edits)
+    return true;
   return context.found != nullptr && std::ranges::any_of(*context.found, [](const auto& finding) {
            return finding.id == "config-edited" || finding.id == "config-maybe-edited" ||
                   finding.id == "config-change";

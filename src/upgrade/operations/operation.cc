@@ -8,15 +8,35 @@
 
 namespace upgrade {
 
-const Operation& operation_for(const std::string& playbook) {
-  static const std::vector<Operation> table = {
-      rolling_change(), reload_operation(), repair_operation(), replace_operation()};
-  const auto row = std::ranges::find(table, playbook, &Operation::playbook);
-  return row == table.end() ? table.front() : *row;
+namespace {
+
+const Operation& implementation_of(playbook::OperationKind kind) {
+  switch (kind) {
+    case playbook::OperationKind::reload:
+      return reload_operation();
+    case playbook::OperationKind::repair:
+      return repair_operation();
+    case playbook::OperationKind::replace:
+      return replace_operation();
+    case playbook::OperationKind::rolling_change:
+      break;
+  }
+  return rolling_change();
+}
+
+}  // namespace
+
+const Operation& operation_for(const playbook::Steps& steps) {
+  return implementation_of(steps.operation);
 }
 
 const Operation& operation_for(const Review& review) {
-  return operation_for(playbook::operation_of(review.preview.steps).playbook);
+  return operation_for(review.preview.steps);
+}
+
+const Operation& operation_for(const std::string& playbook) {
+  const auto kind = playbook::parse_operation(playbook);
+  return kind ? implementation_of(*kind) : rolling_change();
 }
 
 std::string name_of_cluster(const plan::Plan& plan) {

@@ -26,17 +26,6 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-// A plan file may name the next version. A reload keeps the running one.
-void keep_running_version(Session& session) {
-  std::set<std::string> versions;
-  for (const auto& [name, node] : session.view().nodes) {
-    if (node.reachable && session.plan.is_member(name)) versions.insert(node.version);
-  }
-  auto& release = session.plan.release;
-  if (versions.size() == 1 && !versions.contains(release.version))
-    release = {.version = *versions.begin(), .mirror = release.mirror};
-}
-
 base::Result<void> check_backups(const Session& session) {
   Texts missing;
   for (const auto& name : session.source.backed_up) {
@@ -50,16 +39,6 @@ base::Result<void> check_backups(const Session& session) {
       base::ErrorCode::not_found,
       "cannot roll back: there is no backup from that run for " + base::first_few(missing, 3) +
           ".\nHosts keep the files of the last two reloads. Use `natsctl reload --edit`.");
-}
-
-base::Result<void> name_files(playbook::Playbook& playbook, const Session& session) {
-  TRY(check_backups(session));
-  auto files = session.source.files;
-  auto change = config::identify_change(session.plan, files);
-  if (!change) return std::move(change).error().in("--config");
-  files.change = *change;
-  playbook::add_file_source(playbook, files);
-  return {};
 }
 
 // Monitoring shows what the server runs with, whatever has happened to its files.
@@ -198,40 +177,6 @@ bool may_have_streams(const cluster::Snapshot& now) {
   });
 }
 
-void examine_configs(const Session& session, Review& review, plan::ClusterView& view) {
-  using plan::ConfigLoad;
-  std::vector<const plan::Node*> nodes;
-  for (const auto& node : session.plan.nodes)
-    nodes.push_back(&node);
-  const bool must_restart = session.plan.policy.accept.mentions(actions::kRestartRequired.id);
-  std::mutex mutex;
-  bool has_restarts = false;
-  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
-    const auto result = examine_server(session, node, review.now.find(node.name));
-    const auto& change = result.change;
-    const std::lock_guard guard(mutex);
-    auto& load = view.nodes.at(node.name).config_load;
-    if (result.is_known && change.replaced.empty() && change.edited.empty()) {
-      load = ConfigLoad::none;
-      return;
-    }
-    if (must_restart || !change.prediction.restart_reasons.empty()) load = ConfigLoad::restart;
-    has_restarts = has_restarts || load == ConfigLoad::restart;
-    view.reloads_together = view.reloads_together || result.may_change_route_login;
-    view.toggles_jetstream = view.toggles_jetstream || result.toggles_jetstream;
-    review.config_changes[node.name] = change;
-  });
-  view.reloads_together = view.reloads_together && !has_restarts;
-  view.toggles_jetstream = view.toggles_jetstream && !may_have_streams(review.now);
-  // An earlier run may have stopped halfway, with a meta group that has no quorum.
-  if (view.toggles_jetstream && review.config_changes.size() < nodes.size()) {
-    session.poller->ignore_jetstream(true);
-    review.now = session.poller->poll_now();
-  }
-  review.change_lines = collect(review, lines_of_change, true);
-  view.left_over.restarted.clear();  // what a server has loaded decides
-}
-
 Texts keys_of_change(const ConfigChange& change) {
   Texts keys;
   for (const auto& difference : change.differences)
@@ -252,79 +197,137 @@ bool is_rollback(const Review& review) {
   return !playbook::file_source_of(review.preview.steps).restores.empty();
 }
 
-std::optional<std::string> describe_loaded_configs(const Review& review) {
-  if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
-  if (is_rollback(review))
-    return "Nothing to do: every server already has the files from before that run.";
-  return "Nothing to do: every server has loaded these files.";
-}
+class Reload final : public Operation {
+ public:
+  OtherRun other_run() const override { return OtherRun::refuses; }
 
-std::string screen_of_reload(const Session& session, const Review& review) {
-  return output::overview_of_reload(
-      review.plan,
-      review.preview,
-      review.now,
-      {.changes = review.change_lines,
-       .edited = collect(review, [](const ConfigChange& change) { return change.edited; }),
-       .restart_reasons = collect(
-           review, [](const ConfigChange& change) { return change.prediction.restart_reasons; }),
-       .caveats =
-           collect(review, [](const ConfigChange& change) { return change.prediction.caveats; }),
-       .replaced = collect(review, [](const ConfigChange& change) { return change.replaced; }),
-       .kept_online = review.subjects_of(checks::kStreamCopied),
-       .predecessor = review.predecessor},
-      session.settings.terminal());
-}
+  // A plan file may name the next version. A reload keeps the running one.
+  void prepare_session(Session& session) const override {
+    std::set<std::string> versions;
+    for (const auto& [name, node] : session.view().nodes) {
+      if (node.reachable && session.plan.is_member(name)) versions.insert(node.version);
+    }
+    auto& release = session.plan.release;
+    if (versions.size() == 1 && !versions.contains(release.version))
+      release = {.version = *versions.begin(), .mirror = release.mirror};
+  }
 
-std::string question_of_reload(const Review& review) {
-  const bool restarts =
-      playbook::has_effect(review.preview.steps, playbook::Effect::restarts_server);
-  return fmt::format("{} {}{}",
-                     is_rollback(review) ? "Roll back" : "Reload",
-                     name_of_cluster(review.plan),
-                     restarts ? " with restarts" : "");
-}
+  base::Result<void> prepare_playbook(playbook::Playbook& playbook,
+                                      const Session& session) const override {
+    TRY(check_backups(session));
+    auto files = session.source.files;
+    auto change = config::identify_change(session.plan, files);
+    if (!change) return std::move(change).error().in("--config");
+    files.change = *change;
+    playbook::add_file_source(playbook, files);
+    return {};
+  }
 
-std::string result_of_reload(const Review& review) {
-  constexpr std::size_t kMaxNames = 4;
-  Texts parts;
-  if (const auto keys = collect(review, keys_of_change); !keys.empty())
-    parts.push_back((is_rollback(review) ? "the previous " : "the new ") +
-                    base::first_few(keys, kMaxNames));
-  if (const auto files = collect(review, other_files_of); !files.empty())
-    parts.push_back("the present " + base::first_few(files, kMaxNames));
-  return name_of_cluster(review.plan) + " has loaded " +
-         (parts.empty() ? "its config" : base::join(parts, " and "));
-}
+  int settle(Session& session,
+             const run::RunRecord& record,
+             bool yes,
+             const RunOptions& options) const override {
+    return complete_last_restart(session, record, yes, options);
+  }
 
-// A repeated rollback restores the same files.
-base::Result<PlanSource> restore_files(const run::RunState& run) {
-  const auto files = playbook::file_source_of(run.steps);
-  if (files.empty())
-    return base::Error(base::ErrorCode::invalid,
-                       "cannot roll back: without --config, natsctl has not kept the old "
-                       "files.\nRestore them, and reload again.");
-  const auto* backup = run.find_action("keep-config");
-  return PlanSource{.playbook = playbook::kReload,
-                    .files = {.restores = files.path.empty() ? files.restores : files.change},
-                    .backed_up = backup ? playbook::nodes_of_step(*backup) : Texts()};
-}
+  void examine(const Session& session, Review& review, plan::ClusterView& view) const override {
+    using plan::ConfigLoad;
+    std::vector<const plan::Node*> nodes;
+    for (const auto& node : session.plan.nodes)
+      nodes.push_back(&node);
+    const bool must_restart = session.plan.policy.accept.mentions(actions::kRestartRequired.id);
+    std::mutex mutex;
+    bool has_restarts = false;
+    platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+      const auto result = examine_server(session, node, review.now.find(node.name));
+      const auto& change = result.change;
+      const std::lock_guard guard(mutex);
+      auto& load = view.nodes.at(node.name).config_load;
+      if (result.is_known && change.replaced.empty() && change.edited.empty()) {
+        load = ConfigLoad::none;
+        return;
+      }
+      if (must_restart || !change.prediction.restart_reasons.empty()) load = ConfigLoad::restart;
+      has_restarts = has_restarts || load == ConfigLoad::restart;
+      view.reloads_together = view.reloads_together || result.may_change_route_login;
+      view.toggles_jetstream = view.toggles_jetstream || result.toggles_jetstream;
+      review.config_changes[node.name] = change;
+    });
+    view.reloads_together = view.reloads_together && !has_restarts;
+    view.toggles_jetstream = view.toggles_jetstream && !may_have_streams(review.now);
+    // An earlier run may have stopped halfway, with a meta group that has no quorum.
+    if (view.toggles_jetstream && review.config_changes.size() < nodes.size()) {
+      session.poller->ignore_jetstream(true);
+      review.now = session.poller->poll_now();
+    }
+    review.change_lines = collect(review, lines_of_change, true);
+    view.left_over.restarted.clear();  // what a server has loaded decides
+  }
+
+  std::optional<std::string> describe_idle(const Review& review) const override {
+    if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
+    if (is_rollback(review))
+      return "Nothing to do: every server already has the files from before that run.";
+    return "Nothing to do: every server has loaded these files.";
+  }
+
+  std::string screen(const Session& session, const Review& review) const override {
+    return output::overview_of_reload(
+        review.plan,
+        review.preview,
+        review.now,
+        {.changes = review.change_lines,
+         .edited = collect(review, [](const ConfigChange& change) { return change.edited; }),
+         .restart_reasons = collect(
+             review, [](const ConfigChange& change) { return change.prediction.restart_reasons; }),
+         .caveats =
+             collect(review, [](const ConfigChange& change) { return change.prediction.caveats; }),
+         .replaced = collect(review, [](const ConfigChange& change) { return change.replaced; }),
+         .kept_online = review.subjects_of(checks::kStreamCopied),
+         .predecessor = review.predecessor},
+        session.settings.terminal());
+  }
+
+  std::string question(const Review& review) const override {
+    const bool restarts =
+        playbook::has_effect(review.preview.steps, playbook::Effect::restarts_server);
+    return fmt::format("{} {}{}",
+                       is_rollback(review) ? "Roll back" : "Reload",
+                       name_of_cluster(review.plan),
+                       restarts ? " with restarts" : "");
+  }
+
+  std::string result(const Review& review) const override {
+    constexpr std::size_t kMaxNames = 4;
+    Texts parts;
+    if (const auto keys = collect(review, keys_of_change); !keys.empty())
+      parts.push_back((is_rollback(review) ? "the previous " : "the new ") +
+                      base::first_few(keys, kMaxNames));
+    if (const auto files = collect(review, other_files_of); !files.empty())
+      parts.push_back("the present " + base::first_few(files, kMaxNames));
+    return name_of_cluster(review.plan) + " has loaded " +
+           (parts.empty() ? "its config" : base::join(parts, " and "));
+  }
+
+  // A repeated rollback restores the same files.
+  base::Result<PlanSource> undo(const run::RunState& run) const override {
+    const auto files = playbook::file_source_of(run.steps);
+    if (files.empty())
+      return base::Error(base::ErrorCode::invalid,
+                         "cannot roll back: without --config, natsctl has not kept the old "
+                         "files.\nRestore them, and reload again.");
+    const auto* backup = run.find_action("keep-config");
+    return PlanSource{.playbook = playbook::kReload,
+                      .files = {.restores = files.path.empty() ? files.restores : files.change},
+                      .backed_up = backup ? playbook::nodes_of_step(*backup) : Texts()};
+  }
+};
 
 }  // namespace
 
-Operation reload_operation() {
-  return {.playbook = playbook::kReload,
-          .other_run = Operation::OtherRun::refuses,
-          .prepare_session = keep_running_version,
-          .prepare_playbook = name_files,
-          .settle = complete_last_restart,
-          .examine = examine_configs,
-          .describe_idle = describe_loaded_configs,
-
-          .undo = restore_files,
-          .screen = screen_of_reload,
-          .question = question_of_reload,
-          .result = result_of_reload};
+const Operation& reload_operation() {
+  static const Reload operation;
+  return operation;
 }
 
 }  // namespace upgrade

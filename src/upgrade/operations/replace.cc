@@ -42,98 +42,99 @@ base::Result<void> exclude_server(plan::Plan& plan, const std::string& name) {
   return {};
 }
 
-base::Result<void> exclude_leaving_servers(plan::Plan& plan, const PlanSource& source) {
-  const auto& names = source.replacement;
-  if (base::contains(names.all(), names.successor))
-    return misuse("--with: the successor needs a name of its own");
-  if (!names.ahead.empty() &&
-      !platform::traits_of(plan.nodes.front().executor).starts_from_template)
-    return misuse("only Pods can leave together; replace one server after the other");
-  for (const auto& name : names.all())
-    TRY(exclude_server(plan, name));
-  return {};
-}
+class Replace final : public Operation {
+ public:
+  OtherRun other_run() const override { return OtherRun::refuses; }
 
-void control_excluded_nodes(Session& session) {
-  for (const auto& node : session.plan.excluded_nodes)
-    session.executors[node.name] = platform::make_executor(node);
-}
+  std::vector<std::string> departing(const PlanSource& source) const override {
+    return source.replacement.all();
+  }
 
-base::Result<void> name_servers(playbook::Playbook& playbook, const Session& session) {
-  const auto& source = session.source;
-  if (!source.replacement)
-    return misuse("the playbook replace is that of `natsctl replace SERVER`");
-  playbook::add_arguments(playbook, source.replacement);
-  return {};
-}
+  base::Result<void> prepare_plan(plan::Plan& plan, const PlanSource& source) const override {
+    const auto& names = source.replacement;
+    if (base::contains(names.all(), names.successor))
+      return misuse("--with: the successor needs a name of its own");
+    if (!names.ahead.empty() &&
+        !platform::traits_of(plan.nodes.front().executor).starts_from_template)
+      return misuse("only Pods can leave together; replace one server after the other");
+    for (const auto& name : names.all())
+      TRY(exclude_server(plan, name));
+    return {};
+  }
 
-// Elections follow the requests of an unfinished replacement. Afterwards the checks say what is wrong.
-int wait_for_last_moves(Session& session, const run::RunRecord&, bool, const RunOptions&) {
-  playbook::Step step;
-  step.args[playbook::kLeaving] = session.source.replacement.leaving;
-  const auto is_settled = [&] {
-    const auto now = session.poller->poll_now();
-    return gates::all_met(
-        gates::evaluate({"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"},
-                        {session.plan, step, now, {}, session.clock->now()}));
-  };
-  if (is_settled()) return run::kSuccess;
-  output::print_error("waiting until the streams that are being moved have leaders");
-  static_cast<void>(base::wait_until({.timeout = std::chrono::minutes(1)}, is_settled));
-  return run::kSuccess;
-}
+  void prepare_session(Session& session) const override {
+    for (const auto& node : session.plan.excluded_nodes)
+      session.executors[node.name] = platform::make_executor(node);
+  }
 
-base::Result<void> verify_leaving_server(const Session& session, const Review& review) {
-  auto names = session.source.replacement.all();
-  std::erase_if(names, [&](const std::string& name) {
-    const auto is_it = [&](const auto& peer) { return peer.is_named(name); };
-    return review.plan.find(name) != nullptr ||
-           std::ranges::any_of(cluster::peers_outside_of(review.now), is_it);
-  });
-  if (review.predecessor || names.empty()) return {};
-  std::vector<std::string> members;
-  for (const auto& node : review.plan.nodes)
-    members.push_back(node.name);
-  return misuse(fmt::format(
-      "the cluster has no server {}; it has {}", names.front(), base::join(members, ", ")));
-}
+  base::Result<void> prepare_playbook(playbook::Playbook& playbook,
+                                      const Session& session) const override {
+    const auto& source = session.source;
+    if (!source.replacement)
+      return misuse("the playbook replace is that of `natsctl replace SERVER`");
+    playbook::add_arguments(playbook, source.replacement);
+    return {};
+  }
 
-std::string screen_of_replacement(const Session& session, const Review& review) {
-  return output::overview_of_replacement(
-      review.plan,
-      review.preview,
-      review.now,
-      {review.subjects_of(checks::kStreamCopied), review.predecessor},
-      session.settings.terminal());
-}
+  // Elections follow the requests of an unfinished replacement. Afterwards the checks say what is wrong.
+  int settle(Session& session, const run::RunRecord&, bool, const RunOptions&) const override {
+    playbook::Step step;
+    step.args[playbook::kLeaving] = session.source.replacement.leaving;
+    const auto is_settled = [&] {
+      const auto now = session.poller->poll_now();
+      return gates::all_met(
+          gates::evaluate({"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"},
+                          {session.plan, step, now, {}, session.clock->now()}));
+    };
+    if (is_settled()) return run::kSuccess;
+    output::print_error("waiting until the streams that are being moved have leaders");
+    static_cast<void>(base::wait_until({.timeout = std::chrono::minutes(1)}, is_settled));
+    return run::kSuccess;
+  }
 
-std::string question_of_replacement(const Review& review) {
-  const auto servers = playbook::replacement_of(review.preview.steps);
-  return servers.successor.empty()
-             ? "Remove " + servers.names() + " from " + name_of_cluster(review.plan)
-             : "Replace " + servers.names() + " with " + servers.successor;
-}
+  base::Result<void> verify_names(const Session& session, const Review& review) const override {
+    auto names = session.source.replacement.all();
+    std::erase_if(names, [&](const std::string& name) {
+      const auto is_it = [&](const auto& peer) { return peer.is_named(name); };
+      return review.plan.find(name) != nullptr ||
+             std::ranges::any_of(cluster::peers_outside_of(review.now), is_it);
+    });
+    if (review.predecessor || names.empty()) return {};
+    std::vector<std::string> members;
+    for (const auto& node : review.plan.nodes)
+      members.push_back(node.name);
+    return misuse(fmt::format(
+        "the cluster has no server {}; it has {}", names.front(), base::join(members, ", ")));
+  }
 
-std::string result_of_replacement(const Review& review) {
-  const auto servers = playbook::replacement_of(review.preview.steps);
-  if (!servers.successor.empty()) return servers.names() + " is replaced by " + servers.successor;
-  return servers.names() + (servers.ahead.empty() ? " has" : " have") + " left the cluster";
-}
+  std::string screen(const Session& session, const Review& review) const override {
+    return output::overview_of_replacement(
+        review.plan,
+        review.preview,
+        review.now,
+        {review.subjects_of(checks::kStreamCopied), review.predecessor},
+        session.settings.terminal());
+  }
+
+  std::string question(const Review& review) const override {
+    const auto servers = playbook::replacement_of(review.preview.steps);
+    return servers.successor.empty()
+               ? "Remove " + servers.names() + " from " + name_of_cluster(review.plan)
+               : "Replace " + servers.names() + " with " + servers.successor;
+  }
+
+  std::string result(const Review& review) const override {
+    const auto servers = playbook::replacement_of(review.preview.steps);
+    if (!servers.successor.empty()) return servers.names() + " is replaced by " + servers.successor;
+    return servers.names() + (servers.ahead.empty() ? " has" : " have") + " left the cluster";
+  }
+};
 
 }  // namespace
 
-Operation replace_operation() {
-  return {.playbook = playbook::kReplace,
-          .other_run = Operation::OtherRun::refuses,
-          .departing = [](const PlanSource& source) { return source.replacement.all(); },
-          .prepare_plan = exclude_leaving_servers,
-          .prepare_session = control_excluded_nodes,
-          .prepare_playbook = name_servers,
-          .settle = wait_for_last_moves,
-          .verify_names = verify_leaving_server,
-          .screen = screen_of_replacement,
-          .question = question_of_replacement,
-          .result = result_of_replacement};
+const Operation& replace_operation() {
+  static const Replace operation;
+  return operation;
 }
 
 }  // namespace upgrade

@@ -19,21 +19,6 @@ namespace upgrade {
 
 namespace {
 
-base::Result<void> add_maintenance_steps(playbook::Playbook& playbook, const Session& session) {
-  if (playbook::add_maintenance(playbook, session.source.maintenance)) return {};
-  return base::Error(
-      base::ErrorCode::invalid,
-      "--run, --run-local and --reboot need a playbook that restarts every server, and " +
-          playbook.name + " does not");
-}
-
-base::Result<void> verify_has_template(const Session& session, const Review& review) {
-  if (!session.source.only_outdated ||
-      platform::traits_of(review.plan.nodes.front().executor).starts_from_template)
-    return {};
-  return base::Error(base::ErrorCode::invalid, "--outdated is for the Pods of a StatefulSet");
-}
-
 // Returns the distinct changes on the hosts of the nodes that get another release.
 std::vector<std::string> host_changes(const Session& session, const Review& review) {
   std::vector<const plan::Node*> nodes;
@@ -46,61 +31,89 @@ std::vector<std::string> host_changes(const Session& session, const Review& revi
   });
 }
 
-std::string screen_of_change(const Session& session, const Review& review) {
-  const auto& settings = session.settings;
-  auto on_hosts = host_changes(session, review);
-  for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
-    on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));
-  // Unlike the preview, the checks know to which accounts the run will have access.
-  const output::Outlook outlook{.releases = versions_of(review.path),
-                                .omitted_hops = review.path.omissions,
-                                .pauses = review.path.pauses,
-                                .kept_online = review.subjects_of(checks::kStreamCopied),
-                                .host_changes = on_hosts,
-                                .predecessor = review.predecessor};
-  return (settings.verbose ? playbook::to_text(review.plan, review.preview) + "\n" : "") +
-         output::overview_of_run(
-             review.plan, review.preview, review.now, outlook, settings.terminal());
-}
+class RollingChange final : public Operation {
+ public:
+  OtherRun other_run() const override { return OtherRun::takes_over; }
 
-std::string question_of_change(const Review& review) {
-  const auto& plan = review.plan;
-  const auto cluster = name_of_cluster(plan);
-  if (playbook::release_change_of(review.preview.steps) == playbook::ReleaseChange::none) {
-    return review.playbook == "restart"
-               ? "Restart " + (plan.only.empty() ? cluster : base::join(plan.only, ", "))
-               : fmt::format("Run the playbook {} on {}", review.playbook, cluster);
+  base::Result<void> prepare_playbook(playbook::Playbook& playbook,
+                                      const Session& session) const override {
+    if (playbook::add_maintenance(playbook, session.source.maintenance)) return {};
+    return base::Error(
+        base::ErrorCode::invalid,
+        "--run, --run-local and --reboot need a playbook that restarts every server, and " +
+            playbook.name + " does not");
   }
-  return fmt::format("{} {} to {}",
-                     output::is_downgrade(plan, review.now) ? "Downgrade" : "Upgrade",
-                     cluster,
-                     review.path.releases.back().version);
-}
 
-std::string result_of_change(const Review& review) {
-  const auto& plan = review.plan;
-  const auto cluster = name_of_cluster(plan);
-  const bool are_several = cluster.find(", ") != std::string::npos;
-  auto text = fmt::format("{} {} {}", cluster, are_several ? "run" : "runs", plan.release.version);
-  if (const auto other = output::other_releases(plan, review.now); !other.empty())
-    text += " (was " + other + ")";
-  if (const auto& path = review.path.releases; path.size() > 1)
-    text += " on its way to " + path.back().version;
-  if (plan.excluded_servers.empty()) return text;
-  return fmt::format("{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
-}
+  int heal(Session& session, const playbook::Playbook& playbook, bool yes) const override {
+    return replace_broken_pods(session, playbook, yes);
+  }
+
+  int settle(Session& session,
+             const run::RunRecord& record,
+             bool yes,
+             const RunOptions& options) const override {
+    return complete_last_restart(session, record, yes, options);
+  }
+
+  base::Result<void> verify_names(const Session& session, const Review& review) const override {
+    if (!session.source.only_outdated ||
+        platform::traits_of(review.plan.nodes.front().executor).starts_from_template)
+      return {};
+    return base::Error(base::ErrorCode::invalid, "--outdated is for the Pods of a StatefulSet");
+  }
+
+  std::string screen(const Session& session, const Review& review) const override {
+    const auto& settings = session.settings;
+    auto on_hosts = host_changes(session, review);
+    for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
+      on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));
+    // Unlike the preview, the checks know to which accounts the run will have access.
+    const output::Outlook outlook{.releases = versions_of(review.path),
+                                  .omitted_hops = review.path.omissions,
+                                  .pauses = review.path.pauses,
+                                  .kept_online = review.subjects_of(checks::kStreamCopied),
+                                  .host_changes = on_hosts,
+                                  .predecessor = review.predecessor};
+    return (settings.verbose ? playbook::to_text(review.plan, review.preview) + "\n" : "") +
+           output::overview_of_run(
+               review.plan, review.preview, review.now, outlook, settings.terminal());
+  }
+
+  std::string question(const Review& review) const override {
+    const auto& plan = review.plan;
+    const auto cluster = name_of_cluster(plan);
+    if (playbook::release_change_of(review.preview.steps) == playbook::ReleaseChange::none) {
+      return review.playbook == "restart"
+                 ? "Restart " + (plan.only.empty() ? cluster : base::join(plan.only, ", "))
+                 : fmt::format("Run the playbook {} on {}", review.playbook, cluster);
+    }
+    return fmt::format("{} {} to {}",
+                       output::is_downgrade(plan, review.now) ? "Downgrade" : "Upgrade",
+                       cluster,
+                       review.path.releases.back().version);
+  }
+
+  std::string result(const Review& review) const override {
+    const auto& plan = review.plan;
+    const auto cluster = name_of_cluster(plan);
+    const bool are_several = cluster.find(", ") != std::string::npos;
+    auto text =
+        fmt::format("{} {} {}", cluster, are_several ? "run" : "runs", plan.release.version);
+    if (const auto other = output::other_releases(plan, review.now); !other.empty())
+      text += " (was " + other + ")";
+    if (const auto& path = review.path.releases; path.size() > 1)
+      text += " on its way to " + path.back().version;
+    if (plan.excluded_servers.empty()) return text;
+    return fmt::format(
+        "{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));
+  }
+};
 
 }  // namespace
 
-Operation rolling_change() {
-  return {.playbook = {},
-          .prepare_playbook = add_maintenance_steps,
-          .heal = replace_broken_pods,
-          .settle = complete_last_restart,
-          .verify_names = verify_has_template,
-          .screen = screen_of_change,
-          .question = question_of_change,
-          .result = result_of_change};
+const Operation& rolling_change() {
+  static const RollingChange operation;
+  return operation;
 }
 
 }  // namespace upgrade
