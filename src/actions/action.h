@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/wait.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "findings/finding.h"
 #include "gates/condition.h"
 #include "plan/plan.h"

@@ -2,9 +2,9 @@
 #include "actions/action_factories.h"
 #include "actions/common/for_each_group.h"
 #include "base/first_few.h"
-#include "cluster/leaders.h"
-#include "cluster/missing_subscriptions.h"
-#include "cluster/stream_access.h"
+#include "cluster/io/leaders.h"
+#include "cluster/io/missing_subscriptions.h"
+#include "cluster/io/stream_access.h"
 
 #include <algorithm>
 #include <mutex>

@@ -4,6 +4,7 @@
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
 #include "cluster/damage.h"
+#include "cluster/io/compare_streams.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 

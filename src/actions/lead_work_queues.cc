@@ -2,7 +2,7 @@
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
-#include "cluster/leaders.h"
+#include "cluster/io/leaders.h"
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "rules/changes.h"

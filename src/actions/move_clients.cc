@@ -4,8 +4,8 @@
 #include "actions/common/help.h"
 #include "actions/common/lame_duck_mode.h"
 #include "actions/common/server.h"
+#include "cluster/io/stream_access.h"
 #include "cluster/reader_watch.h"
-#include "cluster/stream_access.h"
 
 #include <algorithm>
 #include <map>

@@ -6,6 +6,7 @@
 #include "actions/common/scaling.h"
 #include "base/text.h"
 #include "cluster/gone_peers.h"
+#include "cluster/io/orphaned_streams.h"
 #include "playbook/repair.h"
 
 #include <algorithm>

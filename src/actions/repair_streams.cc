@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cluster/damage.h"
+#include "cluster/io/compare_streams.h"
 #include "cluster/restart_risks.h"
 #include "findings/acceptances.h"
 #include "playbook/repair.h"

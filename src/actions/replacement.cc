@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cluster/dependence.h"
 #include "cluster/gone_peers.h"
+#include "cluster/io/orphaned_streams.h"
 #include "cluster/judge.h"
 #include "platform/machine.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/cluster_checks.h"
-#include "cluster/missing_subscriptions.h"
+#include "cluster/io/missing_subscriptions.h"
 #include "findings/not_checked.h"
 
 namespace checks {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
-#include "cluster/leaders.h"
+#include "cluster/io/leaders.h"
 
 #include <fmt/core.h>
 

@@ -2,7 +2,7 @@
 #include "checks/cluster_checks.h"
 #include "checks/failed_logins.h"
 #include "cluster/client_library.h"
-#include "cluster/system_account.h"
+#include "cluster/io/system_account.h"
 #include "net/nats_connection.h"
 #include "platform/for_each_node_parallel.h"
 #include "probe/traffic_probe.h"

@@ -3,7 +3,7 @@
 #include "base/wait.h"
 #include "checks/cluster_checks.h"
 #include "checks/outdated_servers.h"
-#include "cluster/unlisted_servers.h"
+#include "cluster/io/unlisted_servers.h"
 
 #include <algorithm>
 #include <set>

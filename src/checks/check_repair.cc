@@ -5,6 +5,8 @@
 #include "checks/stream_plan.h"
 #include "cluster/damage.h"
 #include "cluster/gone_peers.h"
+#include "cluster/io/compare_streams.h"
+#include "cluster/io/orphaned_streams.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "platform/platform.h"

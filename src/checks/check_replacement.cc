@@ -12,6 +12,8 @@
 #include "cluster/damage.h"
 #include "cluster/dependence.h"
 #include "cluster/gone_peers.h"
+#include "cluster/io/compare_streams.h"
+#include "cluster/io/orphaned_streams.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "config/access.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/stream_plan.h"
 
-#include "cluster/leaders.h"
+#include "cluster/io/leaders.h"
 #include "cluster/replication.h"
 #include "config/temp_node_config.h"
 #include "playbook/maintenance.h"

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "checks/check.h"
+#include "cluster/io/stream_access.h"
 #include "cluster/raft_groups.h"
-#include "cluster/stream_access.h"
 #include "plan/cluster_view.h"
 
 #include <map>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "findings/finding.h"
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "plan/plan.h"
 #include "playbook/step.h"
 

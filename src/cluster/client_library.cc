@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/client_library.h"
 
-#include "cluster/system_account.h"
-
 #include <algorithm>
 #include <array>
 

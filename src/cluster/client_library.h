@@ -15,6 +15,8 @@ inline constexpr std::string_view kProbeName = "natsctl probe";
 inline constexpr const char* kPlainProbeName = "natsctl probe, plain";
 // Name of the connections that try a login, and of those to the JetStream API.
 inline constexpr const char* kRequestClientName = "natsctl requests";
+// Name of the connection to the system account.
+inline constexpr const char* kSystemClientName = "natsctl system";
 
 // Returns whether the client's library is known to connect to servers discovered by gossip, unless
 // the application disables it. MQTT has no gossip.

@@ -2,7 +2,6 @@
 #include "cluster/damage.h"
 
 #include "base/text.h"
-#include "base/wait.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>
@@ -34,40 +33,6 @@ const findings::Kind kDropsMessages(
          "repair-drops-messages:APP/ORDERS/130. The repair reads all replicas first, and stops if "
          "it finds more."});
 
-bool has_two_samples(const Snapshot& now) {
-  return std::ranges::all_of(now.nodes, [](const auto& node) {
-    return !node.second.jetstream || node.second.jetstream_before;
-  });
-}
-
-// Returns whether a replica lacks messages in both.
-bool has_lasted(const Damage& earlier, const Damage& later) {
-  return std::ranges::any_of(earlier.lacking,
-                             [&](const auto& one) { return later.lacking.contains(one.first); });
-}
-
-// Keeps the streams that are not decided as equal, with their later answer.
-void merge_later(Comparison& comparison, const Comparison& later) {
-  Comparison merged;
-  const auto keep = [&](const std::string& key, const Damage* earlier) {
-    const auto damage = later.damages.find(key);
-    if (earlier && earlier->is_shifted) {
-      merged.damages[key] = *earlier;
-    } else if (earlier && damage != later.damages.end() && has_lasted(*earlier, damage->second)) {
-      merged.damages[key] = damage->second;
-    } else if (const auto unknown = later.unknown.find(key); unknown != later.unknown.end()) {
-      merged.unknown.insert(*unknown);
-    } else if (damage != later.damages.end()) {
-      merged.unknown[key] = {.damage = damage->second};
-    }
-  };
-  for (const auto& [key, damage] : comparison.damages)
-    keep(key, &damage);
-  for (const auto& [key, judgment] : comparison.unknown)
-    keep(key, judgment.damage ? &*judgment.damage : nullptr);
-  comparison = std::move(merged);
-}
-
 }  // namespace
 
 Comparison compare_streams(const Snapshot& now, const RunKnowledge& run) {
@@ -81,48 +46,6 @@ Comparison compare_streams(const Snapshot& now, const RunKnowledge& run) {
       comparison.unknown[key] = std::move(judgment);
     }
   }
-  return comparison;
-}
-
-Comparison compare_streams(Poller& poller,
-                           const RunKnowledge& run,
-                           base::nanoseconds patience,
-                           const std::function<bool(const std::string&)>& is_meant) {
-  // A busy server may be slow to apply its log.
-  constexpr base::nanoseconds kPatienceWithStopped = std::chrono::seconds(5);
-  constexpr base::nanoseconds kPatienceWithUnknown = base::milliseconds(900);
-  const auto poll = [&] {
-    poller.renew_jetstream();
-    return poller.poll_now();
-  };
-  const auto latest = poller.latest();
-  auto comparison = compare_streams(has_two_samples(latest) ? latest : poll(), run);
-  const auto is_not_meant = [&](const auto& one) { return is_meant && !is_meant(one.first); };
-  std::erase_if(comparison.damages, is_not_meant);
-  std::erase_if(comparison.unknown, is_not_meant);
-  const auto started = base::real_clock().now();
-  std::map<std::string, base::Time> damaged_since;
-  const auto is_decided = [&] {
-    const auto time = base::real_clock().now();
-    std::erase_if(damaged_since,
-                  [&](const auto& one) { return !comparison.damages.contains(one.first); });
-    bool waits = !comparison.unknown.empty() && time - started < kPatienceWithUnknown;
-    for (const auto& [key, damage] : comparison.damages) {
-      const auto needed =
-          damage.truncated.empty() ? patience : std::max(patience, kPatienceWithStopped);
-      waits |= time - damaged_since.try_emplace(key, time).first->second < needed;
-    }
-    return !waits;
-  };
-  bool is_first = true;
-  const auto polls_until_decided = [&] {
-    if (!std::exchange(is_first, false)) merge_later(comparison, compare_streams(poll(), run));
-    return is_decided();
-  };
-  // If the wait is canceled or over, the last poll counts.
-  static_cast<void>(base::wait_until({.timeout = 2 * std::max(patience, kPatienceWithStopped),
-                                      .interval = base::milliseconds(300)},
-                                     polls_until_decided));
   return comparison;
 }
 

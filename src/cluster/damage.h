@@ -2,14 +2,13 @@
 #pragma once
 
 #include "cluster/judge.h"
-#include "cluster/poller.h"
 #include "findings/finding.h"
 
 #include <functional>
 #include <map>
 #include <string>
 
-// Asks the judge (judge.h) until its answer is one that lasts.
+// Applies the judge (judge.h) to all streams, and reports the damage.
 namespace cluster {
 
 // What is not known to be equal, by the key of the stream in RaftGroups.
@@ -20,14 +19,6 @@ struct Comparison {
 
 // Judges the streams of one snapshot. Pure.
 Comparison compare_streams(const Snapshot& now, const RunKnowledge& run = {});
-
-// Polls until each stream is decided, and so returns at once for most healthy clusters. A stream is equal
-// if one poll shows that. It is damaged if every poll shows that for `patience`, and for five seconds if
-// a replica has only stopped. `is_meant` selects streams by their key; empty: all.
-Comparison compare_streams(Poller& poller,
-                           const RunKnowledge& run = {},
-                           base::nanoseconds patience = base::milliseconds(1500),
-                           const std::function<bool(const std::string&)>& is_meant = {});
 
 // Returns a node whose replica lacks nothing, if there is one. Prefers the leader.
 std::string likely_good(const RaftGroupView& stream, const Damage& damage);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/poller.h"
+#include "cluster/raft_groups.h"
 #include "plan/plan.h"
 
 #include <string>
 #include <vector>
 
-// The peers of a JetStream meta group that do not run, and the streams that are gone with them.
+// The peers of a JetStream meta group that do not run.
 namespace cluster {
 
 struct MetaPeer {
@@ -33,17 +33,5 @@ bool has_left_meta_group(const Snapshot& now, const std::string& name);
 
 // Returns whether a server of the snapshot leads the meta group of the domain. Pure.
 bool has_meta_leader(const Snapshot& now, const std::string& domain);
-
-struct OrphanedStreams {
-  std::vector<std::string> names;
-  bool is_complete = false;  // natsctl could ask in every account
-};
-
-// Returns the streams that the meta group knows and no server of `now` has. Monitoring does not show
-// them, so this asks the JetStream API of the accounts to which natsctl has access.
-OrphanedStreams find_orphaned_streams(const plan::Plan& plan,
-                                      const Poller& poller,
-                                      const Snapshot& now,
-                                      const std::string& domain);
 
 }  // namespace cluster

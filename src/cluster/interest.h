@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "cluster/monitoring_client.h"
+#include "nats/monitoring.h"
 #include "nats/server_info.h"
 
 #include <cstdint>
@@ -53,9 +53,6 @@ struct Interest {
 };
 
 inline constexpr std::int64_t kMaxSubscriptions = 100'000;
-
-// Queries the interest of one server.
-base::Result<Interest> fetch_interest(MonitoringClient& server);
 
 // Subscription of `subscriber` at server `at` that server `unknown_to` does not know, although it
 // has the account.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/leader_moves.h"
 
-#include "cluster/leaders.h"
+#include "rules/changes.h"
 
 #include <algorithm>
 #include <cmath>
@@ -89,6 +89,10 @@ LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupVie
     moves[group->key()] = supports_placement(now, from) ? to : "";
   }
   return moves;
+}
+
+bool supports_placement(const Snapshot& snapshot, const std::string& node) {
+  return rules::kPreferredLeader.is_in(snapshot.find(node)->varz->version);
 }
 
 }  // namespace cluster

@@ -40,4 +40,8 @@ std::map<std::string, int> count_leaders(const std::vector<const RaftGroupView*>
 // that further rounds may be needed.
 LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupView*> groups);
 
+// Returns whether a step-down request to the node may name the new leader. Servers before 2.11
+// choose it themselves.
+bool supports_placement(const Snapshot& snapshot, const std::string& node);
+
 }  // namespace cluster

@@ -3,7 +3,6 @@
 
 #include "base/result.h"
 #include "cluster/sample.h"
-#include "net/nats_connection.h"
 #include "plan/plan.h"
 
 #include <string>
@@ -38,9 +37,5 @@ bool gives_access(const Sample& sample);
 
 // Returns the file on the node's host with its certificate, that of its authority, and its key.
 plan::fs::path access_certificate_file(const plan::TempNode& temp);
-
-// Reads the password of these users and the authority from the node's files, the only place where
-// they are stored. ErrorCode::not_found if its config has no user.
-base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp);
 
 }  // namespace cluster

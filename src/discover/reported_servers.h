@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/unlisted_servers.h"
+#include "cluster/io/unlisted_servers.h"
 #include "discover/discover.h"
 
 #include <vector>

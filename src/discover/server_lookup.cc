@@ -3,9 +3,9 @@
 
 #include "base/contains.h"
 #include "base/wait.h"
-#include "cluster/http_monitoring_client.h"
-#include "cluster/system_monitoring_client.h"
-#include "cluster/take_sample.h"
+#include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/system_monitoring_client.h"
+#include "cluster/io/take_sample.h"
 #include "cluster/temp_node_access.h"
 #include "config/read_config.h"
 #include "config/server_args.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "cluster/system_account.h"
+#include "cluster/io/system_account.h"
 #include "discover/discover.h"
 
 #include <string>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/url_discovery.h"
 
-#include "cluster/system_account.h"
+#include "cluster/io/system_account.h"
 #include "discover/membership.h"
 #include "discover/server_lookup.h"
 #include "nats/protocol.h"

@@ -4,7 +4,7 @@
 #include "base/build_info.h"
 #include "base/files.h"
 #include "base/text.h"
-#include "cluster/take_sample.h"
+#include "cluster/io/take_sample.h"
 #include "config/config_editor.h"
 #include "config/read_config.h"
 #include "nats/config_parser.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/json.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "cluster/sample.h"
 #include "config/read_config.h"
 #include "config/server_config.h"

@@ -3,7 +3,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 
 #include <cstdint>
 #include <map>

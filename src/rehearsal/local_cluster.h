@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "platform/executor.h"
 #include "upgrade/settings.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "clients/inbox_history.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "cluster/reader_watch.h"
 #include "plan/plan.h"
 #include "run/event.h"

@@ -13,6 +13,7 @@
 #include "checks/late_incompatibility.h"
 #include "cluster/damage.h"
 #include "cluster/data_loss.h"
+#include "cluster/io/compare_streams.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cluster/damage.h"
 #include "cluster/gone_peers.h"
+#include "cluster/io/compare_streams.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
 #include "output/cluster_table.h"

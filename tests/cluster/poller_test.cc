@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 
 #include "cluster/sample_history.h"
 #include "cluster/snapshot_summary.h"

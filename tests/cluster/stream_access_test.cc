@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/stream_access.h"
+#include "cluster/io/stream_access.h"
 
 #include "tests/support/eventually.h"
 #include "tests/support/server_process.h"

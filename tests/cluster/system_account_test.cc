@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/system_account.h"
+#include "cluster/io/system_account.h"
 
 #include "net/nats_connection.h"
 #include "tests/support/eventually.h"

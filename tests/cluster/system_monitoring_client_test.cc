@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/poller.h"
+#include "cluster/client_library.h"
+#include "cluster/io/poller.h"
 #include "cluster/snapshot_summary.h"
 #include "net/nats_connection.h"
 #include "tests/support/eventually.h"

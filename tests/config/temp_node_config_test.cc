@@ -2,8 +2,8 @@
 #include "config/temp_node_config.h"
 
 #include "base/wait.h"
-#include "cluster/poller.h"
-#include "cluster/system_account.h"
+#include "cluster/io/poller.h"
+#include "cluster/io/system_account.h"
 #include "config/access.h"
 #include "nats/config_parser.h"
 #include "net/port_check.h"

@@ -2,9 +2,9 @@
 #include "tests/containers/container_cluster.h"
 
 #include "base/files.h"
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/take_sample.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/take_sample.h"
 #include "tests/support/eventually.h"
 
 #include <algorithm>

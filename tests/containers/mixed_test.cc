@@ -3,9 +3,9 @@
 // One plan upgrades a cluster with different executors, under traffic.
 #include "base/files.h"
 #include "base/process.h"
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/take_sample.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/take_sample.h"
 #include "tests/containers/engine_lab.h"
 #include "tests/containers/natsctl.h"
 #include "tests/lab/lab.h"

@@ -3,9 +3,9 @@
 // One container on each of three hosts, each with a Docker of its own and the same published ports.
 #include "base/process.h"
 #include "base/text.h"
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/take_sample.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/take_sample.h"
 #include "net/nats_connection.h"
 #include "tests/containers/engine_lab.h"
 #include "tests/containers/natsctl.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // End-to-end upgrades of three containers without Compose, under traffic.
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
 #include "net/nats_connection.h"
 #include "probe/probe_connection.h"
 #include "tests/containers/container_cluster.h"

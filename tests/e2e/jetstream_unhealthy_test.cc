@@ -2,7 +2,7 @@
 
 // States in which /healthz of real servers returns ok but an upgrade must not continue. Reproduces
 // each state and checks the conditions that detect it.
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "cluster/client_library.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "net/nats_connection.h"
 #include "tests/e2e/testbed.h"
 #include "tests/support/ended_with.h"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/files.h"
 #include "base/text.h"
-#include "cluster/http_monitoring_client.h"
 #include "cluster/interest.h"
+#include "cluster/io/fetch_interest.h"
+#include "cluster/io/http_monitoring_client.h"
 #include "nats/config_parser.h"
 #include "nats/url.h"
 #include "net/nats_connection.h"

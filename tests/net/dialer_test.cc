@@ -2,7 +2,7 @@
 #include "net/dialer.h"
 
 #include "base/files.h"
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
 #include "net/nats_connection.h"
 #include "net/port_check.h"
 #include "net/socket.h"

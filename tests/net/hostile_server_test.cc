@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/wait.h"
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
 #include "net/certificate.h"
 #include "net/download.h"
 #include "net/http_client.h"

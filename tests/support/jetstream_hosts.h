@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 #include "platform/executor.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"

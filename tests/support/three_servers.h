@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/system_account.h"
+#include "cluster/io/system_account.h"
 #include "tests/support/server_process.h"
 
 #include <memory>

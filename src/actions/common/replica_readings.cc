@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/damage.h"
 #include "cluster/dead_letters.h"
+#include "cluster/io/compare_streams.h"
 
 #include <algorithm>
 

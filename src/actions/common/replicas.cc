@@ -4,7 +4,8 @@
 #include "actions/common/damaged_leaders.h"
 #include "actions/common/for_each_group.h"
 #include "base/text.h"
-#include "cluster/leaders.h"
+#include "cluster/io/leaders.h"
+#include "cluster/leader_moves.h"
 #include "cluster/restart_risks.h"
 
 #include <algorithm>

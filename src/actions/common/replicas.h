@@ -3,8 +3,8 @@
 
 #include "actions/action.h"
 #include "actions/common/help.h"
+#include "cluster/io/stream_access.h"
 #include "cluster/leader_moves.h"
-#include "cluster/stream_access.h"
 #include "gates/jetstream_context.h"
 
 #include <functional>

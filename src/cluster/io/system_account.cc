@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/system_account.h"
+#include "cluster/io/system_account.h"
 
 #include "base/contains.h"
+#include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
+#include "nats/config_parser.h"
+#include "nats/protocol.h"
 #include "net/nats_connection.h"
+#include "platform/platform.h"
 
 #include <atomic>
 #include <mutex>
@@ -99,6 +103,25 @@ struct SystemAccount::State {
     return opened;
   }
 };
+
+base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp) {
+  const auto file = temp.config_file();
+  const auto read = platform::reader_for(temp.node);
+  const auto text = TRY(read(file));
+  // The file belongs to the server's user, so it gets no variable and no file of this host.
+  const auto config = nats::parse_config(text, file, platform::ServerContext().variables(), read);
+  const auto* login = config ? config->find("authorization") : nullptr;
+  const auto* users = login ? login->find("users") : nullptr;
+  for (const auto& user : users ? users->items() : std::vector<nats::ConfigValue>()) {
+    const auto* password = user.find("password");
+    const auto* name = user.find("user");
+    if (!password || !name || name->as_text() != access_user_of(nats::kGlobalAccount)) continue;
+    net::GeneratedLogin generated{.password = password->as_text()};
+    if (config->find("tls")) generated.authority = TRY(read(access_certificate_file(temp)));
+    return generated;
+  }
+  return Error(ErrorCode::not_found, file.string() + ": no user for natsctl");
+}
 
 SystemSettings temp_node_settings(const plan::TempNode& temp) {
   return {.servers = {net::client_url(temp.node)},

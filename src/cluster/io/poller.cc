@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/poller.h"
+#include "cluster/io/poller.h"
 
 #include "base/wait.h"
-#include "cluster/http_monitoring_client.h"
-#include "cluster/system_monitoring_client.h"
-#include "cluster/take_sample.h"
+#include "cluster/io/fetch_interest.h"
+#include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/system_monitoring_client.h"
+#include "cluster/io/take_sample.h"
+#include "cluster/io/temp_node_monitoring_client.h"
 #include "cluster/temp_node_access.h"
-#include "cluster/temp_node_monitoring_client.h"
 
 #include <algorithm>
 #include <condition_variable>

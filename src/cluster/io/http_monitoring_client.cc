@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/http_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
 
 #include "net/dialer.h"
 #include "plan/nats_context.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/missing_subscriptions.h"
+#include "cluster/io/missing_subscriptions.h"
 
 #include "base/wait.h"
 #include "platform/for_each_node_parallel.h"

@@ -3,9 +3,9 @@
 
 #include "base/clock.h"
 #include "cluster/interest.h"
-#include "cluster/monitoring_client.h"
+#include "cluster/io/monitoring_client.h"
+#include "cluster/io/system_account.h"
 #include "cluster/sample.h"
-#include "cluster/system_account.h"
 #include "plan/plan.h"
 
 #include <memory>

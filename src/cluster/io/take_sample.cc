@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/take_sample.h"
+#include "cluster/io/take_sample.h"
 
 #include "base/wait.h"
 #include "cluster/client_library.h"

@@ -3,8 +3,8 @@
 
 #include "base/result.h"
 #include "cluster/interest.h"
-#include "cluster/leaders.h"
-#include "cluster/poller.h"
+#include "cluster/io/leaders.h"
+#include "cluster/io/poller.h"
 #include "findings/finding.h"
 #include "plan/plan.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/temp_node_monitoring_client.h"
+#include "cluster/io/temp_node_monitoring_client.h"
 
 #include "net/dialer.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/io/system_account.h"
 #include "cluster/sample.h"
-#include "cluster/system_account.h"
 #include "plan/plan.h"
 
 #include <string>

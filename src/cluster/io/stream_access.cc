@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/stream_access.h"
+#include "cluster/io/stream_access.h"
 
-#include "cluster/leaders.h"
+#include "cluster/io/leaders.h"
 #include "rules/changes.h"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/http_monitoring_client.h"
-#include "cluster/system_monitoring_client.h"
+#include "cluster/io/http_monitoring_client.h"
+#include "cluster/io/system_monitoring_client.h"
 
 namespace cluster {
 

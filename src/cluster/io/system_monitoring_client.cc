@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/system_monitoring_client.h"
+#include "cluster/io/system_monitoring_client.h"
 
 #include "net/dialer.h"
 #include "net/port_check.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/jetstream_api.h"
-#include "cluster/poller.h"
+#include "cluster/io/jetstream_api.h"
+#include "cluster/io/poller.h"
 #include "cluster/raft_groups.h"
 #include "plan/plan.h"
 
@@ -34,10 +34,6 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const Poller& poller,
                                     const Snapshot& snapshot,
                                     const std::string& domain);
-
-// Returns whether a step-down request to the node may name the new leader. Servers before 2.11
-// choose it themselves.
-bool supports_placement(const Snapshot& snapshot, const std::string& node);
 
 // "12 streams and 3 consumers"
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/unlisted_servers.h"
+#include "cluster/io/unlisted_servers.h"
 
 #include "base/contains.h"
 #include "base/text.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/jetstream_api.h"
-#include "cluster/poller.h"
+#include "cluster/io/jetstream_api.h"
+#include "cluster/io/poller.h"
 #include "cluster/raft_groups.h"
 #include "plan/plan.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/monitoring_client.h"
+#include "cluster/io/monitoring_client.h"
 #include "net/http_client.h"
 #include "plan/plan.h"
 

@@ -58,9 +58,6 @@ struct ServerResponse {
   base::Json data;
 };
 
-// Connection name in /connz.
-inline constexpr const char* kSystemClientName = "natsctl system";
-
 // Thread-safe.
 class SystemAccount {
  public:
@@ -114,5 +111,9 @@ class SystemAccount {
   struct State;
   std::unique_ptr<State> state_;
 };
+
+// Reads the password of natsctl's users and the authority from the temporary node's files, the only place where
+// they are stored. ErrorCode::not_found if its config has no user.
+base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp);
 
 }  // namespace cluster

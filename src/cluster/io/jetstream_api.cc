@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/jetstream_api.h"
+#include "cluster/io/jetstream_api.h"
 
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "cluster/monitoring_client.h"
+#include "cluster/io/monitoring_client.h"
 #include "cluster/sample.h"
 #include "cluster/sample_history.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/leaders.h"
+#include "cluster/io/leaders.h"
 
 #include "base/base64.h"
 #include "base/files.h"
@@ -96,10 +96,6 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
   if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no node responds");
   if (plan::creds_files(plan.auth).size() <= 1) return JetStreamApi::open(servers, plan.auth);
   return JetStreamApi::of_some_accounts(servers, logins_by_account(plan.auth, snapshot));
-}
-
-bool supports_placement(const Snapshot& snapshot, const std::string& node) {
-  return rules::kPreferredLeader.is_in(snapshot.find(node)->varz->version);
 }
 
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys) {

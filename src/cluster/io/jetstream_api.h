@@ -3,8 +3,8 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "cluster/io/system_account.h"
 #include "cluster/raft_groups.h"
-#include "cluster/system_account.h"
 #include "net/nats_connection.h"
 #include "plan/plan.h"
 

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/interest.h"
+#include "cluster/io/monitoring_client.h"
+
+namespace cluster {
+
+// Queries the interest of one server.
+base::Result<Interest> fetch_interest(MonitoringClient& server);
+
+}  // namespace cluster
