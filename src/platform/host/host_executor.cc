@@ -2,7 +2,6 @@
 #include "platform/host/host_executor.h"
 
 #include "base/contains.h"
-#include "base/digest.h"
 #include "base/files.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -15,10 +14,7 @@
 #include "platform/host/host_script.h"
 #include "platform/host/process_audit.h"
 #include "platform/last_output.h"
-#include "platform/sudo.h"
 #include "platform/version_line.h"
-
-#include <array>
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -31,28 +27,16 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
-constexpr int kRefusedStatus = 3;
-constexpr int kNeedsRootStatus = 4;
-constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
 constexpr base::nanoseconds kReconnectTimeout =
     std::chrono::seconds(20);  // for a flapping link or a restarting sshd
 constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
 constexpr std::size_t kMaxFileParts = 256;
-constexpr base::nanoseconds kDpkgLockTimeout = std::chrono::minutes(1);
-constexpr base::nanoseconds kPackageTimeout = std::chrono::minutes(10);  // download or installation
 
 // Prints the directory on the way to $1 that the user cannot enter.
 constexpr const char* kCheckAccessScript =
     R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -x "$at" ] || echo "closed $at")sh";
-
-// prevents an upload from resuming that of another binary
-constexpr std::size_t kDigestPrefixLength = 12;
-constexpr base::nanoseconds kUploadTimeout =
-    std::chrono::minutes(30);    // 15 MB over a slow connection
-constexpr int kMaxAttempts = 5;  // attempts after a lost connection; each resumes the upload
 
 std::string to_string(const base::ProcessId& id) {
   return fmt::format("process {}", id.pid);
@@ -62,16 +46,6 @@ base::Command with_input(std::string text) {
   base::Command command;
   command.input = std::move(text);
   return command;
-}
-
-Result<void> prepend_to_input(base::Command& command, const std::string& text) {
-  if (!command.input_file.empty()) {
-    command.input = TRY(base::read_file(command.input_file));
-    command.input.erase(0, command.input_at);
-    command.input_file.clear();
-  }
-  command.input.insert(0, text);
-  return {};
 }
 
 // Returns a script that provides the files to another one. printf is part of the shell, so no other user sees
@@ -110,101 +84,7 @@ std::string whole_seconds(base::nanoseconds duration) {
   return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count());
 }
 
-std::uint64_t parse_number(const std::string& text) {
-  const auto parsed = base::parse_int(text);
-  return parsed ? static_cast<std::uint64_t>(*parsed) : 0;
-}
-
-// The verbs whose answers a OneLook keeps. Those of the second list are polled. All others may change the node.
-constexpr std::array kRememberedVerbs = {"facts",
-                                         "own-config",
-                                         "context",
-                                         "found-context",
-                                         "directory",
-                                         "supervisor",
-                                         "try",
-                                         "unit",
-                                         "program",
-                                         "offer",
-                                         "digest",
-                                         "size",
-                                         "read",
-                                         "run"};
-constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "server-id"};
-
-Question with_text(Question verb, const std::string& input) {
-  if (!input.empty()) verb.push_back(input);
-  return verb;
-}
-
-Result<HostResponse> send_script(net::Transport& transport,
-                                 const plan::ExecutorSpec& spec,
-                                 const std::vector<std::string>& arguments,
-                                 base::Command command_options) {
-  std::string privileges = spec.sudo ? "sudo" : "own";
-  std::string password;
-  if (spec.sudo) password = TRY(sudo_password(transport));
-  if (!password.empty()) {
-    privileges += "-password";
-    TRY(prepend_to_input(command_options, password + "\n"));
-  }
-  if (spec.user_unit) privileges += ",user";
-  command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges, spec.dir.string()};
-  command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
-  command_options.separate_stderr = true;
-  command_options.progress = "waiting for a command on " + transport.host();
-  const auto result = TRY(transport.run(command_options));
-  if (!result.ok()) return host_error(transport.host(), spec, result);
-  auto response = HostResponse::read(result.output);
-  if (!response) return std::move(response).error().in(transport.host());
-  return response;
-}
-
-Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
-                                             const plan::ExecutorSpec& spec,
-                                             const std::vector<Question>& verbs,
-                                             const base::Command& command_options) {
-  const auto& first = verbs.front();
-  if (const auto known = recall(spec, with_text(first, command_options.input));
-      known && verbs.size() == 1)
-    return std::vector{HostResponse(*known)};
-  std::vector<std::string> arguments = {"all"};
-  for (const auto& verb : verbs) {
-    arguments.push_back(std::to_string(verb.size()));
-    arguments.insert(arguments.end(), verb.begin(), verb.end());
-  }
-  const auto response =
-      send_script(transport, spec, verbs.size() == 1 ? first : arguments, command_options);
-  auto parts = response ? response->split(verbs.size()) : response.error();
-  for (std::size_t i = 0; i < verbs.size(); ++i) {
-    const auto& name = verbs[i].front();
-    if (!base::contains(kRememberedVerbs, name)) {
-      if (!base::contains(kPolledVerbs, name)) look_again(spec);
-    } else if (parts) {
-      remember(spec, with_text(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
-    }
-  }
-  return parts;
-}
-
 }  // namespace
-
-Result<void> check_release_name(const std::string& version) {
-  const bool is_valid = !version.empty() && version.front() != '.' &&
-                        std::all_of(version.begin(), version.end(), [](char c) {
-                          return std::isalnum(static_cast<unsigned char>(c)) ||
-                                 std::string_view("._-+").find(c) != std::string_view::npos;
-                        });
-  if (!is_valid) return Error(ErrorCode::invalid, fmt::format("invalid version '{}'", version));
-  return {};
-}
-
-Result<HostResponse> run_host_script(net::Transport& transport,
-                                     const plan::ExecutorSpec& spec,
-                                     const std::vector<std::string>& arguments,
-                                     const base::Command& command_options) {
-  return TRY(send_verbs(transport, spec, {arguments}, command_options)).front();
-}
 
 Result<std::string> ask_host_for_server_id(const plan::Node& node) {
   const bool asks_monitoring = node.monitor && !node.monitor_tls;
@@ -279,27 +159,6 @@ Result<void> HostExecutor::execute_script(const std::vector<std::string>& argume
                                           const base::Command& command_options) {
   TRY(run_script(arguments, command_options));
   return {};
-}
-
-Result<HostResponse> HostExecutor::run_with_dpkg(Verbs verbs) {
-  base::Command command_options;
-  command_options.timeout = kPackageTimeout;
-  HostResponse response;
-  verbs.front().emplace_back("wait");
-  const auto is_done = [&]() -> Result<bool> {
-    response = TRY(run_verbs(verbs, command_options)).front();
-    return !response.is_set("locked");
-  };
-  const base::Wait wait{"waiting for another program to release dpkg on " + transport_->host(),
-                        kDpkgLockTimeout,
-                        std::chrono::seconds(1)};
-  if (TRY(base::wait_until(wait, is_done))) return response;
-  verbs.front().back() = "now";
-  return TRY(run_verbs(verbs, command_options)).front();
-}
-
-plan::fs::path HostExecutor::program_file(const std::string& version) const {
-  return dir_ / "releases" / version / "nats-server";
 }
 
 // Returns a verb that searches for the node's server, with its arguments: DIR PORT HOST PIDFILE
@@ -479,118 +338,6 @@ Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
   return base::CommandResult{.status = static_cast<int>(status), .output = output_text};
 }
 
-Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id) {
-  auto found = audit_supervisor(TRY(run_script({"supervisor", std::to_string(id.pid)})), node_);
-  if (!findings::with_id(found, kSupervised.id).empty()) return found;
-  // Starts an idle process with the context of the server, and reports what it could not get.
-  auto running_context = TRY(context_of(id));
-  if (!node_.executor.start.empty()) running_context = TRY(start_command_context(running_context));
-  const auto script = start_script(
-      running_context, {"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::tried);
-  const auto trial =
-      TRY(run_script({"try", running_context.attribute("user")}, with_input(script)));
-  findings::append(found, audit_process(trial, node_, running_context));
-  return found;
-}
-
-Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
-  const auto& unit = node_.executor.service;
-  const auto server = unit.empty() ? TRY(facts()).running : std::nullopt;
-  if (is_looking() && (server || !unit.empty())) {
-    TRY(run_verbs({server_search_arguments("directory"),
-                   server ? Question{"supervisor", std::to_string(server->id.pid)}
-                          : Question{"unit", unit}}));
-  }
-  auto found = TRY(audit_directory());
-  if (!unit.empty()) findings::append(found, TRY(audit_unit_and_directory()));
-  if (server) findings::append(found, TRY(audit_server(server->id)));
-  return found;
-}
-
-Result<findings::Findings> HostExecutor::audit_directory() {
-  const auto response = TRY(run_script(server_search_arguments("directory")));
-  findings::Findings found;
-  if (const auto other = response.value("other"); !other.empty())
-    found.push_back(directory_in_use(node_, other));
-  if (const auto mount = response.value("mount"); !mount.empty())
-    found.push_back(directory_not_executable(node_, mount));
-  return found;
-}
-
-Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
-  const auto response = TRY(run_script({"unit", node_.executor.service}));
-  auto unit = SystemdUnit::read(node_.executor.service, response.values("property"));
-  unit.is_user_unit = node_.executor.user_unit;
-  unit.ends_with_session = response.is_set("ends_with_session");
-  unit.environment_files = base::join(response.values("environment"), "\n");
-  unit.unreadable_files = response.values("unreadable");
-  unit.inherited_variables = response.values("inherited");
-  const auto server = response.process();
-  if (!server) return audit_unit(unit, node_);
-  unit.running_context = TRY(context_of(*server));
-  auto found = audit_unit(unit, node_);
-  const auto trial = TRY(
-      run_with(unit.running_context, {{"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}}));
-  for (const auto& line : base::split(trial.output, '\n')) {
-    if (line.starts_with("closed "))
-      found.push_back(directory_inaccessible(node_, unit.running_context, line.substr(7)));
-  }
-  return found;
-}
-
-Result<UnitProgram> HostExecutor::unit_program(const std::string& planned_version) {
-  return UnitProgram::read(
-      TRY(run_script({"program", dir_.string(), node_.executor.service, planned_version})));
-}
-
-std::string HostExecutor::find_package(const std::string& version) {
-  if (const auto known = packages_.find(version); known != packages_.end()) return known->second;
-  if (node_.executor.is_plain_process() || !check_release_name(version)) return {};
-  auto arguments = server_search_arguments("offer");
-  arguments.push_back(version);
-  const auto response = run_script(arguments);
-  return response ? packages_[version] = response->value("package") : std::string();
-}
-
-Result<findings::Findings> HostExecutor::audit_release(const plan::Release& release) {
-  if (node_.executor.service.empty()) return findings::Findings();
-  return audit_program(TRY(unit_program(release.version)), node_, release);
-}
-
-std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
-  if (!node_.executor.start.empty()) return {"your commands get the new binary"};
-  if (node_.executor.service.empty())
-    return {"the servers restart from natsctl's copy of the new binary"};
-  const auto program = unit_program(release.version);
-  if (!program || program->path.empty()) return {};  // the checks report it
-  return {describe_program_change(*program, release)};
-}
-
-std::vector<std::string> HostExecutor::manual_follow_ups() {
-  if (node_.executor.service.empty()) return {};
-  const auto program = unit_program();
-  return program ? program_follow_ups(*program) : std::vector<std::string>();
-}
-
-void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
-  if (const auto server = context()) {
-    const auto own_user = spec.sudo ? "0" : login_;
-    const bool is_supervised = !spec.service.empty() || !spec.start.empty();
-    spec.launcher = is_supervised ? manual_user_switch(*server, own_user)
-                                  : manual_launch_command(*server, own_user);
-    // The operator's shell opens the log, so another user must not be able to redirect it.
-    const auto file = server->output_file(1);
-    if (file && (file->id == "granted" || server->attribute("user") == own_user))
-      spec.log = file->path;
-  }
-  if (spec.service.empty()) return;
-  const auto program = unit_program();
-  if (!program) return;
-  spec.program = program->path;
-  spec.is_diverted = !program->diverted.empty();
-  spec.package = program->package;
-}
-
 Result<void> HostExecutor::adopt(const std::string& running_version) {
   TRY(check_release_name(running_version));
   const auto current = TRY(facts());
@@ -610,16 +357,6 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   if (!context) return {};
   recorded_process_ = id;
   recorded_context_ = *context;
-  return {};
-}
-
-Result<void> HostExecutor::activate(const std::string& version) {
-  TRY(check_release_name(version));
-  has_job_ = false;
-  staged_version_.clear();
-  if (const auto& install = node_.executor.install; !install.empty())
-    return execute_script({"install", dir_.string(), version, install});
-  TRY(run_with_dpkg(then_facts({{"activate", dir_.string(), node_.executor.service, version}})));
   return {};
 }
 
@@ -754,15 +491,6 @@ Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
   return result;
 }
 
-Result<plan::fs::path> HostExecutor::program(const std::string& version) {
-  TRY(check_release_name(version));
-  auto file = program_file(version);
-  if (TRY(run_script({"size", file.string()})).value("bytes") == "0")
-    return error(ErrorCode::not_found,
-                 fmt::format("{}: release {} is not staged", dir_.string(), version));
-  return file;
-}
-
 Result<void> HostExecutor::forget() {
   const auto current = TRY(facts());
   if (current.running) {
@@ -831,157 +559,6 @@ Result<void> HostExecutor::reload_when_routes_close(const base::ProcessId& serve
   return execute_script(call_to_follow(node_, server.pid, ports, {"sh", "-c", reload}).verb);
 }
 
-Error host_error(const std::string& host,
-                 const plan::ExecutorSpec& spec,
-                 const base::CommandResult& result) {
-  auto output_text = std::string(base::trim(result.errors));
-  const auto* get_root = spec.sudo ? "allow it as in examples/ssh-systemd/sudoers"
-                                   : "use --sudo, or `sudo: true` in the plan's executor";
-  const auto has = [&](std::string_view text) {
-    return output_text.find(text) != std::string::npos;
-  };
-  auto code = ErrorCode::io;
-  std::string remedy;
-  if (result.status == kNotFoundStatus) {
-    code = ErrorCode::not_found;
-  } else if (result.status == kRefusedStatus) {
-    code = ErrorCode::refused;
-  } else if (result.status == kNeedsRootStatus || has("sudo:")) {
-    code = ErrorCode::refused;
-    output_text.erase(0, output_text.rfind('\n') + 1);  // the earlier lines are its consequences
-    remedy = get_root;
-    if (spec.sudo && has("password is required"))
-      remedy = "run natsctl at a terminal, use --sudo-password-file, or " + remedy;
-  } else if (has("No space left on device")) {
-    remedy = "free disk space in " + spec.dir.string();
-  } else if (has("masked")) {
-    code = ErrorCode::refused;
-    remedy = "systemctl unmask " + spec.service;
-  } else if (has("Permission denied") || has("ermission not permitted") || has("Access denied") ||
-             has("interactive authentication required") || has("Operation not permitted")) {
-    code = ErrorCode::refused;
-    if (!spec.sudo) remedy = get_root;
-  }
-  auto what = output_text.empty()
-                  ? fmt::format("a command failed with exit status {}", result.status)
-                  : output_text;
-  return {code, fmt::format("{}: {}{}", host, what, remedy.empty() ? "" : " (" + remedy + ")")};
-}
-
 // ---- resumable uploads of releases
-
-Result<void> HostExecutor::stage(const plan::Release& release) {
-  TRY(check_release_name(release.version));
-  if (!release.sha256.empty() && release.sha256 == staged_digest_) {
-    const auto file = program_file(release.version).string();
-    if ((!staged_stamp_.empty() &&
-         TRY(run_script({"size", file})).value("stamp") == staged_stamp_) ||
-        TRY(run_script({"digest", file})).value("sha256") == release.sha256)
-      return {};
-  }
-  staged_stamp_.clear();
-  const auto before = TRY(facts());
-  const auto running = before.running ? before.running->release : std::string();
-  // The owner may have changed the unit's program to a staged release since the last run.
-  const auto& unit = node_.executor.service;
-  if (!unit.empty() && !running.empty() && running == before.active_release)
-    TRY(execute_script({"select", dir_.string(), unit, running}));
-  TRY(release.package.empty() ? stage_binary(release, before) : stage_package(release, running));
-  staged_digest_ = release.sha256;
-  staged_version_ = release.sha256.empty() ? "" : release.version;
-  constexpr std::size_t kOlderReleases = 3;  // kept besides the active and the previous one
-  if (before.releases.size() <= kOlderReleases && !has_partial_upload_) return {};
-  return execute_script(
-      {"sweep", dir_.string(), std::to_string(kOlderReleases), release.version, running});
-}
-
-Result<void> HostExecutor::stage_package(const plan::Release& release, const std::string& running) {
-  const auto response = TRY(run_with_dpkg({{"stage-package",
-                                            dir_.string(),
-                                            node_.executor.service,
-                                            release.version,
-                                            release.package,
-                                            running}}));
-  if (version_in(response.value("version")) == release.version) return {};
-  TRY(remove_file(program_file(release.version)));
-  return error(ErrorCode::invalid,
-               fmt::format("the server of the package {} is not release {}: {} (use --binary)",
-                           release.package,
-                           release.version,
-                           response.value("version")));
-}
-
-Result<void> HostExecutor::stage_binary(const plan::Release& release, const Facts& before) {
-  if (release.binary.empty()) {
-    return Error(ErrorCode::not_found,
-                 fmt::format("release {}: its binary is not available; name it in release.binary",
-                             release.version));
-  }
-  const auto target = program_file(release.version);
-  const auto staged = base::contains(before.releases, release.version)
-                          ? TRY(run_script({"digest", target.string()}))
-                          : HostResponse();
-  // Once the release is staged, its original file is no longer needed.
-  const bool is_staged = !release.sha256.empty() && staged.value("sha256") == release.sha256;
-  const auto expected = is_staged ? release.sha256 : TRY(base::sha256_of_file(release.binary));
-  if (!release.sha256.empty() && expected != release.sha256) {
-    return Error(
-        ErrorCode::invalid,
-        fmt::format(
-            "{}: sha256 is {}, expected {}", release.binary.string(), expected, release.sha256));
-  }
-  if (staged.value("sha256") == expected) {
-    // The operator has asked for this binary, not for the package of an earlier run.
-    const bool is_new = before.active_release != release.version;
-    if (!is_new || !staged.is_set("packaged")) return {};
-    for (const auto* name : {"package", "package.deb"})
-      TRY(remove_file(target.parent_path() / name));
-    return {};
-  }
-  if (!staged.value("sha256").empty() && before.active_release == release.version) {
-    return error(
-        ErrorCode::refused,
-        fmt::format(
-            "{} is already active and differs from {}", target.string(), release.binary.string()));
-  }
-  return upload(release, expected);
-}
-
-Result<void> HostExecutor::upload(const plan::Release& release, const std::string& sha256) {
-  const auto to = program_file(release.version);
-  const auto part =
-      to.parent_path() / fmt::format("upload-{}.part", sha256.substr(0, kDigestPrefixLength));
-  std::error_code failed;
-  const auto size = std::to_string(plan::fs::file_size(release.binary, failed));
-  base::Command command_options;
-  command_options.input_file = release.binary;
-  command_options.timeout = kUploadTimeout;
-  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    if (attempt > 0 || has_partial_upload_)
-      command_options.input_at =
-          parse_number(TRY(run_script({"size", part.string()})).value("bytes"));
-    const auto sent =
-        run_verbs_once({{"append", part.string(), std::to_string(command_options.input_at), size},
-                        {"commit", part.string(), to.string(), sha256},
-                        {"size", to.string()}},
-                       command_options);
-    if (sent && !(*sent)[1].is_set("differs")) {
-      staged_stamp_ = sent->back().value("stamp");
-      return {};
-    }
-    if (sent || sent.error().code == ErrorCode::timeout)
-      continue;  // some of the data may have arrived
-    if (sent.error().what.find("No space left") != std::string::npos) {
-      const base::CleanupScope cleanup;
-      static_cast<void>(remove_file(part));  // frees the disk, at the cost of a new upload
-    }
-    return sent.error();
-  }
-  return error(ErrorCode::io,
-               fmt::format("{} could not be uploaded to {} in {} attempts",
-                           release.binary.string(),
-                           to.string(),
-                           kMaxAttempts));
-}
 
 }  // namespace platform

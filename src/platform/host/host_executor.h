@@ -4,6 +4,7 @@
 #include "net/transport.h"
 #include "platform/executor.h"
 #include "platform/host/host_response.h"
+#include "platform/host/script_call.h"
 #include "platform/host/systemd_unit.h"
 #include "platform/host/unit_program.h"
 #include "platform/one_look.h"
@@ -156,18 +157,7 @@ base::Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
 // Fails unless the version can be used as a directory name and as a word in a list. Pure.
 base::Result<void> check_release_name(const std::string& version);
 
-// Runs a command of the script on the host of `spec` with arguments and stdin.
-base::Result<HostResponse> run_host_script(net::Transport& transport,
-                                           const plan::ExecutorSpec& spec,
-                                           const std::vector<std::string>& arguments,
-                                           const base::Command& command_options = {});
-
 // Does ServerControl::ask_server_id() for a process or a container of the node's host.
 base::Result<std::string> ask_host_for_server_id(const plan::Node& node);
-
-// Explains a failure of the script on the host and suggests a remedy. Pure.
-base::Error host_error(const std::string& host,
-                       const plan::ExecutorSpec& spec,
-                       const base::CommandResult& result);
 
 }  // namespace platform

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The part of HostExecutor that examines a host before a change. Read-only.
+#include "base/shell.h"
+#include "base/text.h"
+#include "platform/host/host_executor.h"
+#include "platform/host/process_audit.h"
+
+#include <fmt/core.h>
+
+namespace platform {
+
+using base::Result;
+
+Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id) {
+  auto found = audit_supervisor(TRY(run_script({"supervisor", std::to_string(id.pid)})), node_);
+  if (!findings::with_id(found, kSupervised.id).empty()) return found;
+  // Starts an idle process with the context of the server, and reports what it could not get.
+  auto running_context = TRY(context_of(id));
+  if (!node_.executor.start.empty()) running_context = TRY(start_command_context(running_context));
+  const auto script = start_script(
+      running_context, {"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::tried);
+  const auto trial =
+      TRY(run_script({"try", running_context.attribute("user")}, with_input(script)));
+  findings::append(found, audit_process(trial, node_, running_context));
+  return found;
+}
+
+Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
+  const auto& unit = node_.executor.service;
+  const auto server = unit.empty() ? TRY(facts()).running : std::nullopt;
+  if (is_looking() && (server || !unit.empty())) {
+    TRY(run_verbs({server_search_arguments("directory"),
+                   server ? Question{"supervisor", std::to_string(server->id.pid)}
+                          : Question{"unit", unit}}));
+  }
+  auto found = TRY(audit_directory());
+  if (!unit.empty()) findings::append(found, TRY(audit_unit_and_directory()));
+  if (server) findings::append(found, TRY(audit_server(server->id)));
+  return found;
+}
+
+Result<findings::Findings> HostExecutor::audit_directory() {
+  const auto response = TRY(run_script(server_search_arguments("directory")));
+  findings::Findings found;
+  if (const auto other = response.value("other"); !other.empty())
+    found.push_back(directory_in_use(node_, other));
+  if (const auto mount = response.value("mount"); !mount.empty())
+    found.push_back(directory_not_executable(node_, mount));
+  return found;
+}
+
+Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
+  const auto response = TRY(run_script({"unit", node_.executor.service}));
+  auto unit = SystemdUnit::read(node_.executor.service, response.values("property"));
+  unit.is_user_unit = node_.executor.user_unit;
+  unit.ends_with_session = response.is_set("ends_with_session");
+  unit.environment_files = base::join(response.values("environment"), "\n");
+  unit.unreadable_files = response.values("unreadable");
+  unit.inherited_variables = response.values("inherited");
+  const auto server = response.process();
+  if (!server) return audit_unit(unit, node_);
+  unit.running_context = TRY(context_of(*server));
+  auto found = audit_unit(unit, node_);
+  const auto trial = TRY(
+      run_with(unit.running_context, {{"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}}));
+  for (const auto& line : base::split(trial.output, '\n')) {
+    if (line.starts_with("closed "))
+      found.push_back(directory_inaccessible(node_, unit.running_context, line.substr(7)));
+  }
+  return found;
+}
+
+Result<UnitProgram> HostExecutor::unit_program(const std::string& planned_version) {
+  return UnitProgram::read(
+      TRY(run_script({"program", dir_.string(), node_.executor.service, planned_version})));
+}
+
+Result<findings::Findings> HostExecutor::audit_release(const plan::Release& release) {
+  if (node_.executor.service.empty()) return findings::Findings();
+  return audit_program(TRY(unit_program(release.version)), node_, release);
+}
+
+std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
+  if (!node_.executor.start.empty()) return {"your commands get the new binary"};
+  if (node_.executor.service.empty())
+    return {"the servers restart from natsctl's copy of the new binary"};
+  const auto program = unit_program(release.version);
+  if (!program || program->path.empty()) return {};  // the checks report it
+  return {describe_program_change(*program, release)};
+}
+
+std::vector<std::string> HostExecutor::manual_follow_ups() {
+  if (node_.executor.service.empty()) return {};
+  const auto program = unit_program();
+  return program ? program_follow_ups(*program) : std::vector<std::string>();
+}
+
+void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
+  if (const auto server = context()) {
+    const auto own_user = spec.sudo ? "0" : login_;
+    const bool is_supervised = !spec.service.empty() || !spec.start.empty();
+    spec.launcher = is_supervised ? manual_user_switch(*server, own_user)
+                                  : manual_launch_command(*server, own_user);
+    // The operator's shell opens the log, so another user must not be able to redirect it.
+    const auto file = server->output_file(1);
+    if (file && (file->id == "granted" || server->attribute("user") == own_user))
+      spec.log = file->path;
+  }
+  if (spec.service.empty()) return;
+  const auto program = unit_program();
+  if (!program) return;
+  spec.program = program->path;
+  spec.is_diverted = !program->diverted.empty();
+  spec.package = program->package;
+}
+
+}  // namespace platform

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "platform/host/script_call.h"
+
+#include "base/contains.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "platform/host/host_script.h"
+#include "platform/last_output.h"
+#include "platform/sudo.h"
+
+#include <array>
+
+#include <fmt/core.h>
+
+namespace platform {
+
+namespace {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+
+constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
+constexpr int kRefusedStatus = 3;
+constexpr int kNeedsRootStatus = 4;
+constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
+
+// The verbs whose answers a OneLook keeps. Those of the second list are polled. All others may change the node.
+constexpr std::array kRememberedVerbs = {"facts",
+                                         "own-config",
+                                         "context",
+                                         "found-context",
+                                         "directory",
+                                         "supervisor",
+                                         "try",
+                                         "unit",
+                                         "program",
+                                         "offer",
+                                         "digest",
+                                         "size",
+                                         "read",
+                                         "run"};
+constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "server-id"};
+
+Result<void> prepend_to_input(base::Command& command, const std::string& text) {
+  if (!command.input_file.empty()) {
+    command.input = TRY(base::read_file(command.input_file));
+    command.input.erase(0, command.input_at);
+    command.input_file.clear();
+  }
+  command.input.insert(0, text);
+  return {};
+}
+
+Question with_text(Question verb, const std::string& input) {
+  if (!input.empty()) verb.push_back(input);
+  return verb;
+}
+
+Result<HostResponse> send_script(net::Transport& transport,
+                                 const plan::ExecutorSpec& spec,
+                                 const std::vector<std::string>& arguments,
+                                 base::Command command_options) {
+  std::string privileges = spec.sudo ? "sudo" : "own";
+  std::string password;
+  if (spec.sudo) password = TRY(sudo_password(transport));
+  if (!password.empty()) {
+    privileges += "-password";
+    TRY(prepend_to_input(command_options, password + "\n"));
+  }
+  if (spec.user_unit) privileges += ",user";
+  command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges, spec.dir.string()};
+  command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
+  command_options.separate_stderr = true;
+  command_options.progress = "waiting for a command on " + transport.host();
+  const auto result = TRY(transport.run(command_options));
+  if (!result.ok()) return host_error(transport.host(), spec, result);
+  auto response = HostResponse::read(result.output);
+  if (!response) return std::move(response).error().in(transport.host());
+  return response;
+}
+
+}  // namespace
+
+Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
+                                             const plan::ExecutorSpec& spec,
+                                             const std::vector<Question>& verbs,
+                                             const base::Command& command_options) {
+  const auto& first = verbs.front();
+  if (const auto known = recall(spec, with_text(first, command_options.input));
+      known && verbs.size() == 1)
+    return std::vector{HostResponse(*known)};
+  std::vector<std::string> arguments = {"all"};
+  for (const auto& verb : verbs) {
+    arguments.push_back(std::to_string(verb.size()));
+    arguments.insert(arguments.end(), verb.begin(), verb.end());
+  }
+  const auto response =
+      send_script(transport, spec, verbs.size() == 1 ? first : arguments, command_options);
+  auto parts = response ? response->split(verbs.size()) : response.error();
+  for (std::size_t i = 0; i < verbs.size(); ++i) {
+    const auto& name = verbs[i].front();
+    if (!base::contains(kRememberedVerbs, name)) {
+      if (!base::contains(kPolledVerbs, name)) look_again(spec);
+    } else if (parts) {
+      remember(spec, with_text(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
+    }
+  }
+  return parts;
+}
+
+Result<HostResponse> run_host_script(net::Transport& transport,
+                                     const plan::ExecutorSpec& spec,
+                                     const std::vector<std::string>& arguments,
+                                     const base::Command& command_options) {
+  return TRY(send_verbs(transport, spec, {arguments}, command_options)).front();
+}
+
+Error host_error(const std::string& host,
+                 const plan::ExecutorSpec& spec,
+                 const base::CommandResult& result) {
+  auto output_text = std::string(base::trim(result.errors));
+  const auto* get_root = spec.sudo ? "allow it as in examples/ssh-systemd/sudoers"
+                                   : "use --sudo, or `sudo: true` in the plan's executor";
+  const auto has = [&](std::string_view text) {
+    return output_text.find(text) != std::string::npos;
+  };
+  auto code = ErrorCode::io;
+  std::string remedy;
+  if (result.status == kNotFoundStatus) {
+    code = ErrorCode::not_found;
+  } else if (result.status == kRefusedStatus) {
+    code = ErrorCode::refused;
+  } else if (result.status == kNeedsRootStatus || has("sudo:")) {
+    code = ErrorCode::refused;
+    output_text.erase(0, output_text.rfind('\n') + 1);  // the earlier lines are its consequences
+    remedy = get_root;
+    if (spec.sudo && has("password is required"))
+      remedy = "run natsctl at a terminal, use --sudo-password-file, or " + remedy;
+  } else if (has("No space left on device")) {
+    remedy = "free disk space in " + spec.dir.string();
+  } else if (has("masked")) {
+    code = ErrorCode::refused;
+    remedy = "systemctl unmask " + spec.service;
+  } else if (has("Permission denied") || has("ermission not permitted") || has("Access denied") ||
+             has("interactive authentication required") || has("Operation not permitted")) {
+    code = ErrorCode::refused;
+    if (!spec.sudo) remedy = get_root;
+  }
+  auto what = output_text.empty()
+                  ? fmt::format("a command failed with exit status {}", result.status)
+                  : output_text;
+  return {code, fmt::format("{}: {}{}", host, what, remedy.empty() ? "" : " (" + remedy + ")")};
+}
+
+}  // namespace platform
