@@ -62,7 +62,7 @@ class Stapler {
 
   const std::optional<OcspSettings> settings_;
   const StopCallback on_bad_status_;
-  const std::unique_ptr<base::Clock> clock_ = base::system_clock();
+  base::Clock* const clock_ = &base::current_clock();
   // Owned by the renewal thread after start().
   std::vector<std::unique_ptr<Certificate>> certificates_;
   std::jthread thread_;

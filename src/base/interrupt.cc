@@ -37,7 +37,7 @@ struct Interrupt::State {
     for (int signal = 0; ::sigwait(&signals, &signal) == 0 && !end.stop_requested();) {
       if (graceful.request_stop()) {
         after_first = std::jthread([this](const std::stop_token& stop) {
-          if (real_clock().wait(kAcknowledgmentDelay, stop) && !is_acknowledged.exchange(true))
+          if (current_clock().wait(kAcknowledgmentDelay, stop) && !is_acknowledged.exchange(true))
             acknowledge(fmt::format("Stopping. {}", kHowToStop));
         });
       } else if (signal != SIGHUP && immediate.request_stop()) {
@@ -48,11 +48,11 @@ struct Interrupt::State {
   }
 
   void enforce_stop(const std::stop_token& end) {
-    if (!real_clock().wait(kAcknowledgmentDelay, end)) return;
+    if (!current_clock().wait(kAcknowledgmentDelay, end)) return;
     acknowledge("Cleaning up.");
-    if (!real_clock().wait(kCleanupTime - kAcknowledgmentDelay, end)) return;
+    if (!current_clock().wait(kCleanupTime - kAcknowledgmentDelay, end)) return;
     cleanup.request_stop();
-    if (real_clock().wait(kExitTime, end)) ::_exit(exit_code);
+    if (current_clock().wait(kExitTime, end)) ::_exit(exit_code);
   }
 
   int exit_code = 0;
@@ -89,8 +89,16 @@ Interrupt::Interrupt(int exit_code) : state_(std::make_unique<State>()) {
   });
 }
 
+Interrupt::Interrupt() : state_(std::make_unique<State>()) {}
+
+void Interrupt::request_stop() {
+  if (!state_->graceful.request_stop() && !state_->immediate.request_stop())
+    state_->cleanup.request_stop();
+}
+
 // The thread blocks in a wait for signals, so the destructor wakes it with one.
 Interrupt::~Interrupt() {
+  if (!state_->receiver.joinable()) return;
   state_->receiver.request_stop();
   pthread_kill(state_->receiver.native_handle(), SIGINT);
 }

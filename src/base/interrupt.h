@@ -24,9 +24,14 @@ class Interrupt {
   static constexpr const char* kHowToStop = "Press Ctrl-C again to stop immediately.";
 
   explicit Interrupt(int exit_code);  // for step 4
+  // Leaves the signals alone, so there may be several. Only request_stop() triggers it.
+  Interrupt();
   ~Interrupt();
   Interrupt(const Interrupt&) = delete;
   Interrupt& operator=(const Interrupt&) = delete;
+
+  // Takes the next of the steps 1 to 3.
+  void request_stop();
 
   std::stop_token graceful() const;
   std::stop_token immediate() const;

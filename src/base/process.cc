@@ -20,6 +20,8 @@
 #include <boost/optional.hpp>
 #include <boost/type_traits.hpp>
 // Boost.Process 1.81 needs the two headers above, but does not include them.
+#include "base/injected.h"
+
 #include <boost/process/v2/environment.hpp>
 #include <boost/process/v2/process.hpp>
 #include <boost/process/v2/stdio.hpp>
@@ -263,14 +265,15 @@ Result<CommandResult> launch_and_wait(const Command& command) {
 
 Result<CommandResult> run_command(const Command& command) {
   TRY(check_canceled());
+  if (auto* commands = Injected<Commands>::get()) return commands->run(command);
   const auto shown = command.logged_as.empty() ? redacted_line(command.argv) : command.logged_as;
   log::debug("run {}", shown);
-  const auto started = real_clock().now();
+  const auto started = current_clock().now();
   auto result = launch_and_wait(command);
   // The text of an error is not logged, because it may contain output.
   log::debug("{} after {}: {}",
              result ? fmt::format("exit status {}", result->status) : "no exit status",
-             format_duration(real_clock().now() - started),
+             format_duration(current_clock().now() - started),
              shown);
   return result;
 }

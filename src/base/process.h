@@ -50,6 +50,13 @@ struct Command {
 // cancellation also kills the process group, and returns ErrorCode::canceled.
 Result<CommandResult> run_command(const Command& command);
 
+// What run_command() calls instead if it is injected (injected.h).
+class Commands {
+ public:
+  virtual ~Commands() = default;
+  virtual Result<CommandResult> run(const Command& command) = 0;
+};
+
 // Runs a program such as an editor on natsctl's own terminal, without a time limit. Returns whether
 // it exited with status 0.
 Result<bool> run_interactively(const std::vector<std::string>& argv);

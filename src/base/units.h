@@ -43,9 +43,7 @@ using WallTime = std::chrono::sys_time<nanoseconds>;
 std::string format_time(WallTime time);
 Result<WallTime> parse_time(std::string_view text);
 
-// Returns the system time. Code whose tests control the time uses Clock::wall() instead.
-inline WallTime wall_now() {
-  return std::chrono::system_clock::now();
-}
+// Returns the time of the current clock (clock.h).
+WallTime wall_now();
 
 }  // namespace base

@@ -31,12 +31,7 @@ WaitContext reporting_to(std::function<void(const std::string&)> on_progress) {
 
 }  // namespace
 
-// The clock and the default context are never destroyed, because threads may wait during exit().
-Clock& real_clock() {
-  static Clock* const kClock = system_clock().release();
-  return *kClock;
-}
-
+// The default context is never destroyed, because threads may wait during exit().
 const WaitContext& wait_context() {
   static const auto* const kDefaults = new WaitContext();
   return innermost_context != nullptr ? *innermost_context : *kDefaults;
@@ -57,16 +52,17 @@ ProgressScope::ProgressScope(std::function<void(const std::string&)> on_progress
 Result<bool> wait_until(const Wait& wait,
                         const std::function<Result<bool>()>& is_done,
                         const WaitContext& context) {
-  const auto started = context.clock->now();
+  auto& clock = context.clock != nullptr ? *context.clock : current_clock();
+  const auto started = clock.now();
   for (;;) {
     if (TRY(is_done())) return true;
     // The poll may have failed only because it was canceled, which must not count as a timeout.
     if (context.stop.stop_requested()) return canceled();
-    const nanoseconds waited = context.clock->now() - started;
+    const nanoseconds waited = clock.now() - started;
     if (waited >= wait.timeout) return false;
     context.keep_alive();
     if (waited >= kSilentWait && !wait.progress.empty()) context.on_progress(wait.progress);
-    if (!context.clock->wait(std::min(wait.interval, wait.timeout - waited), context.stop))
+    if (!clock.wait(std::min(wait.interval, wait.timeout - waited), context.stop))
       return canceled();
   }
 }

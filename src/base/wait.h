@@ -20,12 +20,9 @@
 // thread therefore has a WaitContext, which also applies to its child processes and requests.
 namespace base {
 
-// Returns the clock of the operating system.
-Clock& real_clock();
-
 // The surroundings of a wait. Several threads may call the functions at the same time.
 struct WaitContext {
-  Clock* clock = &real_clock();
+  Clock* clock = nullptr;             // null: the current clock
   std::stop_token stop = {};          // cancels waits, commands and requests
   std::stop_token stop_cleanup = {};  // replaces `stop` in a CleanupScope
   std::function<void(const std::string& sentence)> on_progress = [](const std::string&) {};

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/clock.h"
+
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <list>
 #include <optional>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -25,7 +27,7 @@ class Workers {
   const std::function<void(std::size_t)> work_;
   std::atomic<std::size_t> next_ = 0;
   std::atomic<std::size_t> done_ = 0;
-  std::vector<std::jthread> threads_;  // last, so that the threads are joined first
+  std::list<Thread> threads_;  // last, so that the threads are joined first
 };
 
 // Returns the result of `work` for each item, in their order. Calls it as Workers does.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/clock.h"
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "checks/cluster_checks.h"
@@ -94,7 +95,7 @@ void check_advertised_addresses(findings::Findings& found,
     if (sample && sample->varz)
       urls.insert(sample->varz->connect_urls.begin(), sample->varz->connect_urls.end());
   }
-  const auto end = std::chrono::steady_clock::now() + kAddressesTimeout;
+  const auto end = base::current_clock().now() + kAddressesTimeout;
   std::set<std::string> reachable_ids;
   std::vector<std::string> unreachable;
   for (const auto& url : urls) {
@@ -104,7 +105,7 @@ void check_advertised_addresses(findings::Findings& found,
     if (info) reachable_ids.insert(info->server_id);
     // An inconclusive result, for example from a listener that requires TLS first, or a timeout.
     const bool is_unclear = !info && info.error().code != base::ErrorCode::refused;
-    if (is_unclear || std::chrono::steady_clock::now() > end) return;
+    if (is_unclear || base::current_clock().now() > end) return;
     if (!info) unreachable.push_back(url);
   }
   for (const auto& node : plan.nodes) {

@@ -251,8 +251,7 @@ std::optional<int> run_internal_command(CLI::App& app, int argc, char** argv) {
 
 }  // namespace
 
-int run_command_line(int argc, char** argv) {
-  const base::Interrupt interrupt(run::kPaused);
+int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   const base::WaitScope scope({.stop = interrupt.graceful(), .stop_cleanup = interrupt.cleanup()});
   Globals globals;
   globals.interrupt = &interrupt;
@@ -300,7 +299,7 @@ int run_command_line(int argc, char** argv) {
     return run::kUsageError;
   }
   complete_globals(globals);
-  output::set_color(globals.color);
+  output::begin_output(globals.color);
   provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
   globals.arguments = repeatable_arguments(*command, words);

@@ -20,7 +20,7 @@ constexpr int kMaxArenas = 2;
 int main(int argc, char** argv) {
   ::mallopt(M_ARENA_MAX, kMaxArenas);  // NOLINT(concurrency-mt-unsafe): there is one thread yet
   try {
-    return cli::run_command_line(argc, argv);
+    return cli::run_command_line(argc, argv, base::Interrupt(run::kPaused));
   } catch (const std::exception& error) {
     std::fprintf(stderr, "natsctl: internal error: %s\n", error.what());
     return run::kInternalError;

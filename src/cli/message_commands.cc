@@ -70,7 +70,7 @@ std::string numbered(const std::string& text, int number) {
 }
 
 int sub(const Globals& globals, const TrafficOptions& options) {
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   net::SubscribeOptions subscription;
   subscription.max_messages = options.count;
   subscription.on_message = [&](const net::Message& message) {
@@ -96,7 +96,7 @@ int sub(const Globals& globals, const TrafficOptions& options) {
 int pub(const Globals& globals, const TrafficOptions& options) {
   const auto interval = base::parse_duration(options.interval);
   if (!interval) return fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   const auto settings = connect_options(globals, options);
   const int count = std::max(1, options.count);
   int number = 0;

@@ -10,16 +10,32 @@
 
 namespace controller {
 
+class ChildProcess final : public ChildRun {
+ public:
+  explicit ChildProcess(base::PipedProcess process) : process_(std::move(process)) {}
+
+  ~ChildProcess() override;
+
+  bool read(const std::function<void(const std::string& line)>& log) override;
+
+  const RunOutput& output() const override { return output_; }
+
+ private:
+  base::PipedProcess process_;
+  std::string unread_;
+  RunOutput output_;
+};
+
 base::Result<std::unique_ptr<ChildRun>> ChildRun::start(std::vector<std::string> arguments) {
   std::error_code failure;
   arguments.insert(arguments.begin(),
                    {std::filesystem::read_symlink("/proc/self/exe", failure), "--output", "jsonl"});
   // The controller sends the notifications, since it knows which failures it tries again.
-  return std::make_unique<ChildRun>(
-      TRY(base::start_piped(arguments, STDERR_FILENO, {{"NATSCTL_NOTIFY", ""}})));
+  return std::unique_ptr<ChildRun>(std::make_unique<ChildProcess>(
+      TRY(base::start_piped(arguments, STDERR_FILENO, {{"NATSCTL_NOTIFY", ""}}))));
 }
 
-ChildRun::~ChildRun() {
+ChildProcess::~ChildProcess() {
   ::kill(-process_.pid, SIGKILL);
   ::waitpid(process_.pid, nullptr, 0);
   // The first process of a container inherits what a killed run leaves.
@@ -27,7 +43,7 @@ ChildRun::~ChildRun() {
   }
 }
 
-bool ChildRun::read(const std::function<void(const std::string& line)>& log) {
+bool ChildProcess::read(const std::function<void(const std::string& line)>& log) {
   std::array<char, 4096> piece{};
   ssize_t count = 0;
   while ((count = ::read(*process_.output, piece.data(), piece.size())) > 0)

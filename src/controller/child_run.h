@@ -17,19 +17,12 @@ class ChildRun {
  public:
   static base::Result<std::unique_ptr<ChildRun>> start(std::vector<std::string> arguments);
 
-  explicit ChildRun(base::PipedProcess process) : process_(std::move(process)) {}
-
-  ~ChildRun();
+  virtual ~ChildRun() = default;
 
   // Reads what it has printed, without blocking. Returns whether it has ended.
-  bool read(const std::function<void(const std::string& line)>& log);
+  virtual bool read(const std::function<void(const std::string& line)>& log) = 0;
 
-  const RunOutput& output() const { return output_; }
-
- private:
-  base::PipedProcess process_;
-  std::string unread_;
-  RunOutput output_;
+  virtual const RunOutput& output() const = 0;
 };
 
 }  // namespace controller

@@ -81,10 +81,11 @@ base::Result<Servers> start_servers(const ControllerOptions& options,
     const auto review = base::Json::parse(request.body);
     if (!review) return {.status = 400, .body = "expected an AdmissionReview\n"};
     const auto latest = workloads.get();
-    return {.type = "application/json",
-            .body = answer_review(*review,
-                                  {*latest, evictions, base::real_clock().now(), count_streams_of})
-                        .dump()};
+    return {
+        .type = "application/json",
+        .body = answer_review(*review,
+                              {*latest, evictions, base::current_clock().now(), count_streams_of})
+                    .dump()};
   };
   servers.push_back(TRY(web::HttpServer::start(
       {{options.listen, kWebhookPort}, options.certificate, options.key, kMaxReviewBytes}, admit)));

@@ -112,11 +112,11 @@ bool Reconciler::is_obsolete(const Workload& workload) const {
   const auto stays = [&](const platform::Pod& pod) { return pod.uid == uid && !pod.terminating; };
   return workload.set.revision != active_->revision ||
          (!uid.empty() && std::ranges::any_of(workload.pods, stays) &&
-          !evictions_.waiting(uid, base::real_clock().now()));
+          !evictions_.waiting(uid, base::current_clock().now()));
 }
 
 void Reconciler::reconcile(Workload& workload) {
-  const auto now = base::real_clock().now();
+  const auto now = base::current_clock().now();
   const auto waiting = [&](const platform::Pod& pod) { return evictions_.waiting(pod.uid, now); };
   const auto longest = std::ranges::max_element(workload.pods, {}, waiting);
   const auto waited = longest == workload.pods.end() ? std::nullopt : waiting(*longest);
@@ -170,7 +170,7 @@ base::Result<void> Reconciler::start(const Workload& workload,
   if (!job.accept.empty()) arguments.push_back("--accept=" + base::join(job.accept, ","));
   arguments.insert(arguments.end(), settings_.arguments.begin(), settings_.arguments.end());
   log_line(name, "natsctl " + base::join(arguments, " "));
-  auto child = TRY(ChildRun::start(std::move(arguments)));
+  auto child = TRY(settings_.start_run(std::move(arguments)));
   active_ = Active{name,
                    workload.set.revision,
                    platform::desired_state_of(workload.set),
@@ -200,7 +200,7 @@ void Reconciler::finish(Workload& workload) {
   const auto& output = active_->child->output();
   auto& attempts = attempts_[workload.set.name];
   attempts.due =
-      base::real_clock().now() + kFirstDelay * (1 << std::min(attempts.count, kMaxDoublings));
+      base::current_clock().now() + kFirstDelay * (1 << std::min(attempts.count, kMaxDoublings));
   attempts.risks.insert(attempts.risks.end(), output.risks.begin(), output.risks.end());
   const bool is_repeated = attempts.count++ > 0 || is_still(State::refused, workload);
   auto status = workload.status;

@@ -20,6 +20,7 @@ class Reconciler {
     std::vector<std::string> arguments;  // that every run gets
     plan::fs::path state_dir;
     std::string notify_url;  // empty: none
+    std::function<decltype(ChildRun::start)> start_run = ChildRun::start;
   };
 
   // The referenced objects must outlive it.

@@ -37,7 +37,7 @@ bool leads_to(const plan::Address& address, int port, const platform::Installati
 
 Result<DiscoveredServer> ask_once(cluster::MonitoringClient& server) {
   cluster::SampleHistory history;
-  const auto sample = cluster::take_sample(server, "", history, base::real_clock());
+  const auto sample = cluster::take_sample(server, "", history, base::current_clock());
   if (!sample.varz) return Error(sample.refused ? ErrorCode::refused : ErrorCode::io, sample.error);
   return DiscoveredServer{.monitor = {}, .varz = *sample.varz, .routez = sample.routez};
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/dialer.h"
 
+#include "base/injected.h"
 #include "base/wait.h"
+#include "net/network.h"
 #include "net/socket.h"
 
 #include <algorithm>
@@ -54,7 +56,7 @@ class RoutedHost {
   Result<std::string> resolve() {
     if (!route_.resolve) return name_;
     const std::lock_guard guard(address_mutex_);
-    const auto now = base::real_clock().now();
+    const auto now = base::current_clock().now();
     if (address_ && now - resolved_at_ < kMaxAddressAge) return *address_;
     auto address = route_.resolve();
     const bool is_unknown = !address && address.error().code != ErrorCode::refused;
@@ -93,7 +95,7 @@ class RoutedHost {
     }
     const bool is_needed = known.needs_tunnel || known.direct_ports.empty();
     if (!is_needed || known.failure.empty() ||
-        base::real_clock().now() - known.last_failure > kMaxFailureAge)
+        base::current_clock().now() - known.last_failure > kMaxFailureAge)
       return;
     status.failure = known.failure;
     status.broken_for =
@@ -135,7 +137,7 @@ class RoutedHost {
       memory_.failure.clear();
     } else if (socket.error().code != ErrorCode::canceled) {
       ++memory_.failures;
-      memory_.last_failure = base::real_clock().now();
+      memory_.last_failure = base::current_clock().now();
       if (memory_.failure.empty()) memory_.first_failure = memory_.last_failure;
       memory_.failure = socket.error().what;
     }
@@ -199,6 +201,7 @@ void add_route(const std::string& host, Route route) {
 }
 
 Result<Descriptor> dial(const plan::Address& address, base::nanoseconds timeout) {
+  if (auto* network = base::Injected<Network>::get()) return network->dial(address, timeout);
   const auto host = find_routed_host(address.host);
   return host ? host->dial(address.port, timeout) : connect_tcp(socket_addresses(address), timeout);
 }

@@ -2,10 +2,12 @@
 #include "net/http_client.h"
 
 #include "base/descriptor.h"
+#include "base/injected.h"
 #include "base/log.h"
 #include "base/wait.h"
 #include "net/blocked_pipe_signal.h"
 #include "net/dialer.h"
+#include "net/network.h"
 #include "net/server_name.h"
 #include "net/socket.h"
 
@@ -64,7 +66,7 @@ class Watchdog {
     std::mutex mutex;
     std::set<Watchdog*> watchdogs;
     std::jthread thread{[this](const std::stop_token& stop) {
-      while (base::real_clock().wait(kWatchInterval, stop)) {
+      while (base::current_clock().wait(kWatchInterval, stop)) {
         const std::lock_guard lock(mutex);
         for (auto* watchdog : watchdogs)
           watchdog->check();
@@ -88,7 +90,7 @@ class Watchdog {
 
   Failure find_failure() const {
     if (stop_.stop_requested()) return Failure::canceled;
-    return base::real_clock().now() >= deadline_ ? Failure::lost : Failure::none;
+    return base::current_clock().now() >= deadline_ ? Failure::lost : Failure::none;
   }
 
   const std::stop_token stop_ = base::wait_context().stop;
@@ -226,6 +228,7 @@ base::Result<base::Descriptor> HttpClient::connect() const {
 }
 
 HttpResponse HttpClient::attempt(const HttpRequest& request) {
+  if (auto* network = base::Injected<Network>::get()) return network->request(address(), request);
   // The time that it takes to open a tunnel does not count for the request.
   auto socket = client_->is_socket_open() != 0 ? base::Descriptor() : connect();
   if (!socket) return not_dialed(socket.error());
@@ -255,7 +258,7 @@ HttpResponse HttpClient::attempt(const HttpRequest& request) {
 
 HttpResponse HttpClient::request(const HttpRequest& request) {
   if (!base::check_canceled()) return failed(Failure::canceled, httplib::Error::Canceled);
-  const auto started = base::real_clock().now();
+  const auto started = base::current_clock().now();
   auto response = attempt(request);
   if (server_.connect) return response;  // the remedies do not apply, and the path may be a secret
   const auto has_wrong_name = [&] {
@@ -279,7 +282,7 @@ HttpResponse HttpClient::request(const HttpRequest& request) {
                    request.method,
                    request.path,
                    response.failure == Failure::none ? std::to_string(response.status) : "failed",
-                   base::format_duration(base::real_clock().now() - started));
+                   base::format_duration(base::current_clock().now() - started));
   return response;
 }
 

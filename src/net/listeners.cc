@@ -2,9 +2,11 @@
 #include "net/listeners.h"
 
 #include "base/files.h"
+#include "base/injected.h"
 #include "base/proc.h"
 #include "base/text.h"
 #include "net/listening_sockets.h"
+#include "net/network.h"
 #include "net/socket.h"
 
 #include <algorithm>
@@ -111,6 +113,7 @@ std::vector<Listener> parse_listeners(const std::string& text) {
 }
 
 std::vector<Listener> all_listeners() {
+  if (auto* network = base::Injected<Network>::get()) return network->listeners();
   if (auto sockets = listening_sockets(); sockets) return *std::move(sockets);
   std::vector<Listener> result;
   for (const auto* file : {"/proc/net/tcp", "/proc/net/tcp6"}) {

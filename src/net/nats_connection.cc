@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/box.h"
+#include "base/injected.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -13,6 +14,7 @@
 #include "net/certificate_authority.h"
 #include "net/dialer.h"
 #include "net/nats_connection_error.h"
+#include "net/network.h"
 #include "net/secret.h"
 #include "net/server_name.h"
 #include "plan/nats_context.h"
@@ -166,7 +168,37 @@ extern "C" natsStatus nats_Dial(
   return NATS_OK;
 }
 
-struct NatsConnection::State {
+class LibnatsConnection final : public NatsConnection {
+ public:
+  struct State;
+
+  explicit LibnatsConnection(std::unique_ptr<State> state);
+  ~LibnatsConnection() override;
+
+  base::Result<void> publish(const std::string& subject,
+                             std::string_view data,
+                             const std::string& reply,
+                             const Headers& headers) override;
+  base::Result<void> flush(base::nanoseconds timeout) override;
+  base::Result<void> subscribe(const std::string& subject,
+                               const std::string& queue,
+                               std::function<void(const Message&)> handler) override;
+  base::Result<std::vector<Message>> request_many(const std::string& subject,
+                                                  std::string_view data,
+                                                  std::size_t max_responses,
+                                                  base::nanoseconds timeout) override;
+  std::string server() const override;
+  std::string server_id() const override;
+  void drain(base::nanoseconds timeout) override;
+  void close() override;
+
+ private:
+  Result<void> open_inbox();
+
+  std::unique_ptr<State> state_;
+};
+
+struct LibnatsConnection::State {
   struct Handler {
     State& state;
     std::function<void(const Message&)> call;
@@ -316,11 +348,13 @@ struct NatsConnection::State {
   }
 };
 
-NatsConnection::NatsConnection(std::unique_ptr<State> state) : state_(std::move(state)) {}
+LibnatsConnection::LibnatsConnection(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
-NatsConnection::~NatsConnection() = default;
+LibnatsConnection::~LibnatsConnection() = default;
 
 Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettings& settings) {
+  if (auto* network = base::Injected<Network>::get()) return network->connect(settings);
+  using State = LibnatsConnection::State;
   TRY(base::check_canceled());
   base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
   auto state = std::make_unique<State>();
@@ -345,13 +379,13 @@ Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettin
     }
     last_working = other;
   }
-  return std::unique_ptr<NatsConnection>(new NatsConnection(std::move(state)));
+  return std::unique_ptr<NatsConnection>(std::make_unique<LibnatsConnection>(std::move(state)));
 }
 
-Result<void> NatsConnection::publish(const std::string& subject,
-                                     std::string_view data,
-                                     const std::string& reply,
-                                     const Headers& headers) {
+Result<void> LibnatsConnection::publish(const std::string& subject,
+                                        std::string_view data,
+                                        const std::string& reply,
+                                        const Headers& headers) {
   natsMsg* message = nullptr;
   auto status = natsMsg_Create(&message,
                                subject.c_str(),
@@ -366,13 +400,13 @@ Result<void> NatsConnection::publish(const std::string& subject,
   return check(status, "publish to " + subject);
 }
 
-Result<void> NatsConnection::flush(base::nanoseconds timeout) {
+Result<void> LibnatsConnection::flush(base::nanoseconds timeout) {
   return check(natsConnection_FlushTimeout(state_->connection, to_millis(timeout)), "flush");
 }
 
-Result<void> NatsConnection::subscribe(const std::string& subject,
-                                       const std::string& queue,
-                                       std::function<void(const Message&)> handler) {
+Result<void> LibnatsConnection::subscribe(const std::string& subject,
+                                          const std::string& queue,
+                                          std::function<void(const Message&)> handler) {
   auto owned = std::make_unique<State::Handler>(State::Handler{*state_, std::move(handler)});
   auto& entry = *owned;
   const std::lock_guard lock(state_->mutex);
@@ -405,7 +439,7 @@ Result<Message> NatsConnection::request(const std::string& subject,
   return std::move(responses.front());
 }
 
-Result<void> NatsConnection::open_inbox() {
+Result<void> LibnatsConnection::open_inbox() {
   const std::lock_guard lock(state_->inbox_mutex);
   if (!state_->inbox.empty()) return {};
   const auto inbox = new_inbox();
@@ -416,15 +450,15 @@ Result<void> NatsConnection::open_inbox() {
   return {};
 }
 
-Result<std::vector<Message>> NatsConnection::request_many(const std::string& subject,
-                                                          std::string_view data,
-                                                          std::size_t max_responses,
-                                                          base::nanoseconds timeout) {
+Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& subject,
+                                                             std::string_view data,
+                                                             std::size_t max_responses,
+                                                             base::nanoseconds timeout) {
   const auto operation = "request to " + subject;
   TRY(open_inbox());
-  const auto started = base::real_clock().now();
+  const auto started = base::current_clock().now();
   const auto reply = state_->add_pending_request();
-  const auto sent = publish(subject, data, reply);
+  const auto sent = publish(subject, data, reply, {});
   std::unique_lock lock(state_->mutex);
   auto& pending = state_->pending_requests.at(reply);
   if (sent) {
@@ -440,7 +474,7 @@ Result<std::vector<Message>> NatsConnection::request_many(const std::string& sub
   base::log::debug("nats request {}: {} after {}",
                    subject,
                    base::count_of(responses.size(), "response"),
-                   base::format_duration(base::real_clock().now() - started));
+                   base::format_duration(base::current_clock().now() - started));
   if (!sent) return sent.error();
   if (responses.size() < max_responses) TRY(base::check_canceled());
   if (has_no_responders) return libnats_error(NATS_NO_RESPONDERS, operation);
@@ -450,21 +484,21 @@ Result<std::vector<Message>> NatsConnection::request_many(const std::string& sub
   return responses;
 }
 
-std::string NatsConnection::server() const {
+std::string LibnatsConnection::server() const {
   char url[256] = {};
   return natsConnection_GetConnectedUrl(state_->connection, url, sizeof url) == NATS_OK
              ? redacted(url)
              : std::string();
 }
 
-std::string NatsConnection::server_id() const {
+std::string LibnatsConnection::server_id() const {
   char id[256] = {};
   return natsConnection_GetConnectedServerId(state_->connection, id, sizeof id) == NATS_OK
              ? id
              : std::string();
 }
 
-void NatsConnection::drain(base::nanoseconds timeout) {
+void LibnatsConnection::drain(base::nanoseconds timeout) {
   if (natsConnection_DrainTimeout(state_->connection, to_millis(timeout)) == NATS_OK) {
     std::unique_lock lock(state_->mutex);
     state_->changed.wait_for(lock, timeout, [this] { return state_->closed; });
@@ -472,7 +506,7 @@ void NatsConnection::drain(base::nanoseconds timeout) {
   close();
 }
 
-void NatsConnection::close() {
+void LibnatsConnection::close() {
   natsConnection_Close(state_->connection);
 }
 

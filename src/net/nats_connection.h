@@ -62,23 +62,21 @@ class NatsConnection {
   // respond takes twice the timeout. Connects through the dialer. If that needs a tunnel, the
   // servers that the cluster advertises are out of reach, and are ignored.
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
-  ~NatsConnection();
-  NatsConnection(const NatsConnection&) = delete;
-  NatsConnection& operator=(const NatsConnection&) = delete;
+  virtual ~NatsConnection() = default;
 
   // Writes to the connection's buffer, which is sent by the next flush() at the latest.
-  base::Result<void> publish(const std::string& subject,
-                             std::string_view data,
-                             const std::string& reply = {},
-                             const Headers& headers = {});
+  virtual base::Result<void> publish(const std::string& subject,
+                                     std::string_view data,
+                                     const std::string& reply = {},
+                                     const Headers& headers = {}) = 0;
 
   // Blocks until the server answers a PING, which confirms all earlier publishes and subscriptions.
-  base::Result<void> flush(base::nanoseconds timeout);
+  virtual base::Result<void> flush(base::nanoseconds timeout) = 0;
 
   // Calls `handler` on a thread of this subscription until the connection is closed.
-  base::Result<void> subscribe(const std::string& subject,
-                               const std::string& queue,
-                               std::function<void(const Message&)> handler);
+  virtual base::Result<void> subscribe(const std::string& subject,
+                                       const std::string& queue,
+                                       std::function<void(const Message&)> handler) = 0;
 
   // ErrorCode::not_found if there are no responders.
   base::Result<Message> request(const std::string& subject,
@@ -87,26 +85,20 @@ class NatsConnection {
 
   // Sends one request and collects responses until there are `max_responses` or the timeout
   // expires. No response gives an empty list; ErrorCode::not_found if there are no responders.
-  base::Result<std::vector<Message>> request_many(const std::string& subject,
-                                                  std::string_view data,
-                                                  std::size_t max_responses,
-                                                  base::nanoseconds timeout);
+  virtual base::Result<std::vector<Message>> request_many(const std::string& subject,
+                                                          std::string_view data,
+                                                          std::size_t max_responses,
+                                                          base::nanoseconds timeout) = 0;
 
   // URL of the connected server, without a password; empty while disconnected.
-  std::string server() const;
+  virtual std::string server() const = 0;
 
-  std::string server_id() const;  // ID of the connected server
+  virtual std::string server_id() const = 0;  // ID of the connected server
 
   // Stops receiving, lets the handlers process pending messages, sends what they published and
   // closes the connection. Blocks for at most `timeout`.
-  void drain(base::nanoseconds timeout);
-  void close();
-
- private:
-  struct State;
-  explicit NatsConnection(std::unique_ptr<State> state);
-  base::Result<void> open_inbox();
-  std::unique_ptr<State> state_;
+  virtual void drain(base::nanoseconds timeout) = 0;
+  virtual void close() = 0;
 };
 
 // Returns a subject for responses that other clients cannot guess. Each request has such a subject, too.

@@ -90,12 +90,12 @@ Result<base::Descriptor> connect_local(const plan::fs::path& socket) {
 }
 
 base::Time deadline_in(base::nanoseconds time) {
-  return base::real_clock().now() + time;
+  return base::current_clock().now() + time;
 }
 
 bool wait_for_socket(int socket, short event, base::Time deadline) {
   for (;;) {
-    const auto left = std::chrono::ceil<base::milliseconds>(deadline - base::real_clock().now());
+    const auto left = std::chrono::ceil<base::milliseconds>(deadline - base::current_clock().now());
     pollfd watched{socket, event, 0};
     const int ready = ::poll(&watched, 1, std::max(0, static_cast<int>(left.count())));
     if (ready >= 0 || errno != EINTR) return ready == 1;

@@ -14,7 +14,7 @@
 
 #include <netdb.h>
 
-// Non-blocking stream sockets. Deadlines are times of base::real_clock(). Connections to servers
+// Non-blocking stream sockets. Deadlines are times of base::current_clock(). Connections to servers
 // come from dialer.h. Thread-safe.
 namespace net {
 

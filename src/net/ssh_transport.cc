@@ -99,13 +99,13 @@ class SshTransport final : public Transport {
     const auto argv = ssh_with("sh");
     const auto shown = logged(command);
     base::log::debug("run {}", shown);
-    const auto started = base::real_clock().now();
+    const auto started = base::current_clock().now();
     auto shell = TRY(idle.take(argv));
     auto result = shell->run(command);
     idle.put(argv, std::move(shell));
     base::log::debug("{} after {}: {}",
                      result ? fmt::format("exit status {}", result->status) : "no exit status",
-                     base::format_duration(base::real_clock().now() - started),
+                     base::format_duration(base::current_clock().now() - started),
                      shown);
     return result;
   }

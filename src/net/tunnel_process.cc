@@ -80,7 +80,7 @@ Result<bool> TunnelProcess::is_ready() {
                                                                      : kRestartDelay);
     }
   }
-  if (!process_ && failure_ && base::real_clock().now() < next_start_) return *failure_;
+  if (!process_ && failure_ && base::current_clock().now() < next_start_) return *failure_;
   if (!process_) TRY(start());
   std::array<char, 1024> buffer{};
   while (!has_announced()) {
@@ -94,7 +94,7 @@ Result<bool> TunnelProcess::is_ready() {
 
 Result<plan::fs::path> TunnelProcess::open() {
   std::unique_lock lock(mutex_);
-  const auto now = base::real_clock().now();
+  const auto now = base::current_clock().now();
   if (!first_start_) first_start_ = now;
   const bool is_first = !failure_ && interruptions_ == 0;
   const auto timeout = std::max<base::nanoseconds>(

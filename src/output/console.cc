@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/console.h"
 
+#include "base/injected.h"
 #include "base/json.h"
 #include "base/printable.h"
 #include "base/wait.h"
@@ -21,9 +22,38 @@ namespace {
 std::atomic<bool> has_called_print = false;
 std::atomic<bool> stdout_has_color = false;
 
+class ProcessConsole final : public Console {
+ public:
+  std::FILE* out() override { return stdout; }
+
+  std::FILE* errors() override { return stderr; }
+
+  bool is_interactive() override { return ::isatty(STDIN_FILENO) == 1; }
+
+  std::optional<std::string> read_reply() override {
+    constexpr int kMaxCancelDelayMillis = 50;
+    // A terminal delivers only whole lines.
+    const auto has_line = [] {
+      pollfd input{STDIN_FILENO, POLLIN, 0};
+      return ::poll(&input, 1, kMaxCancelDelayMillis) > 0;
+    };
+    std::string reply;
+    if (!base::wait_until({.interval = {}}, has_line) || !std::getline(std::cin, reply))
+      return std::nullopt;
+    return reply;
+  }
+};
+
 }  // namespace
 
-void set_color(UseColor use) {
+Console& console() {
+  static ProcessConsole of_process;
+  auto* injected = base::Injected<Console>::get();
+  return injected != nullptr ? *injected : of_process;
+}
+
+void begin_output(UseColor use) {
+  has_called_print = false;
   stdout_has_color = Terminal::of_stdout(use).color;
 }
 
@@ -38,36 +68,19 @@ void print_line(const std::string& line) {
 void print(const std::string& text) {
   has_called_print = true;
   const auto shown = Terminal{.color = stdout_has_color}.escape(text);
-  std::fwrite(shown.data(), 1, shown.size(), stdout);
-  std::fflush(stdout);
+  std::fwrite(shown.data(), 1, shown.size(), console().out());
+  std::fflush(console().out());
 }
 
 void print_error(const std::string& line) {
-  const auto text = wrap("natsctl: " + base::printable(line), width_of(STDERR_FILENO));
-  std::fflush(stdout);  // keeps the order of stdout and stderr when both go to one file
-  std::fwrite(text.data(), 1, text.size(), stderr);
+  const auto text =
+      wrap("natsctl: " + base::printable(line), width_of(::fileno(console().errors())));
+  std::fflush(console().out());  // keeps the order of stdout and stderr when both go to one file
+  std::fwrite(text.data(), 1, text.size(), console().errors());
 }
-
-namespace {
-
-// Reads the answer to a prompt. Returns nothing after Ctrl-C or Ctrl-D.
-std::optional<std::string> read_reply() {
-  constexpr int kMaxCancelDelayMillis = 50;
-  // A terminal delivers only whole lines.
-  const auto has_line = [] {
-    pollfd input{STDIN_FILENO, POLLIN, 0};
-    return ::poll(&input, 1, kMaxCancelDelayMillis) > 0;
-  };
-  std::string reply;
-  if (!base::wait_until({.interval = {}}, has_line) || !std::getline(std::cin, reply))
-    return std::nullopt;
-  return reply;
-}
-
-}  // namespace
 
 bool can_ask() {
-  return ::isatty(STDIN_FILENO) == 1;
+  return console().is_interactive();
 }
 
 int ask_to_confirm(std::string question,
@@ -78,7 +91,7 @@ int ask_to_confirm(std::string question,
   }
   const auto ask = [&] {
     print(question + (rehearse ? " [y/N/r] " : " [y/N] "));
-    return read_reply();
+    return console().read_reply();
   };
   auto reply = ask();
   while (rehearse && (reply == "r" || reply == "R")) {

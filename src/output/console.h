@@ -5,11 +5,27 @@
 #include "output/terminal.h"
 #include "run/exit_code.h"
 
+#include <cstdio>
 #include <functional>
+#include <optional>
 #include <string>
 
 // The standard streams of natsctl.
 namespace output {
+
+class Console {
+ public:
+  virtual ~Console() = default;
+
+  virtual std::FILE* out() = 0;
+  virtual std::FILE* errors() = 0;
+  virtual bool is_interactive() = 0;
+  // Waits for the answer to a prompt. Returns nothing after Ctrl-C or Ctrl-D.
+  virtual std::optional<std::string> read_reply() = 0;
+};
+
+// Returns the console of the process, unless another one is injected (base/injected.h).
+Console& console();
 
 // The formats of --output.
 enum class Output { text, jsonl, json };
@@ -20,8 +36,8 @@ void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
 
-// Decides whether print() passes colors on. Until this is called, it escapes them.
-void set_color(UseColor use);
+// Begins the output of a command. Until this is called, print() escapes colors.
+void begin_output(UseColor use);
 
 // Returns whether print() has been called.
 bool has_printed();

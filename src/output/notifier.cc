@@ -62,7 +62,7 @@ bool Notifier::post_first() {
 
 void Notifier::follow(const std::stop_token& stop) {
   const base::WaitScope scope({.stop = stop});
-  const auto& clock = base::real_clock();
+  const auto& clock = base::current_clock();
   base::Time failed_at;
   base::nanoseconds pause{};
   const auto has_posted_all = [&] {

@@ -4,6 +4,7 @@
 #include "base/environment.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "output/console.h"
 
 #include <cstdlib>
 #include <limits>
@@ -63,12 +64,12 @@ bool is_utf8_continuation(char c) {
 }  // namespace
 
 Terminal Terminal::of_stdout(UseColor use) {
-  const bool terminal = ::isatty(STDOUT_FILENO) == 1;
+  const bool terminal = ::isatty(::fileno(console().out())) == 1;
   Terminal result;
   result.smart = terminal && !is_dumb();
   result.color = use == UseColor::always || (use == UseColor::automatic && result.smart &&
                                              base::environment_variable("NO_COLOR").empty());
-  result.width = width_of(STDOUT_FILENO);
+  result.width = width_of(::fileno(console().out()));
   return result;
 }
 

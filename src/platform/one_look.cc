@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/one_look.h"
 
+#include "base/clock.h"
 #include "platform/platform.h"
 
 #include <atomic>
@@ -65,8 +66,7 @@ void remember(const plan::ExecutorSpec& node, const Question& question, std::str
   if (!is_looking() || traits_of(node).uses_images) return;
   auto& memory = look_memory();
   const std::lock_guard lock(memory.mutex);
-  memory.answers[LookMemory::place_of(node)][question] = {std::move(answer),
-                                                          std::chrono::system_clock::now()};
+  memory.answers[LookMemory::place_of(node)][question] = {std::move(answer), base::wall_now()};
 }
 
 std::optional<std::string> recall(const plan::ExecutorSpec& node, const Question& question) {
@@ -75,7 +75,7 @@ std::optional<std::string> recall(const plan::ExecutorSpec& node, const Question
   const std::lock_guard lock(memory.mutex);
   const auto& answers = memory.answers[LookMemory::place_of(node)];
   const auto at = answers.find(question);
-  if (at == answers.end() || std::chrono::system_clock::now() - at->second.given > kMaxAgeOfAnswer)
+  if (at == answers.end() || base::wall_now() - at->second.given > kMaxAgeOfAnswer)
     return std::nullopt;
   return at->second.text;
 }

@@ -3,7 +3,9 @@
 
 #include "base/contains.h"
 #include "base/files.h"
+#include "base/injected.h"
 #include "net/dialer.h"
+#include "platform/hosts.h"
 #include "platform/platform_table.h"
 
 namespace platform {
@@ -22,6 +24,7 @@ void add_routes(const plan::Node& node) {
 }
 
 std::unique_ptr<Executor> make_executor(const plan::Node& node) {
+  if (auto* hosts = base::Injected<Hosts>::get()) return hosts->make_executor(node);
   add_routes(node);
   return platform_of(node.executor).make_executor(node);
 }

@@ -370,7 +370,7 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
 }
 
 cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot) {
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::Snapshot now;
   for (const auto& node : snapshot.nodes) {
     RecordedServer server(node);

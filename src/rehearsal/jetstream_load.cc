@@ -758,7 +758,7 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
 // Returns whether the running or the planned release confirms an acknowledgment before it is replicated.
 bool has_early_confirmations(const plan::Plan& sandbox) {
   const auto& change = rules::kAcknowledgmentIsReplicated;
-  cluster::Poller poller(base::real_clock());
+  cluster::Poller poller(base::current_clock());
   for (const auto& node : sandbox.nodes)
     poller.add(node);
   return change.is_missing_in(sandbox.release.version) ||
@@ -792,7 +792,7 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                                    .stable_for = {},
                                                    .timeout = kCatchUpTimeout}};
   const cluster::Baseline nothing;
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};

@@ -198,7 +198,7 @@ class Fetch {
   }
 
   Result<std::string> get(const std::string& file) const {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     auto last = clock->now();
     const auto progress = [&](std::uint64_t received, std::uint64_t total) {
       if (options_.on_progress && clock->now() - last >= kProgressInterval) {

@@ -26,7 +26,7 @@ class ClusterSampler {
                  std::function<std::optional<probe::Gaps>()> take_gaps);
 
  private:
-  std::jthread thread_;
+  base::Thread thread_;
 };
 
 }  // namespace run

@@ -56,7 +56,7 @@ class ReaderHelp {
   base::Time step_began_;
   std::map<std::string, base::Time> helped_at_;  // by the inboxes of the clients
   std::vector<std::string> disconnected_;        // as in ReaderReport
-  std::jthread thread_;                          // last, so that it ends first
+  base::Thread thread_;                          // last, so that it ends first
 };
 
 }  // namespace run

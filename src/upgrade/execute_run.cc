@@ -188,11 +188,12 @@ void write_report(const ActiveRun& active_run,
 
 // Starts the thread that prints the events from now on. A slow reader of stdout blocks only that
 // thread. When it is stopped, it first prints all that is in the journal.
-std::jthread start_view(const Session& session,
-                        const run::Journal& journal,
-                        const RunOptions& options) {
+std::unique_ptr<base::Thread> start_view(const Session& session,
+                                         const run::Journal& journal,
+                                         const RunOptions& options) {
   run::JournalReader reader(journal.path());
-  output::RunView view(stdout, session.settings.output, session.settings.terminal());
+  output::RunView view(
+      output::console().out(), session.settings.output, session.settings.terminal());
   if (options.keeps_run) view.acknowledge_signals(*session.settings.interrupt);
   view.take_answers(
       [store = session.settings.store(), run = journal.run()](run::ControlRequest answer) {
@@ -204,19 +205,22 @@ std::jthread start_view(const Session& session,
     for (const auto& event : *earlier)
       view.add(event);
   }
-  return std::jthread([reader = std::move(reader), view = std::move(view), &clock = *session.clock](
-                          const std::stop_token& stop) mutable {
-    if (const auto followed = view.follow(reader, clock, stop, [] { return true; }); !followed)
-      output::print_error(followed.error().what);
-  });
+  return std::make_unique<base::Thread>(
+      [reader = std::move(reader),
+       view = std::make_shared<output::RunView>(std::move(view)),
+       &clock = *session.clock](const std::stop_token& stop) mutable {
+        if (const auto followed = view->follow(reader, clock, stop, [] { return true; }); !followed)
+          output::print_error(followed.error().what);
+      });
 }
 
 // Likewise, but prints on stderr, and only each restart and what a long step waits for.
-std::jthread start_brief_view(const Session& session, const run::Journal& journal) {
+std::unique_ptr<base::Thread> start_brief_view(const Session& session,
+                                               const run::Journal& journal) {
   constexpr auto kMaxSilence = std::chrono::seconds(15);
-  return std::jthread([reader = run::JournalReader(journal.path()),
-                       &clock = *session.clock,
-                       kMaxSilence](const std::stop_token& stop) mutable {
+  return std::make_unique<base::Thread>([reader = run::JournalReader(journal.path()),
+                                         &clock = *session.clock,
+                                         kMaxSilence](const std::stop_token& stop) mutable {
     run::RunState state;
     auto last_line = clock.now();
     while (clock.wait(std::chrono::milliseconds(250), stop)) {
@@ -391,7 +395,7 @@ RunSummary run_steps(Session& session,
   active_run.store.clear_request(active_run.run);
   active_run.lock.reset();  // the view may have to wait for its reader
   write_report(active_run, journal, options.html);
-  view = {};  // waits until it has printed all
+  view.reset();  // waits until it has printed all
   const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);
   if (notifier) wait_for_last_posts(*notifier, session.settings);
   return {.reason = reason,

@@ -123,7 +123,8 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
   auto terminal = settings.terminal();
   terminal.smart = terminal.smart && options.follow;  // without the live view, the waits are lines
   const bool is_text = settings.output == output::Output::text;
-  output::RunView view(stdout, is_text ? output::Output::text : output::Output::jsonl, terminal);
+  output::RunView view(
+      output::console().out(), is_text ? output::Output::text : output::Output::jsonl, terminal);
   for (const auto& event : *events)
     view.show(event);
   if (!options.follow) return run::kSuccess;
@@ -131,7 +132,7 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
     const auto holder = store.holder();
     return holder && (holder->run == *run || holder->run.empty());  // empty: it is still starting
   };
-  const auto followed = view.follow(reader, *base::system_clock(), settings.graceful(), is_active);
+  const auto followed = view.follow(reader, base::current_clock(), settings.graceful(), is_active);
   return followed ? run::kSuccess : output::fail(followed.error(), run::kInternalError);
 }
 

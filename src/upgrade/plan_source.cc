@@ -345,7 +345,7 @@ LoadedPlan load_plan(const Settings& settings, const PlanSource& source, NamedFi
 
 void print_problems(const base::Problems& problems) {
   for (const auto& problem : problems)
-    std::fprintf(stderr, "%s\n", base::printable(problem.text()).c_str());
+    std::fprintf(output::console().errors(), "%s\n", base::printable(problem.text()).c_str());
 }
 
 }  // namespace upgrade

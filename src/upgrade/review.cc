@@ -310,7 +310,8 @@ int with_review(const Settings& settings,
 }  // namespace
 
 void announce_review(const Settings& settings) {
-  if (settings.output == output::Output::text && ::isatty(STDERR_FILENO) == 1)
+  if (settings.output == output::Output::text &&
+      ::isatty(::fileno(output::console().errors())) == 1)
     output::print_error("checking the cluster, which changes nothing");
 }
 

@@ -38,7 +38,7 @@ void override_auth(plan::Auth& auth, const plan::Auth& options) {
 }  // namespace
 
 Session::Session(const Settings& options, plan::Plan initial_plan)
-    : settings(options), clock(base::system_clock()), plan(std::move(initial_plan)) {
+    : settings(options), clock(&base::current_clock()), plan(std::move(initial_plan)) {
   override_auth(plan.auth, settings.auth);
   if (!settings.system.empty()) {
     if (!plan.system_auth) plan.system_auth.emplace();

@@ -28,7 +28,7 @@ class Session {
 
  public:
   const Settings& settings;
-  std::shared_ptr<base::Clock> clock;
+  base::Clock* clock;
   plan::Plan plan;
   platform::Executors& executors = *shared_executors_;  // members and the temporary node
   std::shared_ptr<cluster::Poller> poller;              // polls all of them

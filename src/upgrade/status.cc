@@ -179,7 +179,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     } while (session.clock->wait(interval, session.settings.graceful()));
     return code;
   }
-  output::LinePrinter printer(stdout, session.settings.terminal());
+  output::LinePrinter printer(output::console().out(), session.settings.terminal());
   auto snapshot = session.poller->poll_now();
   bool first = true;
   do {

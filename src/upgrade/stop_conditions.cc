@@ -15,15 +15,14 @@ StopConditions::StopConditions(const Settings& settings,
                                std::function<bool()> has_request)
     : on_signal_(settings.graceful(), [this] { graceful_.request_stop(); }) {
   if (time_limit) deadline_ = clock.now() + *time_limit;
-  wait_thread_ =
-      std::jthread([this, &clock, has_request = std::move(has_request), deadline = deadline_](
-                       const std::stop_token& stop) {
-        while (clock.wait(kStopCheckInterval, stop)) {
-          if ((!deadline || clock.now() < *deadline) && !has_request()) continue;
-          graceful_.request_stop();
-          return;
-        }
-      });
+  wait_thread_.emplace([this, &clock, has_request = std::move(has_request), deadline = deadline_](
+                           const std::stop_token& stop) {
+    while (clock.wait(kStopCheckInterval, stop)) {
+      if ((!deadline || clock.now() < *deadline) && !has_request()) continue;
+      graceful_.request_stop();
+      return;
+    }
+  });
 }
 
 StopConditions::~StopConditions() = default;

@@ -34,7 +34,7 @@ class StopConditions {
   std::stop_source graceful_;
   std::optional<base::Time> deadline_;
   std::stop_callback<std::function<void()>> on_signal_;
-  std::jthread wait_thread_;
+  std::optional<base::Thread> wait_thread_;
 };
 
 }  // namespace upgrade

@@ -38,7 +38,7 @@ int serve_report(const Settings& settings,
   if (!site) return output::fail(site.error(), run::kUsageError);
   show_on_site(**site, run);
   output::print_error("serving until Ctrl-C, which does not affect the run");
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   while (clock->wait(std::chrono::seconds(1), settings.graceful())) {
     if (!follows_latest) continue;
     if (const auto latest = store.find("")) (*site)->show(*latest);

@@ -31,7 +31,7 @@ using actions::ActionStatus;
 struct UpgradeFixture {
   support::TempDir dir;
   plan::Plan plan;
-  std::unique_ptr<base::Clock> clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::Poller poller{*clock};
   platform::Executors executors;
   cluster::Baseline before;

@@ -18,7 +18,7 @@ struct ManyGroups {
   playbook::Step step;
   cluster::Baseline before;
   std::map<std::string, std::unique_ptr<platform::Executor>> executors;
-  cluster::Poller poller{base::real_clock()};
+  cluster::Poller poller{base::current_clock()};
   std::stop_source stop;
   std::function<void(const std::string&)> on_progress = [](const std::string&) {};
   cluster::RaftGroupView group;
@@ -32,7 +32,7 @@ struct ManyGroups {
                                    .before = before,
                                    .executors = executors,
                                    .poller = poller,
-                                   .clock = base::real_clock(),
+                                   .clock = base::current_clock(),
                                    .stop = stop.get_token(),
                                    .run_id = "run-1"};
     const base::ProgressScope scope(on_progress);

@@ -43,7 +43,7 @@ struct StubbornLeaders {
   std::optional<support::ServerProcess> server;
   std::atomic<int> step_downs = 0;
   std::unique_ptr<net::NatsConnection> api;
-  base::Clock& clock = base::real_clock();
+  base::Clock& clock = base::current_clock();
   cluster::Poller poller{clock};
   playbook::Step step;
   cluster::Baseline before;

@@ -14,7 +14,7 @@ namespace {
 struct Upgraded {
   support::FakeCluster cluster{{"A", "B"}};
   plan::Plan plan = cluster.plan();
-  std::unique_ptr<base::Clock> clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::Poller poller{*clock};
   cluster::Baseline before;
   std::map<std::string, std::unique_ptr<platform::Executor>> executors;

@@ -13,7 +13,7 @@ namespace {
 struct DisconnectedWorkers {
   support::FakeCluster cluster{{"A", "B"}};
   plan::Plan plan = cluster.plan();
-  std::unique_ptr<base::Clock> real_clock = base::system_clock();
+  base::Clock* const real_clock = &base::current_clock();
   support::FakeClock clock{support::FakeClock::Waits::jump};
   cluster::Poller poller{*real_clock};
   cluster::Baseline before;

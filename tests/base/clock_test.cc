@@ -9,14 +9,14 @@ using namespace std::chrono_literals;
 
 TEST_SUITE("base: clock") {
   TEST_CASE("a wait lasts for the requested duration") {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     const auto before = clock->now();
     CHECK(clock->wait(5ms, {}));
     CHECK(clock->now() - before >= 5ms);
   }
 
   TEST_CASE("a stop ends a wait at once, also one that was requested before") {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     std::stop_source stop;
     const auto before = clock->now();
     const std::jthread stopper([&] { stop.request_stop(); });

@@ -307,7 +307,7 @@ class Recorder {
   support::TempDir stores_;
   std::vector<std::unique_ptr<support::ServerProcess>> servers_;
   std::unique_ptr<net::NatsConnection> client_;
-  const std::unique_ptr<base::Clock> clock_ = base::system_clock();
+  base::Clock* const clock_ = &base::current_clock();
   cluster::Poller poller_{*clock_};
   std::map<std::string, std::vector<std::string>> deleted_;  // by row
 };

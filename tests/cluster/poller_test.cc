@@ -14,7 +14,7 @@ namespace {
 
 struct PollerFixture {
   support::FakeCluster cluster{{"A", "B"}};
-  std::unique_ptr<base::Clock> clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::Poller poller{*clock};
 
   PollerFixture() {

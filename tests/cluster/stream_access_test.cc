@@ -49,7 +49,7 @@ struct Tenant {
   support::TempDir store;
   support::ServerProcess server;
   plan::Plan plan;
-  const std::unique_ptr<base::Clock> clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::Poller poller{*clock};
   std::unique_ptr<net::NatsConnection> client;
   base::Json stream;

@@ -77,7 +77,7 @@ TEST_SUITE("cluster: system monitoring client") {
                           servers.servers.front()->port(),
                           R"({"verbose":false,"user":"ann","pass":"wrong","name":"stranger"})"),
                       support::WireError);
-      const auto clock = base::system_clock();
+      base::Clock* const clock = &base::current_clock();
       cluster::Poller over_http(*clock);
       cluster::Poller by_system(*clock, servers.system());
       for (const auto& server : servers.servers) {
@@ -108,7 +108,7 @@ TEST_SUITE("cluster: system monitoring client") {
   TEST_CASE(
       "a stopped server is distinguished from an unresponsive one, and a restart is detected") {
     ThreeServers servers(Release::real("2.10"), false);
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     cluster::Poller poller(*clock, servers.system());
     for (const auto& server : servers.servers)
       poller.add(node_of(*server, false));
@@ -141,7 +141,7 @@ TEST_SUITE("cluster: system monitoring client") {
                      fmt::format("jetstream {{ store_dir: \"{}\" }}\n", store.path().string()),
            .monitored = true});
       const auto file = server.dir().file("password", "sesame\n");
-      const auto clock = base::system_clock();
+      base::Clock* const clock = &base::current_clock();
       cluster::Poller over_http(*clock);
       cluster::Poller by_system(
           *clock,

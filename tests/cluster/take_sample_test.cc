@@ -39,7 +39,7 @@ struct GatheringServer : cluster::MonitoringClient {
     expected = at_once;
     history.round_trip = round_trip;
     history.expire_jetstream();
-    return take_sample(*this, "A", history, base::real_clock());
+    return take_sample(*this, "A", history, base::current_clock());
   }
 
   cluster::SampleHistory history;

@@ -246,7 +246,7 @@ TEST_SUITE("config: temporary node config") {
     CHECK(cluster::SystemAccount(*cluster::system_settings(derive.plan)).verify());
     // It has no monitoring port that others could read, and natsctl needs none.
     CHECK(net::refuses_connections(temp.node.monitor, std::chrono::seconds(1)));
-    cluster::Poller poller(base::real_clock(), cluster::system_settings(derive.plan));
+    cluster::Poller poller(base::current_clock(), cluster::system_settings(derive.plan));
     poller.add(temp.node);
     support::eventually("it is monitored",
                         [&] { return poller.poll_now().find("C")->healthz.has_value(); });

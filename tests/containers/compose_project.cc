@@ -37,7 +37,7 @@ void wait_for_mesh() {
     support::eventually(name + " has routes to the others", [&] {
       cluster::HttpMonitoringClient server({"127.0.0.1", published_port(name, 8222)});
       cluster::SampleHistory history;
-      const auto sample = cluster::take_sample(server, name, history, *base::system_clock());
+      const auto sample = cluster::take_sample(server, name, history, base::current_clock());
       return cluster::route_peers(sample).size() == 2;
     });
   }

@@ -175,7 +175,7 @@ void ContainerCluster::make(const std::string& name) {
 }
 
 cluster::Sample ContainerCluster::fetch_sample(const std::string& name) const {
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::HttpMonitoringClient server(address_of(name, 8222));
   cluster::SampleHistory memory;
   return cluster::take_sample(server, name, memory, *clock);

@@ -111,7 +111,7 @@ class MixedCluster {
   }
 
   cluster::Sample fetch_sample(const std::string& member) const {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     cluster::HttpMonitoringClient server(*plan::parse_address(at(member, 822)));
     cluster::SampleHistory memory;
     return cluster::take_sample(server, member, memory, *clock);

@@ -50,7 +50,7 @@ END)",
   static cluster::Sample sample_of(const std::string& host) {
     cluster::HttpMonitoringClient server({address_of(host), 8222});
     cluster::SampleHistory history;
-    return cluster::take_sample(server, host, history, *base::system_clock());
+    return cluster::take_sample(server, host, history, base::current_clock());
   }
 
   void start_with(const std::string& line) const {

@@ -162,7 +162,7 @@ class Servers {
   std::map<std::string, int> cluster_ports_;
   std::map<std::string, std::unique_ptr<ServerProcess>> servers_;
   plan::Plan plan_;
-  std::unique_ptr<base::Clock> clock_ = base::system_clock();
+  base::Clock* const clock_ = &base::current_clock();
   cluster::Snapshot seen_;
   cluster::Poller poller_{*clock_};
 };

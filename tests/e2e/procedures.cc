@@ -144,7 +144,7 @@ std::string TrialCluster::upgrade() const {
 TrialResult TrialCluster::run() {
   const auto urls = base::split(cluster_.urls(), ',');
   PlainLoad load(trial_.load, urls, auth_);
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   std::unique_ptr<probe::TrafficProbe> probe;
   if (trial_.probe) {
     probe::ProbeSettings settings;

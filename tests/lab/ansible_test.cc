@@ -38,7 +38,7 @@ struct Outcome {
 Outcome under_traffic(const lab::Cluster& cluster,
                       const std::string& method,
                       const std::function<lab::CommandOutput()>& upgrade) {
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   probe::ProbeSettings settings;
   for (std::size_t i = 0; i < cluster.size(); ++i)
     settings.servers.push_back(cluster.client(i));

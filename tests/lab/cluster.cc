@@ -262,7 +262,7 @@ void Cluster::check_consistent(const std::string& version) const {
 }
 
 cluster::Sample Cluster::poll_now(std::size_t at) const {
-  const auto clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   cluster::HttpMonitoringClient server({address(at), 8222});
   cluster::SampleHistory memory;
   return cluster::take_sample(server, kNames[at], memory, *clock);

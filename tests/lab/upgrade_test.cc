@@ -60,7 +60,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     const auto& version = support::new_server().version;
     const Words upgrade = {
         "upgrade", "--to", version, "--binary", cluster.shared_binary(), "--sudo", "--yes", "-v"};
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     probe::ProbeSettings settings;
     for (std::size_t i = 0; i < cluster.size(); ++i)
       settings.servers.push_back(cluster.client(i));

@@ -34,7 +34,8 @@ struct NotifiedRun {
   }
 
   support::TempDir dir;
-  run::Journal journal = *run::Journal::create(dir / "journal.jsonl", "run-1", base::real_clock());
+  run::Journal journal =
+      *run::Journal::create(dir / "journal.jsonl", "run-1", base::current_clock());
 };
 
 }  // namespace

@@ -39,7 +39,7 @@ struct Cluster {
                             .cluster_name = "demo",
                             .routes = {a.cluster_port()},
                             .monitored = true}};
-  std::unique_ptr<base::Clock> clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
 
   probe::ProbeSettings settings() const {
     probe::ProbeSettings settings;
@@ -189,7 +189,7 @@ TEST_SUITE("probe: probe limits") {
 
 TEST_SUITE("probe: confirmed publisher") {
   TEST_CASE("unconfirmed messages are limited to a window") {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const probe::ServerList servers{
         {"nats://127.0.0.1:" + std::to_string(server.port())}, {}, "numbers"};
@@ -212,7 +212,7 @@ TEST_SUITE("probe: confirmed publisher") {
   }
 
   TEST_CASE("a stable connection sends nothing twice") {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     support::ServerProcess server({.release = support::Release::real("2.10")});
     const probe::ServerList servers{
         {"nats://127.0.0.1:" + std::to_string(server.port())}, {}, "numbers"};
@@ -233,7 +233,7 @@ TEST_SUITE("probe: traffic probe") {
          .config =
              "authorization { users = [ { user: app, permissions: { publish: \"orders.>\" } } "
              "] }\n"});
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     probe::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", server.port()}};
     settings.auth.user = "app";
@@ -244,7 +244,7 @@ TEST_SUITE("probe: traffic probe") {
 
   TEST_CASE("a probe that has lost all servers ends unconfirmed in bounded time") {
     support::ServerProcess server({.release = support::Release::real("2.10")});
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     probe::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", server.port()}};
     settings.rate = 1000;
@@ -337,7 +337,7 @@ TEST_SUITE("probe: traffic probe") {
          .config =
              "authorization { users = [ { user: app, permissions: { publish: [\"_natsctl.>\"], "
              "subscribe: [\"_natsctl.>\"] } } ] }\n"});
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     probe::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", server.port()}};
     settings.auth.user = "app";
@@ -347,7 +347,7 @@ TEST_SUITE("probe: traffic probe") {
   }
 
   TEST_CASE("a probe without a reachable server reports an error") {
-    const auto clock = base::system_clock();
+    base::Clock* const clock = &base::current_clock();
     probe::ProbeSettings settings;
     settings.servers = {{"127.0.0.1", 1}};
     const auto probe = probe::TrafficProbe::start(settings, *clock);

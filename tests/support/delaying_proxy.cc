@@ -31,7 +31,7 @@ void relay_with_delay(const std::stop_token& stop, int from, int to, base::nanos
   while (!stop.stop_requested()) {
     const auto due =
         in_flight.empty() ? net::deadline_in(kProxyStopDelay) : in_flight.front().first;
-    if (!in_flight.empty() && due <= base::real_clock().now()) {
+    if (!in_flight.empty() && due <= base::current_clock().now()) {
       const auto& piece = in_flight.front().second;
       if (piece.empty() || !net::send_all(to, piece, net::deadline_in(kProxyTimeout))) break;
       in_flight.pop_front();
@@ -74,7 +74,7 @@ DelayingProxy::DelayingProxy(plan::Address server, base::nanoseconds round_trip)
 void DelayingProxy::serve(const std::stop_token& stop, const base::Descriptor& client) const {
   const int on = 1;
   ::setsockopt(*client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  base::real_clock().wait(round_trip_, stop);
+  base::current_clock().wait(round_trip_, stop);
   const auto server = net::connect_tcp(net::socket_addresses(server_), kProxyTimeout);
   if (!server) return;
   const std::jthread back([&] { relay_with_delay(stop, **server, *client, round_trip_ / 2); });

@@ -28,7 +28,7 @@ struct SiteFixture {
   support::ScopedVariable token{web::kTokenVariable, kToken};
   support::ScopedVariable read_token{web::kReadTokenVariable, "fedcba9876543210"};
   support::TempDir dir;
-  std::unique_ptr<base::Clock> clock = base::system_clock();
+  base::Clock* const clock = &base::current_clock();
   run::RunStore store{dir / "state"};
   std::string id = *store.add("fleet", clock->wall());
   std::optional<base::FileLock> lock = *store.lock({"natsctl upgrade", id});

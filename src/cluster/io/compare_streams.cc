@@ -59,10 +59,10 @@ Comparison compare_streams(Poller& poller,
   const auto is_not_meant = [&](const auto& one) { return is_meant && !is_meant(one.first); };
   std::erase_if(comparison.damages, is_not_meant);
   std::erase_if(comparison.unknown, is_not_meant);
-  const auto started = base::real_clock().now();
+  const auto started = base::current_clock().now();
   std::map<std::string, base::Time> damaged_since;
   const auto is_decided = [&] {
-    const auto time = base::real_clock().now();
+    const auto time = base::current_clock().now();
     std::erase_if(damaged_since,
                   [&](const auto& one) { return !comparison.damages.contains(one.first); });
     bool waits = !comparison.unknown.empty() && time - started < kPatienceWithUnknown;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/http_monitoring_client.h"
 
+#include "base/clock.h"
 #include "net/dialer.h"
 #include "plan/nats_context.h"
 #include "platform/platform.h"
@@ -106,9 +107,9 @@ net::HttpResponse HttpMonitoringClient::send(const net::HttpRequest& request) {
   auto client = std::move(idle_.back());
   idle_.pop_back();
   lock.unlock();
-  const auto started = std::chrono::steady_clock::now();
+  const auto started = base::current_clock().now();
   auto response = client->request(request);
-  const auto duration = std::chrono::steady_clock::now() - started;
+  const auto duration = base::current_clock().now() - started;
   // The server may have closed a connection kept from an earlier poll, which says nothing about its
   // state. Retry on a new connection.
   const bool may_be_stale = response.failure == Failure::lost || response.failure == Failure::other;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/poller.h"
 
+#include "base/clock.h"
 #include "base/wait.h"
 #include "cluster/io/fetch_interest.h"
 #include "cluster/io/http_monitoring_client.h"
@@ -13,6 +14,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <mutex>
 #include <stop_token>
@@ -96,16 +98,18 @@ struct Poller::State {
   std::unique_ptr<SystemAccount> system;
   mutable std::mutex mutex;
   bool has_access = false;  // to the system account; protected by mutex, as all that follows
-  std::condition_variable follower_wakeup;  // there is no leader, or shutdown
-  std::condition_variable leader_wakeup;    // the leader's next node may have changed, or shutdown
-  std::condition_variable_any polled;       // a node was polled or removed
-  std::stop_source cancel_requests;         // at shutdown
+  std::condition_variable_any follower_wakeup;  // there is no leader, or shutdown
+  std::condition_variable_any
+      leader_wakeup;                   // the leader's next node may have changed, or shutdown
+  std::condition_variable_any polled;  // a node was polled or removed
+  std::stop_source cancel_requests;    // at shutdown
   base::nanoseconds kept_for{};
   bool is_stopping = false;
   bool ignores_jetstream = false;
   bool has_leader = false;
   std::map<std::string, NodePollerPtr> pollers;
-  std::vector<std::thread> threads;
+  std::uint64_t leader_wakeups = 0;
+  std::list<base::Thread> threads;
   std::size_t busy = 0;
   Instant next_join{};
   Instant leader_wakes_at = Instant::max();  // when the leader wakes up without a notification
@@ -127,7 +131,7 @@ struct Poller::State {
     return at->second->server;
   }
 
-  // Uses real time even if a test controls the clock: conditions evaluate `taken`, not the polling
+  // Ignores the poller's own clock: conditions evaluate `taken`, not the polling
   // interval.
   Instant due(const NodePoller& poller) const {
     if (poller.requested != poller.completed) return {};
@@ -148,23 +152,30 @@ struct Poller::State {
   // Ensures that there is a leader while any node is not being polled. Requires the mutex.
   void add_thread_if_needed() {
     const auto needed = std::min(busy + 1, pollers.size());
-    if (!is_stopping && threads.size() < needed) threads.emplace_back([this] { run_thread(); });
+    if (!is_stopping && threads.size() < needed)
+      threads.emplace_back([this](const std::stop_token&) { run_thread(); });
+  }
+
+  void wake_leader() {
+    ++leader_wakeups;
+    leader_wakeup.notify_one();
   }
 
   void run_thread() {
     const base::WaitScope scope({.stop = cancel_requests.get_token()});
     std::unique_lock lock(mutex);
     for (;;) {
-      follower_wakeup.wait(lock, [this] { return is_stopping || !has_leader; });
+      base::current_clock().wait_on(
+          follower_wakeup, lock, {}, Instant::max(), [this] { return is_stopping || !has_leader; });
       if (is_stopping) return;
       has_leader = true;
       auto poller = wait_for_due_node(lock);
       has_leader = false;
-      next_join = std::chrono::steady_clock::now() + kJoinInterval;
+      next_join = base::current_clock().now() + kJoinInterval;
       while (poller) {
         poll_node(*poller, lock);
         poller = is_stopping ? nullptr : next();
-        if (poller && due(*poller) > std::chrono::steady_clock::now()) poller = nullptr;
+        if (poller && due(*poller) > base::current_clock().now()) poller = nullptr;
       }
     }
   }
@@ -178,12 +189,11 @@ struct Poller::State {
         const bool may_wait = busy > 0 && poller->history.round_trip < kJoinInterval;
         leader_wakes_at = std::max(due(*poller), may_wait ? next_join : Instant{});
       }
-      if (leader_wakes_at <= std::chrono::steady_clock::now()) return poller;
-      if (poller) {
-        leader_wakeup.wait_until(lock, leader_wakes_at);
-      } else {
-        leader_wakeup.wait(lock);
-      }
+      if (leader_wakes_at <= base::current_clock().now()) return poller;
+      base::current_clock().wait_on(
+          leader_wakeup, lock, {}, leader_wakes_at, [this, seen = leader_wakeups] {
+            return leader_wakeups != seen;
+          });
     }
     return nullptr;
   }
@@ -222,9 +232,9 @@ struct Poller::State {
       earlier.pop_front();
     poller.latest = std::move(sample);
     poller.completed = requested;
-    poller.finished = std::chrono::steady_clock::now();
+    poller.finished = base::current_clock().now();
     polled.notify_all();
-    if (due(poller) < leader_wakes_at) leader_wakeup.notify_one();
+    if (due(poller) < leader_wakes_at) wake_leader();
   }
 };
 
@@ -237,7 +247,7 @@ Poller::~Poller() {
     const std::lock_guard lock(state_->mutex);
     state_->is_stopping = true;
     state_->follower_wakeup.notify_all();
-    state_->leader_wakeup.notify_all();
+    state_->wake_leader();
   }
   for (auto& thread : state_->threads)  // no more threads are started
     thread.join();
@@ -248,11 +258,11 @@ void Poller::add(const plan::Node& node) {
   auto poller = std::make_shared<NodePoller>();
   poller->node = node;
   poller->server = state_->make_client(node);
-  poller->finished = std::chrono::steady_clock::now() + kFirstPollDelay - kNormalInterval;
+  poller->finished = base::current_clock().now() + kFirstPollDelay - kNormalInterval;
   const std::lock_guard lock(state_->mutex);
   state_->pollers[node.name] = std::move(poller);
   state_->add_thread_if_needed();
-  state_->leader_wakeup.notify_one();
+  state_->wake_leader();
 }
 
 void Poller::remove(const std::string& node) {
@@ -262,7 +272,8 @@ void Poller::remove(const std::string& node) {
   const auto removed = at->second;
   state_->pollers.erase(at);
   state_->polled.notify_all();
-  state_->polled.wait(lock, [&] { return !removed->is_polling; });
+  base::current_clock().wait_on(
+      state_->polled, lock, {}, Instant::max(), [&] { return !removed->is_polling; });
 }
 
 Snapshot Poller::latest() const {
@@ -301,14 +312,15 @@ Snapshot Poller::poll_now(const std::string& only) {
     for (auto& [node, poller] : state_->pollers) {
       if (only.empty() || node == only) requests.emplace_back(poller, ++poller->requested);
     }
-    state_->leader_wakeup.notify_one();
-    state_->polled.wait(lock, base::wait_context().stop, [&] {
-      return std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
-        const auto at = state_->pollers.find(request.first->node.name);
-        const bool is_removed = at == state_->pollers.end() || at->second != request.first;
-        return is_removed || request.first->completed >= request.second;
-      });
-    });
+    state_->wake_leader();
+    base::current_clock().wait_on(
+        state_->polled, lock, base::wait_context().stop, Instant::max(), [&] {
+          return std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
+            const auto at = state_->pollers.find(request.first->node.name);
+            const bool is_removed = at == state_->pollers.end() || at->second != request.first;
+            return is_removed || request.first->completed >= request.second;
+          });
+        });
   }
   return latest();
 }

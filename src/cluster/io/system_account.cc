@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/system_account.h"
 
+#include "base/clock.h"
 #include "base/contains.h"
 #include "cluster/client_library.h"
 #include "cluster/temp_node_access.h"
@@ -214,9 +215,9 @@ Result<std::vector<ServerResponse>> SystemAccount::request_all(const std::string
 Result<ServerIdentity> SystemAccount::find(const std::string& name, base::nanoseconds timeout) {
   // 2.9 ignores exact_match: every server whose name contains this one responds.
   const auto payload = Json::object({{"server_name", name}, {"exact_match", true}});
-  const auto end = std::chrono::steady_clock::now() + timeout;
+  const auto end = base::current_clock().now() + timeout;
   for (std::size_t max_responses = 1;; ++max_responses) {
-    const auto left = end - std::chrono::steady_clock::now();
+    const auto left = end - base::current_clock().now();
     if (left <= base::nanoseconds(0)) break;
     const auto responses = TRY(request_all("VARZ", payload, max_responses, left));
     for (const auto& response : responses) {

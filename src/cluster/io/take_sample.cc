@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
-#include <future>
 #include <iterator>
 
 namespace cluster {
@@ -101,31 +100,32 @@ class Query {
  public:
   explicit Query(std::function<Result<Part>()> fetch) : fetch_(std::move(fetch)) {}
 
-  ~Query() { discard(); }
-
   void send_if(bool is_expected) {
-    if (!is_expected || sent_.valid()) return;
-    sent_ = std::async(std::launch::async, [this, context = base::wait_context()]() mutable {
-      const std::stop_callback forward(context.stop, [this] { cancel_.request_stop(); });
-      context.stop = cancel_.get_token();
-      const base::WaitScope scope(context);
-      return fetch_();
-    });
+    if (!is_expected || sender_) return;
+    sender_.emplace(
+        [this, context = base::wait_context()](const std::stop_token& discarded) mutable {
+          std::stop_source cancel;
+          const std::stop_callback on_cancel(context.stop, [&] { cancel.request_stop(); });
+          const std::stop_callback on_discard(discarded, [&] { cancel.request_stop(); });
+          context.stop = cancel.get_token();
+          const base::WaitScope scope(context);
+          response_.emplace(fetch_());
+        });
   }
 
-  void discard() {
-    if (!sent_.valid()) return;
-    cancel_.request_stop();
-    sent_ = {};
-    cancel_ = std::stop_source();
-  }
+  void discard() { sender_.reset(); }
 
-  Result<Part> get() { return sent_.valid() ? sent_.get() : fetch_(); }
+  Result<Part> get() {
+    if (!sender_) return fetch_();
+    sender_->join();
+    sender_.reset();
+    return *std::move(response_);
+  }
 
  private:
   const std::function<Result<Part>()> fetch_;
-  std::stop_source cancel_;
-  std::future<Result<Part>> sent_;
+  std::optional<Result<Part>> response_;
+  std::optional<base::Thread> sender_;  // last, so that it ends first
 };
 
 // One poll of one server.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/unlisted_servers.h"
 
+#include "base/clock.h"
 #include "base/contains.h"
 #include "base/text.h"
 #include "net/port_check.h"
@@ -91,13 +92,13 @@ std::vector<UnlistedServer> find_unlisted_servers(const Snapshot& now, SystemAcc
   if (unlisted.empty()) return unlisted;
   if (system != nullptr)
     query_system_account(unlisted, *system, now.nodes.size() + unlisted.size());
-  const auto end = std::chrono::steady_clock::now() + kScanTimeout;
+  const auto end = base::current_clock().now() + kScanTimeout;
   for (const auto& address : client_addresses(now, unlisted)) {
     const bool all_known =
         std::all_of(unlisted.begin(), unlisted.end(), [](const UnlistedServer& server) {
           return bool(server.client);
         });
-    if (all_known || std::chrono::steady_clock::now() > end) break;
+    if (all_known || base::current_clock().now() > end) break;
     const auto info = net::fetch_server_info(address, kInfoTimeout);
     if (!info) continue;
     for (auto& server : unlisted) {

@@ -3,10 +3,12 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/injected.h"
 #include "base/json.h"
 #include "base/process.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "platform/hosts.h"
 
 #include <algorithm>
 #include <map>
@@ -121,19 +123,20 @@ Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
 }
 
 Result<net::HttpResponse> ApiProxy::request(const net::HttpRequest& request) {
+  if (auto* hosts = base::Injected<Hosts>::get()) return hosts->kubernetes_request(request);
   const auto path = request.path.substr(0, request.path.find('?'));
   auto response = TRY(send(request));
   const std::lock_guard guard(mutex_);
   reads_.erase(path);
   if (request.method == "GET" && response.status / 100 == 2)
-    reads_[path] = {base::real_clock().now() + kMaxReadAge, response.body};
+    reads_[path] = {base::current_clock().now() + kMaxReadAge, response.body};
   return response;
 }
 
 std::optional<std::string> ApiProxy::recent(const std::string& path) {
   const std::lock_guard guard(mutex_);
   std::erase_if(reads_,
-                [](const auto& read) { return read.second.expires < base::real_clock().now(); });
+                [](const auto& read) { return read.second.expires < base::current_clock().now(); });
   return reads_.contains(path) ? std::optional(reads_.at(path).body) : std::nullopt;
 }
 

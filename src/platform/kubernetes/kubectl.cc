@@ -103,7 +103,8 @@ std::vector<std::string> Kubectl::command_line(const std::vector<std::string>& a
 }
 
 Result<std::string> Kubectl::send(const net::HttpRequest& request) {
-  const auto& clock = *base::wait_context().clock;
+  const auto& clock =
+      base::wait_context().clock ? *base::wait_context().clock : base::current_clock();
   const auto key = request.method + " " + request.path;
   auto limited = request;
   limited.timeout = kApiResponseTimeout;

@@ -91,7 +91,7 @@ KubernetesExecutor::KubernetesExecutor(const plan::Node& node)
 // port. It closes its client port in lame duck mode, which normally follows the deletion of its Pod.
 std::vector<int> KubernetesExecutor::open_ports(const Pod& pod) {
   const auto server = process_of(pod);
-  const auto now = base::real_clock().now();
+  const auto now = base::current_clock().now();
   if (monitored_ == server && !pod.terminating && now < accepts_clients_until_)
     return {node_.client.port, node_.monitor.port};
   auto probed = node_;

@@ -57,7 +57,7 @@ bool lacks_quota(const Error& error) {
 }
 
 Result<Json> create_trial_within_quota(Kubectl& kubectl, const Json& pod, base::Time deadline) {
-  const auto timeout = std::max<base::nanoseconds>(deadline - base::real_clock().now(), {});
+  const auto timeout = std::max<base::nanoseconds>(deadline - base::current_clock().now(), {});
   Result<Json> created = Json();
   const auto is_decided = [&] {
     created = create_trial(kubectl, pod);
@@ -131,7 +131,7 @@ Result<base::CommandResult> run_trial(Kubectl& kubectl, const StatefulSet& set, 
     auto result = wait_for_trial(kubectl, pod);
     const base::CleanupScope cleanup;
     TRY(kubectl.remove(pod, std::chrono::seconds(0)));
-    last_removal = base::real_clock().now();
+    last_removal = base::current_clock().now();
     return result;
   };
   {
@@ -143,7 +143,7 @@ Result<base::CommandResult> run_trial(Kubectl& kubectl, const StatefulSet& set, 
       trial.size = Trial::Size::member;
     }
   }
-  const auto refusal = base::real_clock().now();
+  const auto refusal = base::current_clock().now();
   const std::lock_guard alone(turn);
   const auto deadline = std::max(refusal, last_removal.load()) + kQuotaTimeout;
   return finish(TRY(create_trial_within_quota(kubectl, trial_pod(set, trial), deadline)));

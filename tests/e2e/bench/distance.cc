@@ -83,9 +83,9 @@ class DistantCluster {
                   "--binary",
                   support::Release::real("newest").binary});
     hosts_.forget_connections();
-    const auto began = base::real_clock().now();
+    const auto began = base::current_clock().now();
     const auto result = base::run_command({words, 5min, {{"NATS_SYSTEM_PASSWORD", "secret"}}});
-    const std::chrono::duration<double> took = base::real_clock().now() - began;
+    const std::chrono::duration<double> took = base::current_clock().now() - began;
     REQUIRE(base::write_file(log, result ? result->output : result.error().what));
     REQUIRE_MESSAGE((result && result->ok()), log);
     return took.count();

@@ -178,7 +178,7 @@ class Cluster {
   }
 
   void judge(Row& row) {
-    cluster::Poller poller(base::real_clock());
+    cluster::Poller poller(base::current_clock());
     for (const auto& node : plan_.nodes)
       poller.add(node);
     const auto earlier = std::exchange(report_, value_or_throw(load_->finish(poller, {})));

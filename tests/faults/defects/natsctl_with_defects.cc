@@ -120,5 +120,5 @@ extern "C" int fdatasync(int descriptor) {
 }
 
 int main(int argc, char** argv) {
-  return cli::run_command_line(argc, argv);
+  return cli::run_command_line(argc, argv, base::Interrupt(run::kPaused));
 }

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "base/injected.h"
+#include "base/process.h"
+#include "net/network.h"
+#include "output/console.h"
+#include "platform/hosts.h"
+
+namespace cli {
+
+// Everything that a command exchanges with the outside world, apart from the files of this host. Scenario
+// tests (tests/scenario) inject a simulated one, and so run whole commands in-process and in virtual time.
+struct Environment {
+  base::Clock& clock;
+  base::Commands& commands;  // on this host
+  net::Network& network;     // monitoring and NATS requests
+  platform::Hosts& hosts;    // executors and the Kubernetes API
+  output::Console& console;
+};
+
+// Puts the whole process into an environment, until the end of the scope.
+class EnvironmentScope {
+ public:
+  explicit EnvironmentScope(const Environment& environment)
+      : clock_(environment.clock),
+        commands_(environment.commands),
+        network_(environment.network),
+        hosts_(environment.hosts),
+        console_(environment.console) {}
+
+ private:
+  base::Injected<base::Clock> clock_;
+  base::Injected<base::Commands> commands_;
+  base::Injected<net::Network> network_;
+  base::Injected<platform::Hosts> hosts_;
+  base::Injected<output::Console> console_;
+};
+
+}  // namespace cli

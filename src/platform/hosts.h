@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "net/http_client.h"
+#include "platform/executor.h"
+
+namespace platform {
+
+// What natsctl uses instead of the real platforms if it is injected (base/injected.h).
+class Hosts {
+ public:
+  virtual ~Hosts() = default;
+
+  // Replaces platform::make_executor().
+  virtual std::unique_ptr<Executor> make_executor(const plan::Node& node) = 0;
+  // Responds as the Kubernetes API server.
+  virtual net::HttpResponse kubernetes_request(const net::HttpRequest& request) = 0;
+};
+
+}  // namespace platform
