@@ -317,358 +317,546 @@ drop_in() { # UNIT: stdin is the new drop-in, or empty to remove it; true if sys
   echo "$text" | $admin install -D -m 0644 /dev/stdin "$at" || exit 1
 }
 
+# ---- The verbs. The shell has no local variables, so the names of their arguments have a prefix.
+
+# DIR PORT HOST PIDFILE UNIT MONITOR_PORT
+verb_facts() {
+  arg_dir=$1 arg_unit=$5
+  at=$(uname -sm)
+  printf '%s\n' "os ${at% *}" "arch ${at#* }" "login $own_user"
+  check_sudo
+  [ -z "$arg_unit" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its program"
+  find_existing "$arg_dir"
+  $root test -w "$at" || echo "locked yes"
+  at=$(stat -fc '%a * %S' "$at") && echo "free $((${at:-0} / 1024))"
+  if [ -z "$arg_unit" ]; then
+    [ -L "$arg_dir/current" ] && at=$(readlink "$arg_dir/current") && echo "active ${at##*/}"
+  elif [ -L "$arg_dir/current" ] && [ ! -e "$arg_dir/activating" ]; then
+    at=$(program_of "$arg_dir" "$arg_unit") && at=$(staged_as "$arg_dir" "$at") && echo "active $at"
+  fi
+  for at in "$arg_dir"/releases/*/nats-server; do
+    [ -x "$at" ] && { at=${at%/nats-server}; echo "release ${at##*/}"; }
+  done
+  for at in "$arg_dir"/releases/*/upload-*.part; do [ ! -e "$at" ] || echo "partial yes"; done
+  listening 'listener '
+  observe "$@" && echo "restarting yes"
+  find_identity "$arg_dir" "$pid" "$arg_unit"
+  echo "identity $identity"
+  start=
+  [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
+  if [ -n "$start" ]; then
+    # A process that is exiting has lost its program.
+    at=$(program "$pid") || { [ -n "$(words_of "$pid" '')" ] || return 0; not_inspectable "$pid"; }
+    echo "pid $pid"
+    echo "start $start"
+    if [ -z "$arg_unit" ]; then
+      [ -r "$arg_dir/server" ] && read -r line <"$arg_dir/server" && echo "record $line"
+    elif release=$(staged_as "$arg_dir" "/proc/$pid/exe"); then
+      echo "record $pid $start $release"
+      case $at in *' (deleted)') at=$arg_dir/releases/$release/nats-server ;; esac
+    fi
+    field program "${at% (deleted)}"
+    words_of "$pid" 'argument '
+    sockets "$pid" socket
+  fi
+  :
+}
+
+# UNIT: its properties, the groups and variables of its next start, and its running server
+verb_unit() {
+  arg_unit=$1
+  command -v systemctl >/dev/null || fail "systemd not found"
+  limits=
+  for limit in CPU FSIZE DATA STACK CORE RSS NOFILE AS NPROC MEMLOCK LOCKS SIGPENDING MSGQUEUE; do
+    limits=$limits,Limit$limit,Limit${limit}Soft
+  done
+  systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,DropInPaths,ExecStart,ExecStop,KillSignal,\
+TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$arg_unit" |
+    sed 's/^/property /'
+  user=$(property User "$arg_unit")
+  echo "property UserId=$(id -u "$user" 2>/dev/null)"
+  group=$(property Group "$arg_unit")
+  echo "property GroupId=$(if [ -n "$group" ]; then group_ids "$group"; else id -g "$user" 2>/dev/null; fi)"
+  # shellcheck disable=SC2046,SC2116
+  echo "property GroupIds=$(echo $(id -G "$user" 2>/dev/null) $(group_ids $(property SupplementaryGroups "$arg_unit")))"
+  systemctl show-environment | sed 's/=.*//; s/^/inherited /'
+  property EnvironmentFiles "$arg_unit" | while read -r line; do
+    IFS=
+    for at in ${line% (*}; do # may contain wildcards
+      if text=$(cat "$at" 2>/dev/null || $root cat "$at" 2>/dev/null); then
+        printf '%s\n' "$text" | sed 's/^/environment /'
+      elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ] || { [ -d "${at%/*}" ] && [ ! -x "${at%/*}" ]; }; then
+        field unreadable "$at"
+      fi
+    done
+  done
+  pid=$(main_pid "$arg_unit") && echo "pid $pid" && echo "start $(start_ticks "$pid")"
+  [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un)" ] || echo "ends_with_session yes"
+  :
+}
+
+# DIR UNIT VERSION
+verb_program() {
+  describe_program "$@"
+}
+
+# DIR PORT HOST PIDFILE UNIT: another server that uses DIR, and the mount point of its file system if that runs no programs
+verb_directory() {
+  arg_dir=$1
+  if [ -e "$arg_dir/context" ]; then
+    at=$(as_reader "$arg_dir/context" sed -n '/^environment$/q; s/^unit //p' "$arg_dir/context" 2>/dev/null)
+    other=$([ -z "$at" ] || main_pid "$at")
+    { read -r pid start _ <"$arg_dir/server"; } 2>/dev/null && alive "$pid" "$start" && other=$pid
+    [ -z "$other" ] || [ "$other" = "$(find_server "$@")" ] || echo "other $other"
+  fi
+  find_existing "$arg_dir"
+  at=$(findmnt -no OPTIONS,TARGET -T "$at" 2>/dev/null | tail -n 1)
+  case ,${at%% *}, in *,noexec,*) field mount "/${at#* /}" ;; esac
+}
+
+# PORT HOST REQUEST -> the ID in what the listener of this host responds
+verb_server_id() {
+  arg_port=$1 arg_host=$2 arg_request=$3
+  inode=$(listener "$arg_port" "$arg_host")
+  at=$(listening | awk -v inode="$inode" '$2 == inode { sub(/:.*/, "", $1); print $1 }')
+  # shellcheck disable=SC2046,SC2183
+  case $at in
+    '') exit 0 ;;
+    00000000 | 00000000000000000000000000000000) at=127.0.0.1 ;;
+    ????????) at=$(printf %d.%d.%d.%d $(echo "$at" | sed 's/\(..\)\(..\)\(..\)\(..\)/0x\4 0x\3 0x\2 0x\1/')) ;;
+    *) exit 0 ;;
+  esac
+  # shellcheck disable=SC2016
+  if command -v bash >/dev/null; then
+    timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf %s "$2" >&3 && grep -am 1 server_id <&3' "$at" "$arg_port" "$arg_request"
+  else
+    printf %s "$arg_request" | timeout 2 nc "$at" "$arg_port"
+  fi 2>/dev/null | sed -n 's/.*"server_id": *"\([A-Za-z0-9]*\)".*/id \1/p'
+}
+
+# DIR PORT HOST PIDFILE UNIT VERSION: the package from which the node gets that release, if any
+verb_offer() {
+  arg_dir=$1 arg_unit=$5 arg_version=$6
+  at=$arg_dir/releases/$arg_version
+  if [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; then
+    echo "package $(dpkg-deb -W --showformat '${Package}=${Version}' "$at/package.deb")"
+  elif [ -n "$arg_unit" ]; then
+    is_root && find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] && at=$(apt_offer "$package" "$arg_version") && echo "package $at"
+  elif [ ! -e "$at/nats-server" ] && [ -z "$(find_server "$@")" ]; then
+    at=$(apt_offer nats-server "$arg_version") && echo "package $at"
+  fi
+  :
+}
+
+# DIR UNIT VERSION PACKAGE=VERSION RUNNING PATIENCE: also keeps the package of the running release
+verb_stage_package() {
+  arg_dir=$1 arg_unit=$2 arg_version=$3 arg_package=$4 arg_running=$5 arg_patience=$6
+  package=${arg_package%%=*}
+  if [ -z "$arg_unit" ]; then
+    listed=$(dpkg-query -L "$package" | grep -m 1 '^/.*bin/nats-server$') && original=$(dpkg-divert --truename "$listed") || exit 1
+  else
+    find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] || fail "the program of $arg_unit no longer belongs to a package"
+    [ -n "$arg_running" ] && [ "$arg_patience" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
+    [ -z "$arg_running" ] || [ "$arg_running" = "$arg_version" ] || keep_package "$arg_dir/releases/$arg_running"
+  fi
+  at=$arg_dir/releases/$arg_version
+  [ "$arg_running" = "$arg_version" ] || { [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; } || stage_package "$at" "$arg_unit" "$arg_package"
+  echo "version $(version_line "$arg_dir/releases/$arg_version/nats-server")"
+}
+
+# FILE -> its present size, to resume an upload, and a stamp that changes with the file
+verb_size() {
+  arg_file=$1
+  stat -c "bytes %s${newline}stamp %d:%i:%s:%z" "$arg_file" 2>/dev/null || echo "bytes 0"
+}
+
+# FILE
+verb_digest() {
+  arg_file=$1
+  [ -e "$arg_file" ] && echo "sha256 $(digest_of "$arg_file")"
+  [ -e "${arg_file%/*}/package.deb" ] && echo "packaged yes"
+  :
+}
+
+# FILE AT SIZE: appends stdin if the size of FILE is AT. Fails if it is shorter than SIZE then, as after a lost connection.
+verb_append() {
+  arg_file=$1 arg_at=$2 arg_size=$3
+  make_directory "$root" "${arg_file%/*}" || exit 1
+  [ "$(stat -c %s "$arg_file" 2>/dev/null || echo 0)" -eq "$arg_at" ] || fail "$arg_file: modified concurrently"
+  $root sh -c 'cat >>"$1"' sh "$arg_file" || exit 1
+  [ "$(stat -c %s "$arg_file")" -ge "$arg_size" ] || fail "$arg_file: the upload is incomplete"
+}
+
+# PART FILE SHA256: verifies a complete upload and moves it to FILE
+verb_commit() {
+  arg_part=$1 arg_file=$2 arg_sha256=$3
+  [ -e "$arg_part" ] || { [ -e "$arg_file" ] && [ "$(digest_of "$arg_file")" = "$arg_sha256" ] && exit 0; fail "$arg_part: file not found"; }
+  if [ "$(digest_of "$arg_part")" != "$arg_sha256" ]; then
+    $root rm -f "$arg_part"
+    echo "differs yes"
+    exit 0
+  fi
+  $root chmod 755 "$arg_part" && $root sync "$arg_part" && $root rm -f "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && $root mv -f "$arg_part" "$arg_file"
+}
+
+# DIR COUNT KEPT...: deletes old releases except the newest COUNT, the named, the active and the previous ones
+verb_sweep() {
+  arg_dir=$1 arg_count=$2
+  count=$arg_count
+  shift 2
+  # shellcheck disable=SC2012
+  ls -1t "$arg_dir/releases" 2>/dev/null | while read -r old; do
+    for at in "$(readlink "$arg_dir/current")" "$(readlink "$arg_dir/previous")" "$@"; do
+      [ "${at##*/}" = "$old" ] && continue 2
+    done
+    count=$((count - 1))
+    [ "$count" -ge 0 ] || $root rm -rf "$arg_dir/releases/${old:?}"
+  done
+}
+
+# PID START FILE DIR UNIT: copies the binary of a running process to FILE; idempotent
+verb_keep() {
+  arg_pid=$1 arg_start=$2 arg_file=$3 arg_dir=$4 arg_unit=$5
+  alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
+  same "/proc/$arg_pid/exe" "$arg_file" && exit 0
+  # A rollback installs the copy, so a binary of the server's user must not take the place of another user's.
+  refused=
+  [ -n "$arg_unit" ] && find_program "$arg_dir" "$arg_unit" && [ "${identity%%:*}" != 0 ] && [ "${identity%%:*}" != "$own_user" ] &&
+    ! controls "$identity" "$named" && refused=${identity%%:*}
+  $root rm -f "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && copy_binary "/proc/$arg_pid/exe" "$arg_file" "$refused"
+}
+
+# PID START: the context of the process, in the format of server_context.h
+verb_context() {
+  arg_pid=$1 arg_start=$2
+  alive "$arg_pid" "$arg_start" && attributes "$arg_pid" || gone "$arg_pid"
+  is_genuine "$arg_pid" || { [ -n "$(words_of "$arg_pid" '')" ] || gone "$arg_pid"; fail "process $arg_pid runs a setuid program"; }
+  unit=$(unit_of "$arg_pid")
+  if [ -n "$unit" ]; then echo "unit $unit"; else outputs "$arg_pid"; fi
+  words_of "$arg_pid" 'argument '
+  at=$(target "/proc/$arg_pid/cwd") || not_inspectable "$arg_pid"
+  field directory "$at"
+  echo environment
+  cat "/proc/$arg_pid/environ" 2>/dev/null || $root cat "/proc/$arg_pid/environ" || exit 1
+  alive "$arg_pid" "$arg_start" || gone "$arg_pid"
+}
+
+# after facts: "PID START", the same for that server, and the line "whole" unless that has failed
+verb_found_context() {
+  echo "$pid $start"
+  if [ -n "$start" ] && (perform context "$pid" "$start") 2>/dev/null; then printf '\nwhole'; else printf '\nbroken'; fi
+}
+
+# IDENTITY FILE: runs the script on stdin, with the file as descriptor 4; responds with its output and exit status
+verb_run() {
+  arg_identity=$1 arg_file=$2
+  as_server "$arg_identity" sh -s 2>&1 4<"${arg_file:-/dev/null}"
+  printf '\nstatus %s\n' $?
+}
+
+# FILE: see check_own_config
+verb_own_config() {
+  arg_file=$1
+  check_own_config "$arg_file"
+}
+
+# USER: the same for a start script, which takes that user itself
+verb_try() {
+  arg_user=$1
+  [ "${arg_user:-0}" != 0 ] && [ "$arg_user" != "$own_user" ] || detached=
+  # shellcheck disable=SC2086
+  $(user_prefix "$arg_user") $detached env -i sh -s 2>&1
+  printf '\nstatus %s\n' $?
+}
+
+# DIR PID START RELEASE
+verb_record() {
+  arg_dir=$1 arg_pid=$2 arg_start=$3 arg_release=$4
+  alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
+  echo "$arg_pid $arg_start $arg_release" | put "$root" "$arg_dir/server" 644
+}
+
+# DIR UNIT VERSION: notes the release that the node runs, and changes nothing outside DIR
+verb_select() {
+  arg_dir=$1 arg_unit=$2 arg_version=$3
+  [ -z "$arg_unit" ] || remember_program "$arg_dir" "$arg_unit"
+  select_release "$arg_dir" "$arg_version"
+}
+
+# DIR UNIT VERSION PATIENCE
+verb_activate() {
+  arg_dir=$1 arg_unit=$2 arg_version=$3
+  if [ -n "$arg_unit" ] && [ -z "$scope" ]; then # An interrupted dpkg would need a repair, so this goes on without natsctl.
+    [ "$0" = "$arg_dir/job.sh" ] || { prepare_job "$arg_dir" && $outside setsid -w sh "$arg_dir/job.sh" own '' activate "$@"; exit; }
+    lock_node "$arg_dir"
+  fi
+  [ -z "$arg_unit" ] || install_release "$@"
+  select_release "$arg_dir" "$arg_version"
+  $root rm -f "$arg_dir/activating"
+}
+
+# DIR VERSION COMMAND: activates the release with the operator's command
+verb_install() {
+  arg_dir=$1 arg_version=$2 arg_command=$3
+  [ -x "$arg_dir/releases/$arg_version/nats-server" ] || fail "$arg_dir: release $arg_version is not staged"
+  NATSCTL_PROGRAM=$arg_dir/releases/$arg_version/nats-server sh -c "$arg_command" >&2 </dev/null || fail "the install command failed with exit status $?"
+  select_release "$arg_dir" "$arg_version"
+}
+
+# UNIT: the unit file without drop-ins
+verb_unit_file() {
+  arg_unit=$1
+  at=$(systemctl show -p FragmentPath "$arg_unit") && cat "${at#FragmentPath=}" || fail "unit $arg_unit not found"
+}
+
+# UNIT: the file to edit manually, and natsctl's drop-in
+verb_unit_files() {
+  arg_unit=$1
+  for at in SourcePath FragmentPath; do
+    at=$(systemctl show -p "$at" "$arg_unit") && at=${at#*=} && [ -n "$at" ] && { echo "file $at"; break; }
+  done
+  at=$units/$arg_unit.d/50-natsctl.conf
+  [ -e "$at" ] && echo "drop-in $at"
+  :
+}
+
+# UNIT: stdin is the drop-in
+verb_drop_in() {
+  arg_unit=$1
+  drop_in "$arg_unit"
+  $admin systemctl daemon-reload
+}
+
+# UNIT STORE: what machine.h needs to know
+verb_boot() {
+  arg_unit=$1 arg_store=$2
+  echo "id $(cat /proc/sys/kernel/random/boot_id)"
+  { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { $root needs-restarting -r >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
+  [ -z "$arg_unit" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$arg_unit" | sed 's/=/ /'
+  [ -z "$arg_store" ] || { field store "$($root readlink -m "$arg_store")"; echo "file_system $($root stat -fc %T "$arg_store" 2>/dev/null)"; }
+}
+
+# DIR UNIT -> the version of the program that the unit runs next
+verb_installed() {
+  arg_dir=$1 arg_unit=$2
+  find_program "$arg_dir" "$arg_unit" && echo "version $(installed_release "$arg_dir")"
+  :
+}
+
+# COMMAND: goes on without natsctl, since an interrupted dpkg would need a repair. The next such command waits for it.
+verb_maintain() {
+  arg_command=$1
+  # shellcheck disable=SC2094 # it is read after the command has ended
+  at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
+  leave_session
+  $outside setsid -w sh -c 'cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c "$0"' "$arg_command" </dev/null >&4 2>&1
+  echo "status $?"
+  tail -n 15 <&5 | sed 's/^/output /'
+}
+
+# UNIT: keeps it from starting. The drop-in asserts that it does not exist.
+verb_retire() {
+  arg_unit=$1
+  at=$units/$arg_unit.d/90-natsctl-retired.conf
+  [ -e "$at" ] || printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$arg_unit")." \
+    '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no | put "$admin" "$at" 644 || exit 1
+  $admin systemctl disable -- "$arg_unit" 2>/dev/null
+  $admin systemctl daemon-reload
+}
+
+# UNIT: undoes that
+verb_reinstate() {
+  arg_unit=$1
+  at=$units/$arg_unit.d/90-natsctl-retired.conf
+  ! grep -qs 'was enabled\.' "$at" || $admin systemctl enable -- "$arg_unit" 2>/dev/null || exit 1
+  $admin rm -f "$at" && { $admin rmdir "${at%/*}" 2>/dev/null; $admin systemctl daemon-reload; }
+}
+
+# see begin_job
+verb_restart() {
+  begin_job "$@"
+}
+
+# DIR PORT HOST PIDFILE UNIT ...: see begin_job; responds like `started`
+verb_start() {
+  arg_unit=$5
+  if [ -n "$arg_unit" ]; then start_unit "$arg_unit"; else begin_job "$@"; fi && report_start "$@"
+}
+
+# see report_start
+verb_started() {
+  report_start "$@"
+}
+
+# see run_job
+verb_job() {
+  run_job "$@"
+}
+
+# DIR PORT HOST PIDFILE UNIT MONITOR_PORT PID START NAME COMMAND: the operator's command, if any, replaces the signal
+verb_signal() {
+  arg_pid=$7 arg_start=$8 arg_name=$9 arg_command=${10}
+  alive "$arg_pid" "$arg_start" || { echo "gone yes"; exit 0; }
+  if [ -n "${arg_command}" ] && ! is_restarting "$@"; then # During a restart, it might stop the next server.
+    sh -c "${arg_command}" >&2 </dev/null || fail "the stop command failed with exit status $?"
+  else
+    send "$arg_name" "$arg_pid" || { ! alive "$arg_pid" "$arg_start" && echo "gone yes"; }
+  fi
+}
+
+# PID START
+verb_runs() {
+  arg_pid=$1 arg_start=$2
+  alive "$arg_pid" "$arg_start" && echo "runs yes"
+  :
+}
+
+# DIR LINES: the end of the file to which the last server wrote its stderr
+verb_log() {
+  arg_dir=$1 arg_lines=$2
+  line=$(as_reader "$arg_dir/context" sed -n '/^environment$/q; s/^output 2 //p' "$arg_dir/context" 2>/dev/null)
+  find_identity "$arg_dir" '' ''
+  at=${line#* }
+  case $line in granted*) identity=own ;; -*) at= ;; esac
+  [ -f "$at" ] && ! [ "$arg_dir/server.log" -nt "$at" ] && [ "$at" != "$arg_dir/server.log" ] || at=$arg_dir/server.log identity=own
+  as_server "$identity" tail -n "$arg_lines" "$at" 2>/dev/null
+  :
+}
+
+# UNIT LINES: the server's output, or that of systemd and ExecStop if there is none
+verb_log_unit() {
+  arg_unit=$1 arg_lines=$2
+  for whose in '-t nats-server -t nats-broker' ''; do
+    for sudo in '' "$admin"; do
+      # shellcheck disable=SC2086
+      at=$($sudo journalctl -u "$arg_unit" $whose -n "$arg_lines" -o cat --no-pager -q 2>/dev/null)
+      [ -z "$at" ] || { echo "$at"; exit 0; }
+    done
+  done
+}
+
+# DIR PORT HOST PIDFILE UNIT IDENTITY FILE BYTES PART: a line with the identity that reads, and that part of the file
+verb_read() {
+  arg_dir=$1 arg_unit=$5 arg_identity=$6 arg_file=$7 arg_bytes=$8 arg_part=$9
+  identity=$arg_identity file=$arg_file is_own=
+  case $file in */../*) ;; "${arg_dir:-//}"/*) find_writers "${file%/*}" || is_own=yes ;; esac
+  if [ -n "$is_own" ] || ! is_root; then
+    $root test -e "$file" || { check_sudo; echo "$file: file not found" >&2; exit 2; }
+    check_directory
+    identity=
+  elif [ -z "$identity" ]; then
+    find_identity "$arg_dir" "$(find_server "$@")" "$arg_unit"
+    if [ -z "$identity" ] && find_writers "$file"; then
+      at=${writers%% *}
+      case $at in user:*) identity=$(identity_of_user "${at#*:}") ;; *) identity=65534:65534::0 ;; esac
+    fi
+  fi
+  echo "identity $identity"
+  # The identity is empty only if nobody else can change the file or its path.
+  as_server "${identity:-own}" sh -c 'at=$1
+    [ -f "$1" ] && [ -r "$1" ] && exec dd if="$1" bs="$2" skip="$3" count=1
+    until [ -e "$at" ]; do at=$(dirname -- "$at"); done
+    if [ "$at" != "$1" ] && [ -x "$at" ]; then exit 2; elif [ -r "$1" ]; then exit 5; else exit 6; fi' sh "$file" "$arg_bytes" "$arg_part"
+  case $? in
+    0) ;;
+    2) echo "$file: file not found" >&2; exit 2 ;;
+    5) fail "$file: not a regular file" ;;
+    6) [ -n "$identity" ] || fail "$file: Permission denied"; fail "$file: user ${identity%%:*} may not read it" ;;
+    *) exit 1 ;;
+  esac
+}
+
+# FILE MODE OWNER: uses sudo where it must. OWNER is a user ID then, or empty for natsctl's user.
+verb_write() {
+  arg_file=$1 arg_mode=$2 arg_owner=$3
+  by=$root
+  ! is_writable "${arg_file%/*}/" || [ -n "$arg_owner" ] || by=
+  put "$by" "$arg_file" "$arg_mode" "${arg_owner:-$own_user}"
+}
+
+# see change_files
+verb_change_files() {
+  change_files "$@"
+}
+
+# see follow
+verb_follow() {
+  follow "$@"
+}
+
+# DIR DATA USER GROUP: for a server of that user, which is natsctl's own if it is empty
+verb_prepare() {
+  arg_dir=$1 arg_data=$2 arg_user=$3 arg_group=$4
+  if [ -z "$root" ] && [ "${arg_user:-$own_user}" = "$own_user" ]; then
+    chmod 700 "$arg_dir"
+  else # DIR belongs to root, and each secret in it to its reader.
+    $root install -d -m 700 -o "${arg_user:-$own_user}" -g "${arg_group:-$own_group}" "$arg_data"
+  fi
+}
+
+# DIR: waits until the watchdog of a server that has exited has removed its files
+verb_settle() {
+  arg_dir=$1
+  wait_for_job "$arg_dir" || :
+}
+
+# FILE
+verb_remove() {
+  arg_file=$1
+  rm -f "$arg_file" 2>/dev/null || $root rm -f "$arg_file"
+}
+
+# DIR
+verb_forget() {
+  arg_dir=$1
+  wait_for_job "$arg_dir"
+  [ ! -d "$arg_dir" ] || (cd "$arg_dir" && $root rm -rf current previous releases server context start.sh server.log program activating held attributes \
+    job.sh job.log job.failed lock silent temporary) || exit 1
+  $root rmdir "$arg_dir" 2>/dev/null
+  :
+}
+
+# PID
+verb_supervisor() {
+  arg_pid=$1
+  find_supervisor "$arg_pid"
+}
+
+# PID PROGRAM: also says whether natsctl may run that program with its own rights
+verb_unit_of() {
+  arg_pid=$1 arg_program=$2
+  read_identity "$arg_pid" && ! find_writers "$arg_program" && { [ "$user" = "$own_user" ] || is_server_binary "$arg_program"; } && echo "trusted yes"
+  describe_runner "$arg_pid"
+}
+
+# all NATS servers on this host
+verb_servers() {
+  check_sudo
+  echo "home $HOME"
+  is_root || is_writable /var/lib/natsctl || echo "unprivileged yes"
+  listening 'listener '
+  for at in /proc/[0-9]*; do
+    pid=${at#/proc/}
+    read -r name 2>/dev/null <"$at/comm" || continue
+    case $name in nats-server* | nats-broker*) ;; *) continue ;; esac
+    [ -n "$(start_ticks "$pid")" ] || continue
+    echo "server $pid"
+    words_of "$pid" "argument.$pid "
+    describe_runner "$pid"
+    name=$(program "$pid") || [ "${runner:+other}$is_service" = other ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
+    field "program.$pid" "${name% (deleted)}"
+    field "directory.$pid" "$(target "$at/cwd")"
+    sockets "$pid" "socket.$pid"
+  done
+  :
+}
+
 perform() { # VERB WORD...
-verb=$1
-shift
-check_directory
-case $verb in
-  facts) # DIR PORT HOST PIDFILE UNIT MONITOR_PORT
-    at=$(uname -sm)
-    printf '%s\n' "os ${at% *}" "arch ${at#* }" "login $own_user"
-    check_sudo
-    [ -z "$5" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its program"
-    find_existing "$1"
-    $root test -w "$at" || echo "locked yes"
-    at=$(stat -fc '%a * %S' "$at") && echo "free $((${at:-0} / 1024))"
-    if [ -z "$5" ]; then
-      [ -L "$1/current" ] && at=$(readlink "$1/current") && echo "active ${at##*/}"
-    elif [ -L "$1/current" ] && [ ! -e "$1/activating" ]; then
-      at=$(program_of "$1" "$5") && at=$(staged_as "$1" "$at") && echo "active $at"
-    fi
-    for at in "$1"/releases/*/nats-server; do
-      [ -x "$at" ] && { at=${at%/nats-server}; echo "release ${at##*/}"; }
-    done
-    for at in "$1"/releases/*/upload-*.part; do [ ! -e "$at" ] || echo "partial yes"; done
-    listening 'listener '
-    observe "$@" && echo "restarting yes"
-    find_identity "$1" "$pid" "$5"
-    echo "identity $identity"
-    start=
-    [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
-    if [ -n "$start" ]; then
-      # A process that is exiting has lost its program.
-      at=$(program "$pid") || { [ -n "$(words_of "$pid" '')" ] || return 0; not_inspectable "$pid"; }
-      echo "pid $pid"
-      echo "start $start"
-      if [ -z "$5" ]; then
-        [ -r "$1/server" ] && read -r line <"$1/server" && echo "record $line"
-      elif release=$(staged_as "$1" "/proc/$pid/exe"); then
-        echo "record $pid $start $release"
-        case $at in *' (deleted)') at=$1/releases/$release/nats-server ;; esac
-      fi
-      field program "${at% (deleted)}"
-      words_of "$pid" 'argument '
-      sockets "$pid" socket
-    fi
-    : ;;
-  unit) # UNIT: its properties, the groups and variables of its next start, and its running server
-    command -v systemctl >/dev/null || fail "systemd not found"
-    limits=
-    for limit in CPU FSIZE DATA STACK CORE RSS NOFILE AS NPROC MEMLOCK LOCKS SIGPENDING MSGQUEUE; do
-      limits=$limits,Limit$limit,Limit${limit}Soft
-    done
-    systemctl show -p "LoadState,ActiveState,SubState,UnitFileState,DropInPaths,ExecStart,ExecStop,KillSignal,\
-TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Nice,Environment$limits" -- "$1" |
-      sed 's/^/property /'
-    user=$(property User "$1")
-    echo "property UserId=$(id -u "$user" 2>/dev/null)"
-    group=$(property Group "$1")
-    echo "property GroupId=$(if [ -n "$group" ]; then group_ids "$group"; else id -g "$user" 2>/dev/null; fi)"
-    # shellcheck disable=SC2046,SC2116
-    echo "property GroupIds=$(echo $(id -G "$user" 2>/dev/null) $(group_ids $(property SupplementaryGroups "$1")))"
-    systemctl show-environment | sed 's/=.*//; s/^/inherited /'
-    property EnvironmentFiles "$1" | while read -r line; do
-      IFS=
-      for at in ${line% (*}; do # may contain wildcards
-        if text=$(cat "$at" 2>/dev/null || $root cat "$at" 2>/dev/null); then
-          printf '%s\n' "$text" | sed 's/^/environment /'
-        elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ] || { [ -d "${at%/*}" ] && [ ! -x "${at%/*}" ]; }; then
-          field unreadable "$at"
-        fi
-      done
-    done
-    pid=$(main_pid "$1") && echo "pid $pid" && echo "start $(start_ticks "$pid")"
-    [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un)" ] || echo "ends_with_session yes"
-    : ;;
-  program) # DIR UNIT VERSION
-    describe_program "$@" ;;
-  directory) # DIR PORT HOST PIDFILE UNIT: another server that uses DIR, and the mount point of its file system if that runs no programs
-    if [ -e "$1/context" ]; then
-      at=$(as_reader "$1/context" sed -n '/^environment$/q; s/^unit //p' "$1/context" 2>/dev/null)
-      other=$([ -z "$at" ] || main_pid "$at")
-      { read -r pid start _ <"$1/server"; } 2>/dev/null && alive "$pid" "$start" && other=$pid
-      [ -z "$other" ] || [ "$other" = "$(find_server "$@")" ] || echo "other $other"
-    fi
-    find_existing "$1"
-    at=$(findmnt -no OPTIONS,TARGET -T "$at" 2>/dev/null | tail -n 1)
-    case ,${at%% *}, in *,noexec,*) field mount "/${at#* /}" ;; esac ;;
-  server-id) # PORT HOST REQUEST -> the ID in what the listener of this host responds
-    inode=$(listener "$1" "$2")
-    at=$(listening | awk -v inode="$inode" '$2 == inode { sub(/:.*/, "", $1); print $1 }')
-    # shellcheck disable=SC2046,SC2183
-    case $at in
-      '') exit 0 ;;
-      00000000 | 00000000000000000000000000000000) at=127.0.0.1 ;;
-      ????????) at=$(printf %d.%d.%d.%d $(echo "$at" | sed 's/\(..\)\(..\)\(..\)\(..\)/0x\4 0x\3 0x\2 0x\1/')) ;;
-      *) exit 0 ;;
-    esac
-    # shellcheck disable=SC2016
-    if command -v bash >/dev/null; then
-      timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf %s "$2" >&3 && grep -am 1 server_id <&3' "$at" "$1" "$3"
-    else
-      printf %s "$3" | timeout 2 nc "$at" "$1"
-    fi 2>/dev/null | sed -n 's/.*"server_id": *"\([A-Za-z0-9]*\)".*/id \1/p' ;;
-  offer) # DIR PORT HOST PIDFILE UNIT VERSION: the package from which the node gets that release, if any
-    at=$1/releases/$6
-    if [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; then
-      echo "package $(dpkg-deb -W --showformat '${Package}=${Version}' "$at/package.deb")"
-    elif [ -n "$5" ]; then
-      is_root && find_program "$1" "$5" && [ -n "$package" ] && at=$(apt_offer "$package" "$6") && echo "package $at"
-    elif [ ! -e "$at/nats-server" ] && [ -z "$(find_server "$@")" ]; then
-      at=$(apt_offer nats-server "$6") && echo "package $at"
-    fi
-    : ;;
-  stage-package) # DIR UNIT VERSION PACKAGE=VERSION RUNNING PATIENCE: also keeps the package of the running release
-    package=${4%%=*}
-    if [ -z "$2" ]; then
-      listed=$(dpkg-query -L "$package" | grep -m 1 '^/.*bin/nats-server$') && original=$(dpkg-divert --truename "$listed") || exit 1
-    else
-      find_program "$1" "$2" && [ -n "$package" ] || fail "the program of $2 no longer belongs to a package"
-      [ -n "$5" ] && [ "$6" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
-      [ -z "$5" ] || [ "$5" = "$3" ] || keep_package "$1/releases/$5"
-    fi
-    at=$1/releases/$3
-    [ "$5" = "$3" ] || { [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; } || stage_package "$at" "$2" "$4"
-    echo "version $(version_line "$1/releases/$3/nats-server")" ;;
-  size) # FILE -> its present size, to resume an upload, and a stamp that changes with the file
-    stat -c "bytes %s${newline}stamp %d:%i:%s:%z" "$1" 2>/dev/null || echo "bytes 0" ;;
-  digest) # FILE
-    [ -e "$1" ] && echo "sha256 $(digest_of "$1")"
-    [ -e "${1%/*}/package.deb" ] && echo "packaged yes"
-    : ;;
-  append) # FILE AT SIZE: appends stdin if the size of FILE is AT. Fails if it is shorter than SIZE then, as after a lost connection.
-    make_directory "$root" "${1%/*}" || exit 1
-    [ "$(stat -c %s "$1" 2>/dev/null || echo 0)" -eq "$2" ] || fail "$1: modified concurrently"
-    $root sh -c 'cat >>"$1"' sh "$1" || exit 1
-    [ "$(stat -c %s "$1")" -ge "$3" ] || fail "$1: the upload is incomplete" ;;
-  commit) # PART FILE SHA256: verifies a complete upload and moves it to FILE
-    [ -e "$1" ] || { [ -e "$2" ] && [ "$(digest_of "$2")" = "$3" ] && exit 0; fail "$1: file not found"; }
-    if [ "$(digest_of "$1")" != "$3" ]; then
-      $root rm -f "$1"
-      echo "differs yes"
-      exit 0
-    fi
-    $root chmod 755 "$1" && $root sync "$1" && $root rm -f "${2%/*}/package" "${2%/*}/package.deb" && $root mv -f "$1" "$2" ;;
-  sweep) # DIR COUNT KEPT...: deletes old releases except the newest COUNT, the named, the active and the previous ones
-    dir=$1
-    count=$2
-    shift 2
-    # shellcheck disable=SC2012
-    ls -1t "$dir/releases" 2>/dev/null | while read -r old; do
-      for at in "$(readlink "$dir/current")" "$(readlink "$dir/previous")" "$@"; do
-        [ "${at##*/}" = "$old" ] && continue 2
-      done
-      count=$((count - 1))
-      [ "$count" -ge 0 ] || $root rm -rf "$dir/releases/${old:?}"
-    done ;;
-  keep) # PID START FILE DIR UNIT: copies the binary of a running process to FILE; idempotent
-    alive "$1" "$2" || fail "process $1 is no longer running"
-    same "/proc/$1/exe" "$3" && exit 0
-    # A rollback installs the copy, so a binary of the server's user must not take the place of another user's.
-    refused=
-    [ -n "$5" ] && find_program "$4" "$5" && [ "${identity%%:*}" != 0 ] && [ "${identity%%:*}" != "$own_user" ] &&
-      ! controls "$identity" "$named" && refused=${identity%%:*}
-    $root rm -f "${3%/*}/package" "${3%/*}/package.deb" && copy_binary "/proc/$1/exe" "$3" "$refused" ;;
-  context) # PID START: the context of the process, in the format of server_context.h
-    alive "$1" "$2" && attributes "$1" || gone "$1"
-    is_genuine "$1" || { [ -n "$(words_of "$1" '')" ] || gone "$1"; fail "process $1 runs a setuid program"; }
-    unit=$(unit_of "$1")
-    if [ -n "$unit" ]; then echo "unit $unit"; else outputs "$1"; fi
-    words_of "$1" 'argument '
-    at=$(target "/proc/$1/cwd") || not_inspectable "$1"
-    field directory "$at"
-    echo environment
-    cat "/proc/$1/environ" 2>/dev/null || $root cat "/proc/$1/environ" || exit 1
-    alive "$1" "$2" || gone "$1" ;;
-  found-context) # after facts: "PID START", the same for that server, and the line "whole" unless that has failed
-    echo "$pid $start"
-    if [ -n "$start" ] && (perform context "$pid" "$start") 2>/dev/null; then printf '\nwhole'; else printf '\nbroken'; fi ;;
-  run) # IDENTITY FILE: runs the script on stdin, with the file as descriptor 4; responds with its output and exit status
-    as_server "$1" sh -s 2>&1 4<"${2:-/dev/null}"
-    printf '\nstatus %s\n' $? ;;
-  own-config) # see check_own_config
-    check_own_config "$1" ;;
-  try) # USER: the same for a start script, which takes that user itself
-    [ "${1:-0}" != 0 ] && [ "$1" != "$own_user" ] || detached=
-    # shellcheck disable=SC2086
-    $(user_prefix "$1") $detached env -i sh -s 2>&1
-    printf '\nstatus %s\n' $? ;;
-  record) # DIR PID START RELEASE
-    alive "$2" "$3" || fail "process $2 is no longer running"
-    echo "$2 $3 $4" | put "$root" "$1/server" 644 ;;
-  select) # DIR UNIT VERSION: notes the release that the node runs, and changes nothing outside DIR
-    [ -z "$2" ] || remember_program "$1" "$2"
-    select_release "$1" "$3" ;;
-  activate) # DIR UNIT VERSION PATIENCE
-    if [ -n "$2" ] && [ -z "$scope" ]; then # An interrupted dpkg would need a repair, so this goes on without natsctl.
-      [ "$0" = "$1/job.sh" ] || { prepare_job "$1" && $outside setsid -w sh "$1/job.sh" own '' activate "$@"; exit; }
-      lock_node "$1"
-    fi
-    [ -z "$2" ] || install_release "$@"
-    select_release "$1" "$3"
-    $root rm -f "$1/activating" ;;
-  install) # DIR VERSION COMMAND: activates the release with the operator's command
-    [ -x "$1/releases/$2/nats-server" ] || fail "$1: release $2 is not staged"
-    NATSCTL_PROGRAM=$1/releases/$2/nats-server sh -c "$3" >&2 </dev/null || fail "the install command failed with exit status $?"
-    select_release "$1" "$2" ;;
-  unit-file) # UNIT: the unit file without drop-ins
-    at=$(systemctl show -p FragmentPath "$1") && cat "${at#FragmentPath=}" || fail "unit $1 not found" ;;
-  unit-files) # UNIT: the file to edit manually, and natsctl's drop-in
-    for at in SourcePath FragmentPath; do
-      at=$(systemctl show -p "$at" "$1") && at=${at#*=} && [ -n "$at" ] && { echo "file $at"; break; }
-    done
-    at=$units/$1.d/50-natsctl.conf
-    [ -e "$at" ] && echo "drop-in $at"
-    : ;;
-  drop-in) # UNIT: stdin is the drop-in
-    drop_in "$1"
-    $admin systemctl daemon-reload ;;
-  boot) # UNIT STORE: what machine.h needs to know
-    echo "id $(cat /proc/sys/kernel/random/boot_id)"
-    { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { $root needs-restarting -r >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
-    [ -z "$1" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$1" | sed 's/=/ /'
-    [ -z "$2" ] || { field store "$($root readlink -m "$2")"; echo "file_system $($root stat -fc %T "$2" 2>/dev/null)"; } ;;
-  installed) # DIR UNIT -> the version of the program that the unit runs next
-    find_program "$1" "$2" && echo "version $(installed_release "$1")"
-    : ;;
-  maintain) # COMMAND: goes on without natsctl, since an interrupted dpkg would need a repair. The next such command waits for it.
-    # shellcheck disable=SC2094 # it is read after the command has ended
-    at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
-    leave_session
-    $outside setsid -w sh -c 'cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c "$0"' "$1" </dev/null >&4 2>&1
-    echo "status $?"
-    tail -n 15 <&5 | sed 's/^/output /' ;;
-  retire) # UNIT: keeps it from starting. The drop-in asserts that it does not exist.
-    at=$units/$1.d/90-natsctl-retired.conf
-    [ -e "$at" ] || printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$1")." \
-      '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no | put "$admin" "$at" 644 || exit 1
-    $admin systemctl disable -- "$1" 2>/dev/null
-    $admin systemctl daemon-reload ;;
-  reinstate) # UNIT: undoes that
-    at=$units/$1.d/90-natsctl-retired.conf
-    ! grep -qs 'was enabled\.' "$at" || $admin systemctl enable -- "$1" 2>/dev/null || exit 1
-    $admin rm -f "$at" && { $admin rmdir "${at%/*}" 2>/dev/null; $admin systemctl daemon-reload; } ;;
-  restart) # see begin_job
-    begin_job "$@" ;;
-  start) # the same words; responds like `started`
-    if [ -n "$5" ]; then start_unit "$5"; else begin_job "$@"; fi && report_start "$@" ;;
-  started) # see report_start
-    report_start "$@" ;;
-  job) # see run_job
-    run_job "$@" ;;
-  signal) # DIR PORT HOST PIDFILE UNIT MONITOR_PORT PID START NAME COMMAND: the operator's command, if any, replaces the signal
-    alive "$7" "$8" || { echo "gone yes"; exit 0; }
-    if [ -n "${10}" ] && ! is_restarting "$@"; then # During a restart, it might stop the next server.
-      sh -c "${10}" >&2 </dev/null || fail "the stop command failed with exit status $?"
-    else
-      send "$9" "$7" || { ! alive "$7" "$8" && echo "gone yes"; }
-    fi ;;
-  runs) # PID START
-    alive "$1" "$2" && echo "runs yes"
-    : ;;
-  log) # DIR LINES: the end of the file to which the last server wrote its stderr
-    line=$(as_reader "$1/context" sed -n '/^environment$/q; s/^output 2 //p' "$1/context" 2>/dev/null)
-    find_identity "$1" '' ''
-    at=${line#* }
-    case $line in granted*) identity=own ;; -*) at= ;; esac
-    [ -f "$at" ] && ! [ "$1/server.log" -nt "$at" ] && [ "$at" != "$1/server.log" ] || at=$1/server.log identity=own
-    as_server "$identity" tail -n "$2" "$at" 2>/dev/null
-    : ;;
-  log-unit) # UNIT LINES: the server's output, or that of systemd and ExecStop if there is none
-    for whose in '-t nats-server -t nats-broker' ''; do
-      for sudo in '' "$admin"; do
-        # shellcheck disable=SC2086
-        at=$($sudo journalctl -u "$1" $whose -n "$2" -o cat --no-pager -q 2>/dev/null)
-        [ -z "$at" ] || { echo "$at"; exit 0; }
-      done
-    done ;;
-  read) # DIR PORT HOST PIDFILE UNIT IDENTITY FILE BYTES PART: a line with the identity that reads, and that part of the file
-    identity=$6 file=$7 is_own=
-    case $file in */../*) ;; "${1:-//}"/*) find_writers "${file%/*}" || is_own=yes ;; esac
-    if [ -n "$is_own" ] || ! is_root; then
-      $root test -e "$file" || { check_sudo; echo "$file: file not found" >&2; exit 2; }
-      check_directory
-      identity=
-    elif [ -z "$identity" ]; then
-      find_identity "$1" "$(find_server "$@")" "$5"
-      if [ -z "$identity" ] && find_writers "$file"; then
-        at=${writers%% *}
-        case $at in user:*) identity=$(identity_of_user "${at#*:}") ;; *) identity=65534:65534::0 ;; esac
-      fi
-    fi
-    echo "identity $identity"
-    # The identity is empty only if nobody else can change the file or its path.
-    as_server "${identity:-own}" sh -c 'at=$1
-      [ -f "$1" ] && [ -r "$1" ] && exec dd if="$1" bs="$2" skip="$3" count=1
-      until [ -e "$at" ]; do at=$(dirname -- "$at"); done
-      if [ "$at" != "$1" ] && [ -x "$at" ]; then exit 2; elif [ -r "$1" ]; then exit 5; else exit 6; fi' sh "$file" "$8" "$9"
-    case $? in
-      0) ;;
-      2) echo "$file: file not found" >&2; exit 2 ;;
-      5) fail "$file: not a regular file" ;;
-      6) [ -n "$identity" ] || fail "$file: Permission denied"; fail "$file: user ${identity%%:*} may not read it" ;;
-      *) exit 1 ;;
-    esac ;;
-  write) # FILE MODE OWNER: uses sudo where it must. OWNER is a user ID then, or empty for natsctl's user.
-    by=$root
-    ! is_writable "${1%/*}/" || [ -n "$3" ] || by=
-    put "$by" "$1" "$2" "${3:-$own_user}" ;;
-  change-files) # see change_files
-    change_files "$@" ;;
-  follow) # see follow
-    follow "$@" ;;
-  prepare) # DIR DATA USER GROUP: for a server of that user, which is natsctl's own if it is empty
-    if [ -z "$root" ] && [ "${3:-$own_user}" = "$own_user" ]; then
-      chmod 700 "$1"
-    else # DIR belongs to root, and each secret in it to its reader.
-      $root install -d -m 700 -o "${3:-$own_user}" -g "${4:-$own_group}" "$2"
-    fi ;;
-  settle) # DIR: waits until the watchdog of a server that has exited has removed its files
-    wait_for_job "$1" || : ;;
-  remove) # FILE
-    rm -f "$1" 2>/dev/null || $root rm -f "$1" ;;
-  forget) # DIR
-    wait_for_job "$1"
-    [ ! -d "$1" ] || (cd "$1" && $root rm -rf current previous releases server context start.sh server.log program activating held attributes \
-      job.sh job.log job.failed lock silent temporary) || exit 1
-    $root rmdir "$1" 2>/dev/null
-    : ;;
-  supervisor) # PID
-    find_supervisor "$1" ;;
-  unit-of) # PID PROGRAM: also says whether natsctl may run that program with its own rights
-    read_identity "$1" && ! find_writers "$2" && { [ "$user" = "$own_user" ] || is_server_binary "$2"; } && echo "trusted yes"
-    describe_runner "$1" ;;
-  servers) # all NATS servers on this host
-    check_sudo
-    echo "home $HOME"
-    is_root || is_writable /var/lib/natsctl || echo "unprivileged yes"
-    listening 'listener '
-    for at in /proc/[0-9]*; do
-      pid=${at#/proc/}
-      read -r name 2>/dev/null <"$at/comm" || continue
-      case $name in nats-server* | nats-broker*) ;; *) continue ;; esac
-      [ -n "$(start_ticks "$pid")" ] || continue
-      echo "server $pid"
-      words_of "$pid" "argument.$pid "
-      describe_runner "$pid"
-      name=$(program "$pid") || [ "${runner:+other}$is_service" = other ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
-      field "program.$pid" "${name% (deleted)}"
-      field "directory.$pid" "$(target "$at/cwd")"
-      sockets "$pid" "socket.$pid"
-    done
-    : ;;
-  *) fail "unknown verb '$verb'" ;;
-esac
+  case $1 in *-*) handler=verb_${1%%-*}_${1#*-} ;; *) handler=verb_$1 ;; esac
+  command -v "$handler" >/dev/null || fail "unknown verb '$1'"
+  shift
+  check_directory
+  "$handler" "$@"
 }
 
 [ "$verb" = all ] || { perform "$verb" "$@"; exit; }
