@@ -166,6 +166,11 @@ endif()
 # Libraries of both programs.
 add_subdirectory(src/base)
 add_subdirectory(src/nats)
+if(CMAKE_BUILD_TYPE STREQUAL Dev)  # tests spend most of their time here, on JSON
+  target_compile_options(base PRIVATE -O1)
+  target_compile_options(nats PRIVATE -O1)
+  set_target_properties(base nats PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+endif()
 
 # nats-broker, in dependency order.
 foreach(directory log net ocsp websocket s2 protocol subjects claims accounts dispatch sessions cluster gateway leaf server monitor system main)

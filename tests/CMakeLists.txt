@@ -37,9 +37,13 @@ function(tests name)
   target_precompile_headers(${name} REUSE_FROM test_headers)
   # GOMAXPROCS gives servers two worker threads on any host, so that delivery across threads is tested. A test that runs no case
   # fails, for example if CMake has split its title at a ';'. For the exit code 77 see skip.h.
-  doctest_discover_tests(${name} TEST_PREFIX "${name}:"
-    PROPERTIES TIMEOUT ${T_TIMEOUT} LABELS ${T_LABELS} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
-               SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
+  set(properties TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
+                 SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
+  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tce=smoke:* PROPERTIES ${properties} LABELS ${T_LABELS})
+  if(T_LABELS STREQUAL system)
+    doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tc=smoke:* PROPERTIES ${properties} LABELS smoke)
+  endif()
+  add_dependencies(${T_LABELS}_programs ${name})
 endfunction()
 
 add_library(test_main OBJECT main.cc)
@@ -50,16 +54,23 @@ target_link_libraries(project_paths PUBLIC project_settings)
 target_compile_definitions(project_paths PRIVATE PROJECT_ROOT="${CMAKE_SOURCE_DIR}" BUILD_ROOT="${CMAKE_BINARY_DIR}")
 
 add_subdirectory(support)
-add_subdirectory(fake_kubectl)
+add_subdirectory(unit/platform/fake_kubectl)
 
-# Unit tests: one directory for each of src/.
-set(DEFAULT_LABEL unit)
-foreach(directory base nats findings rules plan playbook net platform cluster probe release config clients gates discover checks actions run output web rehearsal controller)
-  add_subdirectory(${directory})
+# For each label, the target LABEL_programs builds what its tests need.
+foreach(label unit scenario broker fuzz system lab containers kubernetes)
+  add_custom_target(${label}_programs)
 endforeach()
 
-# Tests of whole programs. Many of those of the broker connect it to real servers.
-set(DEFAULT_LABEL here)
-foreach(directory broker docs install fuzz protocol faults e2e bench lab containers kubernetes)
-  add_subdirectory(${directory})
-endforeach()
+# group(<label> directories...)
+function(group DEFAULT_LABEL)
+  foreach(directory ${ARGN})
+    add_subdirectory(${directory})
+  endforeach()
+endfunction()
+
+file(GLOB unit_directories CONFIGURE_DEPENDS unit/*)
+group(unit ${unit_directories})
+group(scenario scenario)
+group(broker broker broker/protocol broker/fuzz)
+group(system system/install system/faults system/e2e system/lab system/containers system/kubernetes bench)
+add_dependencies(system_programs bench natsctl_bench)

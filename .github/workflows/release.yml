@@ -28,7 +28,7 @@ jobs:
       - run: make dist image
       # The checks `image` and `systemd-unit` start a container engine and boot a host, which needs a whole machine.
       - run: >-
-          make test-dist CHECKS='checksums empty-root debian-12 debian-13 names-and-certificates arm64 lintian
+          make test-long SUITE=dist CHECKS='checksums empty-root debian-12 debian-13 names-and-certificates arm64 lintian
           deb-on-debian-12 deb-on-debian-13 rpm shells plain-build reproducible'
       - uses: actions/upload-artifact@v4
         with: { name: dist, path: dist/, if-no-files-found: error }

@@ -11,7 +11,7 @@
 // A client loses the messages and acknowledgments that are in flight when it is disconnected, and
 // those that are published until it has subscribed again. In a local network that is about a
 // millisecond later. If its traffic is regular, the reconnect fits between two messages. With random
-// traffic every moment is as good as any other. Measurements: tests/e2e/bench/README.md.
+// traffic every moment is as good as any other. Measurements: tests/system/e2e/bench/README.md.
 namespace clients {
 
 // Returns the mean interval of the client's messages; a request and its response count as one.

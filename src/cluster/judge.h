@@ -26,7 +26,7 @@
 // - if the same message has different sequences on them.
 //
 // It has the messages of another one if its range has no gap and covers that of the other, or if their
-// counters agree in both samples. All else is unknown. tests/cluster/judge_truth_test.cc compares these
+// counters agree in both samples. All else is unknown. tests/unit/cluster/judge_truth_test.cc compares these
 // answers with the truth on real servers, and docs/repair.md lists what remains unknown.
 //
 // Equal counters do not prove equal content. actions/common/replica_readings.h reads the sequences.

@@ -26,7 +26,7 @@ bool is_in_use(const RaftGroupView& group);
 //
 // Older servers move the consumers that are in use. They reject publishes for 250 ms in each step-down
 // of a stream. That is gentler than lame duck mode only on a server that leads many groups
-// (tests/e2e/bench/README.md).
+// (tests/system/e2e/bench/README.md).
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,

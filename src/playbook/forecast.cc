@@ -31,7 +31,7 @@ constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the client
 constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to disconnect it
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
-// Measured by `make bench-disruption`, with three servers on one host with two cores.
+// Measured by `make bench SUITE=disruption`, with three servers on one host with two cores.
 constexpr nanoseconds kLeaderTransfer = 1s;    // for which lame duck mode waits
 constexpr nanoseconds kRaftContact = 1s;       // until a started server has had its heartbeats
 constexpr nanoseconds kRestartPerGroup = 4ms;  // elections, recovery and catch-up

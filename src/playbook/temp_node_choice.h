@@ -18,7 +18,7 @@ struct TempNodeChoice {
 
 // Decides as the plan says. With `auto`, the temporary node takes clients only if at most one member
 // would be left during a restart: in larger clusters it causes more lost messages
-// (tests/e2e/bench/README.md). It is not used if no server advertises other servers, because
+// (tests/system/e2e/bench/README.md). It is not used if no server advertises other servers, because
 // clients would not discover it. A temporary node that already runs is kept.
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);
 

@@ -72,7 +72,7 @@ milestones:
   - { since: 2.15.0, index: 4, api_level: 5 }
 
 # The keys that a reload applies. The first matching row decides, and a key without a row needs a restart, as in nats-server.
-# reload_prediction.h lists what `when` can match. tests/config/reload_catalog_test.cc sends each change to real servers.
+# reload_prediction.h lists what `when` can match. tests/unit/config/reload_catalog_test.cc sends each change to real servers.
 # Source: nats-server server/reload.go, diffOptions, in every tag from 2.9.0 to 2.14.5; seen with 2.15.1.
 reload_keys:
   - { keys: [authorization.auth_callout, tls.connection_rate_limit, tls.verify_and_map], effect: restart }

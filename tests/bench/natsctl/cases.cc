@@ -5,7 +5,7 @@
 #include "tests/bench/natsctl/monitors.h"
 #include "tests/bench/natsctl/own_time.h"
 #include "tests/bench/natsctl/program.h"
-#include "tests/e2e/testbed.h"
+#include "tests/system/e2e/testbed.h"
 
 #include <algorithm>
 #include <stdexcept>

@@ -1,0 +1,1 @@
+tests(scenario_tests DEPENDS simulation)

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The temporary node gives access without keys in the plan, also to servers without monitoring.
+#include "base/files.h"
+#include "base/text.h"
+#include "net/nats_connection.h"
+#include "net/port_check.h"
+#include "tests/support/ended_with.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+#include "tests/support/jwt_issuer.h"
+#include "tests/system/e2e/kills.h"
+#include "tests/system/e2e/testbed.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+// Two real servers without logins, as in "Upgrading a Cluster", and 20 clients that know only A.
+struct Tutorial {
+  explicit Tutorial(bool is_monitored) : testbed(options_for(is_monitored)) {
+    testbed.change_plan("use: always", "use: auto");
+    for (const auto* node : {"A", "B"})
+      testbed.manual_start(node, support::Release::real("2.10").binary);
+    support::eventually("A advertises B", [&] { return info("A").connect_urls.size() == 2; });
+    for (int i = 0; i < 20; ++i) {
+      net::ConnectSettings settings;
+      settings.servers = {url("A")};
+      settings.name = "shop";
+      auto client = net::NatsConnection::open(settings);
+      REQUIRE(client);
+      REQUIRE((*client)->subscribe(fmt::format("orders.{}", i), "", [](const auto&) {}));
+      clients.push_back(*std::move(client));
+    }
+  }
+
+  static e2e::TestbedOptions options_for(bool is_monitored) {
+    auto options = e2e::quick();
+    options.from = support::Release::real("2.10");
+    options.to = support::Release::real("newest");
+    options.monitored = is_monitored;
+    return options;
+  }
+
+  std::string url(const std::string& node) const {
+    return fmt::format("nats://127.0.0.1:{}", testbed.client_port(node));
+  }
+
+  nats::ServerInfo info(const std::string& node) const {
+    const auto found =
+        net::fetch_server_info({"127.0.0.1", testbed.client_port(node)}, std::chrono::seconds(5));
+    return found ? *found : nats::ServerInfo();
+  }
+
+  bool has_temp_node() const { return !info("C").server_id.empty(); }
+
+  void check_upgraded_and_balanced(const e2e::CommandOutput& result) const {
+    CAPTURE(result.text);
+    REQUIRE(result.exit_code == 0);
+    CHECK_FALSE(has_temp_node());
+    std::vector<std::string> counts;
+    for (const std::string node : {"A", "B"}) {
+      CHECK(info(node).version == support::Release::real("newest").version);
+      const auto count = std::ranges::count(clients, url(node), &net::NatsConnection::server);
+      CHECK(count >= 8);
+      counts.push_back(fmt::format("{} {}", node, count));
+    }
+    CHECK(result.has("Clients: " + base::join(counts, ", ")));
+  }
+
+  e2e::Testbed testbed;
+  std::vector<std::unique_ptr<net::NatsConnection>> clients;
+};
+
+// An operator with accounts that have JetStream, and a directory with a user of each.
+struct OperatorSetup {
+  OperatorSetup() {
+    const auto define = [&](const std::string& line) { REQUIRE(issuer.define(line)); };
+    define("key| op operator");
+    define(R"(jwt| op_jwt by op {"sub":"@op@","iat":1,"nats":{"type":"operator","version":2}})");
+    config = "operator: @op_jwt@\nsystem_account: @sys@\nresolver: MEMORY\nresolver_preload {\n";
+    for (const std::string name : {"sys", "red", "blue"}) {
+      define(fmt::format("key| {} account", name));
+      define(fmt::format("key| {}_user user", name));
+      define(fmt::format(
+          R"(jwt| {0}_jwt by op {{"sub":"@{0}@","iat":1,"name":"{0}","nats":{{"type":"account",)"
+          R"("version":2,"limits":{{"subs":-1,"data":-1,"payload":-1,"conn":-1{1}}}}}}})",
+          name,
+          name == "sys" ? "" : R"(,"disk_storage":-1,"streams":-1,"consumer":-1)"));
+      define(fmt::format(
+          R"(jwt| {0}_login by {0} {{"sub":"@{0}_user@","iat":1,"nats":{{"type":"user","version":2,)"
+          R"("subs":-1,"data":-1,"payload":-1}}}})",
+          name));
+      config += fmt::format("  @{0}@: @{0}_jwt@\n", name);
+    }
+    config = issuer.filled(config + "}\n");
+  }
+
+  std::string creds_of(const std::string& account) const {
+    return support::make_creds(issuer.filled("@" + account + "_login@"),
+                               support::KeyPair::named(nats::NkeyKind::user, account + "_user"));
+  }
+
+  support::JwtIssuer issuer;
+  std::string config;
+};
+
+}  // namespace
+
+TEST_SUITE("e2e: access") {
+  TEST_CASE(
+      "the temporary node of two servers takes their clients, and lets natsctl balance them") {
+    Tutorial site(true);
+    const std::vector<std::string> upgrade = {"upgrade", "--yes", site.testbed.plan()};
+    e2e::run_until(site.testbed, upgrade, "after step_finished C/add-temp-node");
+    CHECK(site.info("A").connect_urls.size() == 3);
+    net::ConnectSettings anonymous;
+    anonymous.servers = {site.url("C")};
+    CHECK(net::NatsConnection::open(anonymous));
+    site.check_upgraded_and_balanced(site.testbed.natsctl({"resume"}));
+  }
+
+  TEST_CASE(
+      "slow: servers without monitoring are watched through the temporary node, if the operator "
+      "agrees") {
+    Tutorial site(false);
+    const auto id = site.info("A").server_id;
+    CHECK(site.testbed.natsctl({"status", site.testbed.plan()}).has("no monitoring port"));
+    const auto checked = site.testbed.natsctl({"check", site.testbed.plan()});
+    CHECK_MESSAGE((checked.exit_code == 0 && checked.has("preflight incomplete")), checked.text);
+    {
+      auto terminal = site.testbed.natsctl_on_terminal({"upgrade", site.testbed.plan()});
+      terminal.expect("join to look?");
+      CHECK_FALSE(site.has_temp_node());
+      terminal.type("y\n");
+      terminal.expect("Upgrade demo to");
+      CHECK(terminal.output().find("20 clients") != std::string::npos);
+      CHECK(site.has_temp_node());
+      terminal.type("n\n");
+      CHECK(terminal.wait() != 0);
+    }
+    CHECK_FALSE(site.has_temp_node());
+    CHECK(site.info("A").server_id == id);
+
+    e2e::run_until(site.testbed,
+                   {"upgrade", "--yes", site.testbed.plan()},
+                   "after step_finished B/restart-node");
+    e2e::kill_server(site.testbed, "C");
+    site.check_upgraded_and_balanced(site.testbed.natsctl({"resume"}));
+
+    const auto back = site.testbed.natsctl({"rollback", "--yes"});
+    CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
+    CHECK(site.info("A").version == support::Release::real("2.10").version);
+    CHECK_FALSE(site.has_temp_node());
+  }
+
+  TEST_CASE("a client URL suffices to find servers without monitoring") {
+    Tutorial site(false);
+    const auto found = site.testbed.natsctl({"discover", site.url("A")});
+    CAPTURE(found.text);
+    CHECK(found.exit_code == 0);
+    CHECK(found.has(fmt::format("127.0.0.1:{}", site.testbed.route_port("B"))));
+    CHECK(found.has("temp_node:"));
+  }
+
+  TEST_CASE("a temporary node that cannot run is left out, unless the plan insists") {
+    Tutorial site(true);
+    site.testbed.file("C.conf", fmt::format("listen: 127.0.0.1:{}", site.testbed.client_port("C")));
+    const support::TerminalProcess stranger(
+        {support::Release::real("2.10").binary, "-c", site.testbed.path("C.conf")});
+    support::eventually("its port is taken", [&] { return site.has_temp_node(); });
+    const auto without = site.testbed.natsctl({"check", site.testbed.plan()});
+    CHECK_MESSAGE((without.exit_code == 0 && support::finds(without.text, "no-temp-node")),
+                  without.text);
+    CHECK_FALSE(without.has("a temporary server joins"));
+    site.testbed.change_plan("use: auto", "use: always");
+    const auto refused = site.testbed.natsctl({"check", site.testbed.plan()});
+    CHECK_MESSAGE((refused.exit_code != 0 && support::finds(refused.text, "port-in-use")),
+                  refused.text);
+  }
+
+  TEST_CASE("a run goes on without a temporary node that does not join") {
+    Tutorial site(true);
+    const auto binary = e2e::fake_server_binary(site.testbed, "2.15.0", "exit 1");
+    site.testbed.change_plan("use: auto", "use: auto, binary: " + binary);
+    const auto done = site.testbed.natsctl({"upgrade", "--yes", site.testbed.plan()});
+    CHECK_MESSAGE((done.exit_code == 0 && done.has("continuing without the temporary node")),
+                  done.text);
+    CHECK(site.info("A").version == support::Release::real("newest").version);
+  }
+
+  TEST_CASE("a temporary node that does not join with an edited config is a risk") {
+    Tutorial site(true);
+    const auto binary = e2e::fake_server_binary(site.testbed, "2.15.0", "exit 1");
+    site.testbed.change_plan("use: auto", "use: auto, binary: " + binary);
+    site.testbed.file("A.conf",
+                      base::read_or_empty(site.testbed.path("A.conf")) + "debug: false\n");
+    const auto stopped = site.testbed.natsctl(
+        {"upgrade", "--yes", "--accept", "config-edited", site.testbed.plan()});
+    CHECK_MESSAGE(
+        (stopped.exit_code == 3 && support::finds(stopped.text, "edited-config-cannot-join")),
+        stopped.text);
+  }
+
+  TEST_CASE("a node that only gives access admits nobody else, also with an old release") {
+    auto options = e2e::quick();
+    options.from = options.to = support::Release::real("2.9");
+    options.members = {"A", "B", "D"};
+    options.jetstream = true;
+    options.users = "authorization { user: app, password: secret }";
+    e2e::Testbed testbed(options);
+    testbed.change_plan("use: always", "use: auto");
+    testbed.up();
+    e2e::run_until(
+        testbed, {"restart", "--yes", testbed.plan()}, "after step_finished C/add-temp-node");
+    net::ConnectSettings anonymous;
+    anonymous.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("C"))};
+    const auto opened = net::NatsConnection::open(anonymous);
+    REQUIRE_FALSE(opened);
+    CHECK_MESSAGE(opened.error().what.find("authentication required") != std::string::npos,
+                  opened.error().what);
+  }
+
+  TEST_CASE(
+      "slow: in operator mode, a directory of credentials keeps the streams of several accounts "
+      "online") {
+    const OperatorSetup setup;
+    auto options = e2e::quick();
+    options.from = options.to = support::Release::real("2.10");
+    options.members = {"A", "B", "D"};
+    options.jetstream = true;
+    options.users = setup.config;
+    e2e::Testbed testbed(options);
+    testbed.change_plan("use: always", "use: auto");
+    testbed.up();
+    std::filesystem::create_directory(testbed.path("creds"));
+    for (const std::string account : {"red", "blue"}) {
+      net::ConnectSettings settings;
+      settings.servers = base::split(testbed.urls(), ',');
+      settings.auth.creds = testbed.file("creds/" + account + ".creds", setup.creds_of(account));
+      const auto client = net::NatsConnection::open(settings);
+      REQUIRE(client);
+      support::eventually("the stream exists", [&] {
+        const auto created = (*client)->request(
+            "$JS.API.STREAM.CREATE.LOGS", R"({"name":"LOGS"})", std::chrono::seconds(2));
+        return created && created->data.find("\"error\"") == std::string::npos;
+      });
+    }
+    const auto restart_with = [&](const std::string& creds) {
+      return testbed.natsctl({"restart", "--yes", testbed.plan(), "--creds", testbed.path(creds)});
+    };
+    const auto refused = restart_with("creds/red.creds");
+    CHECK_MESSAGE(support::finds(refused.text, "stream-offline"), refused.text);
+    const auto done = restart_with("creds");
+    CHECK_MESSAGE((done.exit_code == 0 && done.has("2 of 2 streams are complete")), done.text);
+  }
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Commands for hosts, and replacements of processes. tests/system/lab/machines_test.cc has the reboots.
+#include "base/files.h"
+#include "base/text.h"
+#include "run/exit_code.h"
+#include "tests/support/ended_with.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+#include "tests/support/ports.h"
+#include "tests/system/e2e/kills.h"
+#include "tests/system/e2e/stream_workload.h"
+#include "tests/system/e2e/testbed.h"
+
+#include <csignal>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+// Four servers with JetStream, of which E may run another release or config.
+struct FourServers {
+  explicit FourServers(const std::string& release) : testbed(options_for(release)) {
+    testbed.file("before.yaml", without_own_temp_node(testbed.before()));
+  }
+
+  static e2e::TestbedOptions options_for(const std::string& release) {
+    auto options = e2e::quick();
+    options.members = {"A", "B", "D", "E"};
+    options.from = options.to = support::Release::real(release);
+    options.jetstream = true;
+    options.gate_timeout = "60s";
+    options.users = e2e::two_accounts("jetstream: enabled, ");
+    return options;
+  }
+
+  static std::string without_own_temp_node(const std::string& plan) {
+    auto text = *base::read_file(plan);
+    return text.replace(text.find("use: always"), 11, "use: auto");
+  }
+
+  void add_to_config(const std::string& node, const std::string& line) const {
+    testbed.file(node + ".conf", *base::read_file(testbed.path(node + ".conf")) + line + "\n");
+  }
+
+  std::vector<std::string> replace_a(const std::string& option = "--yes") const {
+    return {"replace", "A", "--with", "E", testbed.before(), option};
+  }
+
+  std::vector<std::string> urls() const { return base::split(testbed.urls(), ','); }
+
+  std::int64_t meta_size() const {
+    const auto url = fmt::format("http://127.0.0.1:{}/jsz", testbed.monitor_port("B"));
+    const auto jsz = base::Json::parse(base::run_command({{"curl", "-s", url}})->output);
+    return jsz ? (*jsz)["meta_cluster"]["cluster_size"].integer() : 0;
+  }
+
+  e2e::Testbed testbed;
+};
+
+}  // namespace
+
+TEST_SUITE("e2e: machines") {
+  TEST_CASE("a failed command pauses the run with its output, and is run again") {
+    auto options = e2e::quick();
+    options.members = {"A", "B", "D"};
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    const auto ids = testbed.server_ids();
+    const std::string log = testbed.path("log");
+    const auto command =
+        fmt::format("echo {{node}} >>{0}; test -e {0}.ok || {{ echo no disk; exit 7; }}", log);
+    const auto paused = testbed.natsctl({"restart",
+                                         "--yes",
+                                         testbed.before(),
+                                         "--only",
+                                         "B,D",
+                                         "--run",
+                                         command,
+                                         "--run-local",
+                                         "echo here {host} >>" + log});
+    CAPTURE(paused.text);
+    CHECK(support::ended_with(paused, run::Reason::step_failed));
+    CHECK((paused.has("status 7") && paused.has("no disk")));
+    CHECK(testbed.server_ids() == ids);
+
+    testbed.file("log.ok", "");
+    const auto done = testbed.natsctl({"resume"});
+    CHECK_MESSAGE(done.exit_code == 0, done.text);
+    CHECK(*base::read_file(log) == "here localhost\nB\nhere localhost\nB\nhere localhost\nD\n");
+    for (const auto& [node, id] : testbed.server_ids())
+      CHECK((id == ids.at(node)) == (node == "A"));
+  }
+
+  TEST_CASE("natsctl does not reboot its own machine, and knows the servers that are selected") {
+    const e2e::Testbed testbed(e2e::quick());
+    testbed.up();
+    const auto refused = testbed.natsctl({"restart", "--yes", "--reboot", testbed.before()});
+    CHECK_MESSAGE(support::problem_ids(refused.text) == support::Ids{"cannot-reboot"},
+                  refused.text);
+    CHECK(refused.has("natsctl itself runs on its host"));
+    const auto unknown = testbed.natsctl({"restart", "--yes", "--only", "X", testbed.before()});
+    CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("A, B")), unknown.text);
+  }
+
+  TEST_CASE("a process is replaced under load, and an abort before its removal brings it back") {
+    for (const auto* release : {"2.10", "newest"}) {
+      CAPTURE(release);
+      FourServers site(release);
+      site.testbed.up();
+      e2e::StreamWorkload load(site.urls());
+      e2e::run_until(site.testbed, site.replace_a(), "after step_started cluster/retire-server");
+      e2e::kill_server(site.testbed, "A");
+      const auto aborted = site.testbed.natsctl({"abort"});
+      CHECK_MESSAGE(support::ended_with(aborted, run::Reason::aborted), aborted.text);
+      REQUIRE_MESSAGE(site.testbed.answers("A"), aborted.text);
+      site.testbed.wait_for_stable_meta_group();
+      CHECK(site.meta_size() == 4);
+
+      const auto done = site.testbed.natsctl(site.replace_a());
+      CAPTURE(done.text);
+      REQUIRE(done.exit_code == 0);
+      CHECK((done.has("A is replaced by E") && done.has("from the config of B, D, E")));
+      CHECK_FALSE(site.testbed.answers("A"));
+      CHECK(site.meta_size() == 3);
+      load.finish();
+    }
+  }
+
+  TEST_CASE("an abort cancels the move to a successor that has died") {
+    FourServers site("newest");
+    site.add_to_config("A", "server_tags: [disk]");
+    site.testbed.up();
+    e2e::JetStreamClient client({site.urls()[1]});
+    client.make_stream("LOGS", 1, R"({"placement":{"tags":["disk"]}})");
+    // E gets its tag only now, so that the stream is on A.
+    site.add_to_config("E", "server_tags: [disk]");
+    ::kill(site.testbed.pid_of("E"), SIGHUP);
+    support::eventually("E has its tag", [&] { return site.testbed.varz("E")["tags"].is_array(); });
+    e2e::run_until(site.testbed, site.replace_a(), "after step_started cluster/move-streams");
+
+    // The request of that step, at a moment at which E still counts as alive. An election would outlast that.
+    e2e::JetStreamClient system(
+        {fmt::format("nats://sys:sesame@127.0.0.1:{}", site.testbed.client_port("B"))});
+    support::eventually("another server leads the meta group", [&] {
+      const auto leader = site.testbed.varz("E")["jetstream"]["meta"]["leader"].text();
+      if (leader == "E") system.api("META.LEADER.STEPDOWN");
+      return !leader.empty() && leader != "E";
+    });
+    ::kill(site.testbed.pid_of("E"), SIGSTOP);
+    support::eventually("the move has begun", [&] {
+      // The response to an earlier attempt may have come too late.
+      const auto response =
+          system.api("ACCOUNT.STREAM.MOVE.APP.LOGS", base::Json::object({{"server", "A"}}));
+      return response["config"].is_object() ||
+             response["error"]["description"].text().find("in progress") != std::string::npos;
+    });
+    e2e::kill_server(site.testbed, "E");
+    support::eventually("LOGS has no leader", [&] { return client.leader("LOGS").empty(); });
+
+    const auto aborted = site.testbed.natsctl({"abort"});
+    CHECK_MESSAGE(support::ended_with(aborted, run::Reason::aborted), aborted.text);
+    CHECK_MESSAGE(aborted.has("may have moved from A"), aborted.text);
+    support::eventually("LOGS accepts messages", [&] { return client.publish("LOGS.new"); });
+  }
+
+  TEST_CASE("a successor needs the tags, the room and the accounts") {
+    FourServers site("2.10");
+    site.add_to_config("A", "server_tags: [ssd]");
+    auto small = site.testbed.config_of("E");
+    site.testbed.file("E.conf", small.replace(small.find("store_dir"), 0, "max_file: 1MB, "));
+    site.testbed.up();
+    const auto check = [&] { return site.testbed.natsctl(site.replace_a("--dry-run")); };
+    const auto healthy = check();
+    CHECK_MESSAGE(support::problem_ids(healthy.text).empty(), healthy.text);
+
+    e2e::JetStreamClient client(site.urls());
+    client.make_stream("FAST", 1, R"({"placement":{"tags":["ssd"]}})");
+    client.make_stream("LARGE", 3, R"({"max_bytes":5000000})");
+    const auto refused = check();
+    CAPTURE(refused.text);
+    CHECK(refused.exit_code == run::kRefused);
+    CHECK(support::finds(refused.text, "cannot-replace"));
+    CHECK(refused.has("E lacks its placement tags"));
+    CHECK(refused.has("can reserve its max_bytes"));
+
+    client.make_stream("EVERYWHERE", 4);
+    const auto too_few = check();
+    CHECK_MESSAGE((too_few.has("fewer than 4 JetStream servers") && !too_few.has("Pass a login")),
+                  too_few.text);
+
+    auto other = site.testbed.config_of("E");
+    site.testbed.file("E.conf", other.replace(other.find("password: app"), 13, "password: new"));
+    CHECK(check().has("Compared with A"));
+    for (const auto* option : {"--yes", "--dry-run"}) {
+      const auto unknown = site.testbed.natsctl({"replace", "X", option, site.testbed.before()});
+      CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("no server X")),
+                    unknown.text);
+    }
+  }
+
+  TEST_CASE("the repair of a stream in memory or with sources is a risk, and of others none") {
+    FourServers site("2.10");
+    site.testbed.up();
+    e2e::JetStreamClient client(site.urls());
+    client.make_stream("ORDERS", 4);
+    client.make_stream("CACHE", 4, R"({"storage":"memory"})");
+    client.make_stream("COPY", 4, R"({"sources":[{"name":"ORDERS"}]})");
+    const auto problems_of = [&](const std::string& stream) {
+      return support::problem_ids(
+          site.testbed
+              .natsctl({"repair", "--dry-run", "--good", stream + "=A", site.testbed.before()})
+              .text);
+    };
+    CHECK(problems_of("ORDERS").empty());
+    CHECK(problems_of("CACHE") == support::Ids{"repair-without-backup"});
+    CHECK(problems_of("COPY") == support::Ids{"source-may-skip"});
+  }
+
+  TEST_CASE("a repair on a release that scales unsafely is a risk") {
+    FourServers site("2.9");
+    site.testbed.up();
+    e2e::JetStreamClient(site.urls()).make_stream("ORDERS", 4);
+    const auto repair = [&](const std::string& good) {
+      return site.testbed.natsctl({"repair", "--dry-run", "--good", good, site.testbed.before()})
+          .text;
+    };
+    CHECK(support::problem_ids(repair("ORDERS=A")) == support::Ids{"unsafe-scaling"});
+    CHECK(support::finds(repair("ORDERS=A,ORDERS=B"), "cannot-repair", "ORDERS=B"));
+  }
+
+  TEST_CASE("status shows a JetStream peer that is down, also with a port for leaf nodes") {
+    FourServers site("2.10");
+    for (const auto* node : {"A", "B", "D", "E"})
+      site.add_to_config(node,
+                         fmt::format("leafnodes {{ listen: 127.0.0.1:{} }}", support::free_port()));
+    site.testbed.up();
+    const auto status = [&] {
+      return site.testbed.natsctl(
+          {"status", fmt::format("http://127.0.0.1:{}", site.testbed.monitor_port("A"))});
+    };
+    CHECK(status().exit_code == 0);
+    e2e::kill_server(site.testbed, "E");
+    support::eventually(
+        "E is shown as down",
+        [&] {
+          const auto shown = status();
+          return shown.exit_code == run::kRefused && shown.text.find("\nE ") != std::string::npos;
+        },
+        std::chrono::minutes(1));
+  }
+
+  TEST_CASE("no stream is moved from 2.9 to 2.10") {
+    FourServers site("2.9");
+    site.testbed.up();
+    e2e::kill_server(site.testbed, "E");
+    site.testbed.manual_start("E", support::Release::real("2.10").binary);
+    site.testbed.wait_for_stable_meta_group();
+    const auto mixed = site.testbed.natsctl(site.replace_a());
+    CHECK_MESSAGE((mixed.exit_code == run::kRefused && mixed.has("Moves stall")), mixed.text);
+  }
+
+  TEST_CASE("no stream is moved to 2.15 from an older release, or from a server that is down") {
+    FourServers site("2.10");
+    site.testbed.up();
+    e2e::kill_server(site.testbed, "E");
+    site.testbed.manual_start("E", support::Release::real("newest").binary);
+    site.testbed.wait_for_stable_meta_group();
+    e2e::JetStreamClient(site.urls()).make_stream("ORDERS", 4);
+    const auto mixed = site.testbed.natsctl(site.replace_a());
+    CHECK_MESSAGE((mixed.exit_code == run::kRefused && mixed.has("Moves stall")), mixed.text);
+
+    e2e::kill_server(site.testbed, "A");
+    support::eventually(
+        "A is named as down",
+        [&] {
+          return site.testbed.natsctl(site.replace_a()).has("It is down, and may hold streams");
+        },
+        std::chrono::minutes(1));
+    CHECK(site.meta_size() == 4);
+  }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/text.h"
+#include "tests/support/eventually.h"
+#include "tests/system/e2e/jetstream_client.h"
+#include "tests/system/e2e/testbed.h"
+
+#include <algorithm>
+#include <atomic>
+#include <thread>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+// Pulls once, and again only after a reconnect. It acknowledges nothing, and ignores status messages.
+class PullingClient {
+ public:
+  PullingClient(const e2e::Testbed& testbed, const std::string& consumer, int batch)
+      : subject_("$JS.API.CONSUMER.MSG.NEXT.JOBS." + consumer),
+        inbox_("_INBOX." + consumer),
+        batch_(batch) {
+    net::ConnectSettings settings;
+    settings.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("B"))};
+    settings.name = consumer;
+    settings.events.reconnected = [this] { ++reconnects; };
+    auto opened = net::NatsConnection::open(settings);
+    REQUIRE(opened);
+    connection_ = *std::move(opened);
+    REQUIRE(connection_->subscribe(inbox_, "", [this](const net::Message& message) {
+      if (!message.reply.empty()) ++received;
+    }));
+  }
+
+  void pull_if_new_connection() {
+    if (std::exchange(pulled_at_, reconnects.load()) == reconnects) return;
+    static_cast<void>(
+        connection_->publish(subject_, fmt::format(R"({{"batch":{}}})", batch_), inbox_));
+  }
+
+  std::atomic<int> reconnects = 0;
+  std::atomic<int> received = 0;
+
+ private:
+  const std::string subject_;
+  const std::string inbox_;
+  const int batch_;
+  int pulled_at_ = -1;
+  std::unique_ptr<net::NatsConnection> connection_;
+};
+
+// Three servers with a stream that gets ten messages per second. The tests restart only A.
+struct BusyStream {
+  BusyStream() {
+    testbed.up();
+    client.emplace(base::split(testbed.urls(), ','));
+    client->make_stream("JOBS", 3);
+    testbed.change_plan("use: always", "use: auto");
+    testbed.change_plan("policy: {", "policy: { rebalance: false,");
+  }
+
+  static e2e::TestbedOptions options() {
+    e2e::TestbedOptions three;
+    three.members = {"A", "B", "D"};
+    three.from = three.to = support::Release::real("newest");
+    three.jetstream = true;
+    three.stable_for = "3s";
+    three.gate_timeout = "2m";
+    return three;
+  }
+
+  void let_a_lead(const std::string& consumer) {
+    support::eventually("A leads " + consumer, [&] {
+      if (client->api("CONSUMER.INFO.JOBS." + consumer)["cluster"]["leader"].text() == "A")
+        return true;
+      client->api("CONSUMER.LEADER.STEPDOWN.JOBS." + consumer,
+                  *base::Json::parse(R"({"placement":{"preferred":"A"}})"));
+      return false;
+    });
+  }
+
+  // Calls `work` after each publish.
+  std::jthread publish(std::function<void()> work) const {
+    return std::jthread([this, work = std::move(work)](const std::stop_token& stop) {
+      net::ConnectSettings settings;
+      settings.servers = base::split(testbed.urls(), ',');
+      const auto connection = net::NatsConnection::open(settings);
+      while (connection && !stop.stop_requested()) {
+        static_cast<void>((*connection)->publish("JOBS.new", "job"));
+        work();
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));  // its rate
+      }
+    });
+  }
+
+  e2e::CommandOutput restart_a() const {
+    return testbed.natsctl({"restart", "--yes", "--only", "A", testbed.plan()});
+  }
+
+  e2e::Testbed testbed{options()};
+  std::optional<e2e::JetStreamClient> client;
+};
+
+}  // namespace
+
+TEST_SUITE("e2e: readers") {
+  TEST_CASE_FIXTURE(BusyStream,
+                    "a reader that has lost its request reconnects, and a slow one does not") {
+    client->make_consumer("JOBS", "fast", R"({"ack_policy":"none"})");
+    for (const auto* consumer : {"one-job", "prefetching"})
+      client->make_consumer("JOBS", consumer);
+    for (const auto* consumer : {"fast", "one-job", "prefetching"})
+      let_a_lead(consumer);
+    PullingClient fast(testbed, "fast", 100'000);
+    // The first job of these two lasts for the whole run.
+    PullingClient one_job(testbed, "one-job", 1);
+    PullingClient prefetching(testbed, "prefetching", 20);
+    const auto publisher = publish([&] {
+      for (auto* reader : {&fast, &one_job, &prefetching})
+        reader->pull_if_new_connection();
+    });
+    const auto result = restart_a();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(testbed.is_reported(result, "stalled client"));
+    CHECK(result.has("longest pause of a reader"));
+    support::eventually("the reader gets messages",
+                        [&, before = fast.received.load()] { return fast.received > before; });
+    CHECK(one_job.reconnects == 0);
+    CHECK(prefetching.reconnects == 0);
+  }
+
+  TEST_CASE_FIXTURE(BusyStream, "slow: without access, a reader that is still stalled is named") {
+    client->make_consumer("JOBS", "fast", R"({"ack_policy":"none"})");
+    let_a_lead("fast");
+    testbed.change_plan("use: auto", "use: never");
+    PullingClient fast(testbed, "fast", 100'000);
+    const auto publisher = publish([&] { fast.pull_if_new_connection(); });
+    const auto result = restart_a();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("still stalled"));
+    CHECK_FALSE((result.has(" is back") || result.has(" are back")));
+    CHECK(fast.reconnects == 0);
+  }
+}
+
+TEST_CASE("an upgrade of three idle servers takes at most 80 commands on their hosts") {
+  e2e::TestbedOptions options;
+  options.members = {"A", "B", "D"};
+  const e2e::Testbed testbed(options);
+  testbed.change_plan("use: always", "use: auto");
+  for (const auto& node : options.members)
+    testbed.manual_start(node, options.from.binary);
+  for (const auto& node : options.members)
+    support::eventually(node + " has its routes",
+                        [&] { return testbed.varz(node)["remotes"].integer() == 2; });
+  const auto result = testbed.natsctl({"upgrade", "--yes", "--log-level", "debug", testbed.plan()});
+  auto commands = base::split(result.text, '\n');
+  std::erase_if(commands,
+                [](const auto& line) { return line.find(" debug run sh ") == std::string::npos; });
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  CHECK(commands.size() > 30);
+  CHECK_MESSAGE(commands.size() <= 80, base::join(commands, "\n"));
+}

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What an operator sees in a terminal of 80 x 24, and whether its last lines lead on.
+#include "base/process.h"
+#include "base/text.h"
+#include "output/terminal.h"
+#include "tests/project_paths.h"
+#include "tests/support/ended_with.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+#include "tests/support/own_network.h"
+#include "tests/system/e2e/jetstream_client.h"
+#include "tests/system/e2e/kills.h"
+#include "tests/system/e2e/testbed.h"
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <regex>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using e2e::Testbed;
+
+std::vector<std::string> lines_of_screen(const std::string& screen) {
+  return base::split(base::trim(screen), '\n');
+}
+
+// Removes the lines that the live view has erased: "ESC [ N A", and then "ESC [ J".
+std::string what_remains(const std::string& output) {
+  static const std::regex erase("\x1b\\[([0-9]+)A\x1b\\[J");
+  std::vector<std::string> lines;
+  for (auto line : base::split(output, '\n')) {
+    for (std::smatch found; std::regex_search(line, found, erase);) {
+      lines.resize(lines.size() - std::stoul(found[1]));
+      line = found.suffix();
+    }
+    lines.push_back(line);
+  }
+  return base::join(lines, "\n");
+}
+
+// Commands and paths are never broken.
+void check_width(const std::string& screen) {
+  for (const auto& line : lines_of_screen(screen)) {
+    if (line.find("/natsctl-") == std::string::npos)
+      CHECK_MESSAGE(output::columns(line) <= 80, line);
+  }
+}
+
+// Gives a shell the last command in `printed` that contains `part`.
+int execute_printed(const e2e::CommandOutput& printed, const std::string& part) {
+  std::string command;
+  for (const auto& line : base::split(printed.text, '\n')) {
+    const auto begin = line.find("  natsctl ");
+    const auto at = begin == std::string::npos ? line.find(": natsctl ") : begin;
+    if (at != std::string::npos && line.find(part) != std::string::npos)
+      command = line.substr(at + 2);
+  }
+  REQUIRE_MESSAGE(!command.empty(), printed.text);
+  const auto result = base::run_command(
+      {{"/bin/sh", "-c", "natsctl() { \"$0\" \"$@\"; }; " + command, support::in_build("natsctl")},
+       std::chrono::minutes(3)});
+  REQUIRE(result);
+  WARN_MESSAGE(result->status == 0, command, "\n", result->output);
+  return result->status;
+}
+
+}  // namespace
+
+TEST_SUITE("e2e: screens") {
+  TEST_CASE("an upgrade with JetStream shows one screen before and five lines after") {
+    auto options = e2e::quick();
+    options.members = {"A", "B", "D"};
+    options.from = support::Release::real("2.9");
+    options.to = support::Release::real("2.10");
+    options.jetstream = true;
+    const Testbed testbed(options);
+    testbed.up();
+    {
+      e2e::JetStreamClient client(base::split(testbed.urls(), ','));
+      client.make_stream("ORDERS", 3);
+      client.make_stream("LOGS", 1, R"({"storage":"memory"})");
+    }
+    auto upgrade = testbed.natsctl_on_terminal({"upgrade", testbed.plan()});
+    upgrade.expect("[y/N/r]");
+    const auto before = upgrade.output();
+    CAPTURE(before);
+    CHECK(lines_of_screen(before).size() <= 24);
+    CHECK(before.starts_with("natsctl: checking the cluster, which changes nothing\ndemo  " +
+                             options.from.version + " → " + options.to.version));
+    CHECK(before.find("LOGS gets three replicas") != std::string::npos);
+    CHECK(support::finds(before, "no-rollback"));
+    CHECK(before.find("\nnote ") == std::string::npos);
+
+    upgrade.type("y\n");
+    REQUIRE_MESSAGE(upgrade.wait() == 0, upgrade.output());
+    const auto all = what_remains(upgrade.output());
+    CAPTURE(all);
+    check_width(all);
+    CHECK(all.find("started") == std::string::npos);
+    const auto after = lines_of_screen(all.substr(all.rfind("\n\n")));
+    REQUIRE(after.size() == 4);
+    CHECK(std::ranges::all_of(options.members, [&](const auto& node) {
+      return after[0].find("✓ " + node) != std::string::npos;
+    }));
+    CHECK(
+        after[1].starts_with("demo runs " + options.to.version + " (was " + options.from.version));
+    CHECK(after[2].ends_with("2 streams are complete"));
+    CHECK(after[3].ends_with("report.html"));
+  }
+
+  TEST_CASE("the commands that a pause prints work as printed") {
+    const auto options = e2e::quick();
+    Testbed testbed(options);
+    testbed.up();
+    const auto paused = testbed.natsctl({"upgrade", "--yes", "--deadline", "1ms", testbed.plan()});
+    REQUIRE(support::ended_with(paused, run::Reason::deadline_exceeded));
+    CHECK(paused.has("Nothing was changed."));
+    CHECK(execute_printed(paused, "natsctl resume") == 0);
+    e2e::check_each_upgraded(testbed, options);
+  }
+
+  TEST_CASE("the command that a refusal prints accepts the risk") {
+    auto options = e2e::quick();
+    options.members = {"A"};
+    const Testbed testbed(options);
+    testbed.change_plan("use: always", "use: never");
+    testbed.up();
+    const auto refused = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    REQUIRE(refused.exit_code == run::kRefused);
+    CHECK(execute_printed(refused, "--accept single-server") == 0);
+    CHECK(testbed.version("A") == options.to.version);
+  }
+
+  TEST_CASE("after drift the printed abort works, and restarts no server") {
+    const auto options = e2e::quick();
+    Testbed testbed(options);
+    testbed.up();
+    testbed.kill_at("before step_started B/wait");
+    REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
+    testbed.kill_at("");
+    ::kill(testbed.pid_of("A"), SIGKILL);
+    support::eventually("A is gone", [&] { return !testbed.answers("A"); });
+    testbed.manual_start("A", options.from.binary);
+    support::eventually("A is back", [&] { return testbed.answers("A"); });
+    const auto ids = testbed.server_ids();
+    const auto stopped = testbed.natsctl({"resume"});
+    REQUIRE_MESSAGE(support::ended_with(stopped, run::Reason::drift), stopped.text);
+    CHECK_FALSE(stopped.has("natsctl rollback"));
+    CHECK(execute_printed(stopped, "natsctl abort") == 0);
+    CHECK(testbed.server_ids() == ids);
+    CHECK_FALSE(testbed.answers("C"));
+  }
+
+  TEST_CASE("the demo ends with balanced clients, and its last lines show them") {
+    support::in_own_network([] {
+      const auto demo =
+          base::run_command({.argv = {support::in_project("examples/two-nodes-local/demo")},
+                             .timeout = std::chrono::minutes(3),
+                             .environment = {{"NATSCTL_BUILD", support::in_build(".")}}});
+      REQUIRE(demo);
+      CAPTURE(demo->output);
+      CHECK(demo->ok());
+      const auto line = demo->output.rfind("\nClients: ");
+      REQUIRE(line != std::string::npos);
+      int on_a = 0;
+      int on_b = 0;
+      REQUIRE(std::sscanf(demo->output.c_str() + line, "\nClients: A %d, B %d", &on_a, &on_b) == 2);
+      CHECK(on_a + on_b == 11);
+      CHECK(std::max(on_a, on_b) <= 7);  // 1.2 times the mean, rounded up
+    });
+  }
+}

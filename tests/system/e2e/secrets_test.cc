@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/files.h"
+#include "tests/support/environment.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+#include "tests/system/e2e/kills.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+namespace fs = std::filesystem;
+using e2e::Testbed;
+
+constexpr auto kPassword = "s3sam3";
+
+// Starts the members with a login in their arguments.
+void start_with_passwords(const Testbed& testbed, const e2e::TestbedOptions& options) {
+  const auto program = testbed.file("start",
+                                    fmt::format("#!/bin/sh\nexec {} --user ann --pass {} \"$@\"\n",
+                                                options.from.binary.string(),
+                                                kPassword));
+  fs::permissions(program, fs::perms(0755));
+  for (const auto& node : options.members) {
+    testbed.manual_start(node, program);
+    support::eventually(node + " answers", [&] { return testbed.answers(node); });
+  }
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("e2e: secrets");
+
+TEST_CASE("the debug log shows commands and requests, but no secret") {
+  auto options = e2e::quick();
+  options.users = e2e::two_accounts();  // the password of sys is "sesame"
+  options.plan =
+      "system_auth: { user: sys, password_command: 'echo sesame' }\n"
+      "hooks: { before_node: 'echo $HOOK_TOKEN' }\n";
+  Testbed testbed(options);
+  testbed.up();
+  const support::ScopedVariable token("HOOK_TOKEN", "sesame");
+  const auto url = fmt::format("nats://sys:sesame@127.0.0.1:{}", testbed.client_port("A"));
+  const auto debug = [&](std::vector<std::string> words) {
+    words.insert(words.end(), {"--log-level", "debug"});
+    auto result = testbed.natsctl(words);
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+    CHECK_MESSAGE(!result.has("sesame"), result.text);
+    return result;
+  };
+
+  CHECK_FALSE(testbed.natsctl({"check", testbed.plan()}).has(" debug "));
+  CHECK(debug({"request", "--server", url, "$SYS.REQ.SERVER.PING", ""}).has("debug nats connect"));
+  CHECK(debug({"check", testbed.plan()}).has("debug run the command that prints a secret"));
+  const auto upgraded = debug({"upgrade", "--yes", testbed.plan()});
+  const auto log = base::read_or_empty(testbed.newest_run() / "natsctl.log");
+  const auto varz = fmt::format("debug http 127.0.0.1:{} GET /varz", testbed.monitor_port("A"));
+  for (const auto& line : std::vector<std::string>{
+           varz, "debug nats request $SYS.", "debug run /bin/sh -c ...", "debug run sh -c ..."}) {
+    CAPTURE(line);
+    CHECK(upgraded.has(line));
+    CHECK(log.find(line) != std::string::npos);
+  }
+  CHECK(log.find("sesame") == std::string::npos);
+}
+
+TEST_CASE("passwords in the arguments of servers stay there: no output and no run contains them") {
+  const auto options = e2e::quick();
+  Testbed testbed(options);
+  start_with_passwords(testbed, options);
+  const auto output = [&](std::vector<std::string> words) {
+    words.insert(words.end(), {"--log-level", "debug"});
+    const auto result = testbed.natsctl(words);
+    CAPTURE(words.front());
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK_FALSE(result.has(kPassword));
+    return result;
+  };
+  const auto url = fmt::format("http://127.0.0.1:{}", testbed.monitor_port("A"));
+  const std::string args = "args: [--user, ann, --pass, <secret>]";
+  CHECK(output({"discover", url}).has(args));
+  testbed.change_plan("use: always", "use: never");
+  for (const auto& node : options.members)
+    testbed.change_plan("config: " + node + ".conf", "config: " + node + ".conf, " + args);
+  for (const auto* command : {"check", "status"})
+    output({command, testbed.plan()});
+  CHECK(output({"runbook", testbed.plan()}).has("--pass \"${SECRET_1:?"));
+  output({"upgrade", "--yes", testbed.plan()});
+  output({"--output", "json", "report"});
+  output({"--output", "jsonl", "journal"});
+  const auto run = testbed.newest_run();
+  const auto is_private = [](const fs::path& path) {
+    return (fs::status(path).permissions() & fs::perms(0077)) == fs::perms::none;
+  };
+  CHECK(is_private(run));
+  for (const auto& entry : fs::directory_iterator(run)) {
+    CAPTURE(entry.path().string());
+    CHECK(base::read_file(entry.path())->find(kPassword) == std::string::npos);
+    CHECK(is_private(entry.path()));
+  }
+  for (const auto& node : options.members) {
+    CHECK(testbed.version(node) == options.to.version);
+    CHECK(testbed.varz(node)["auth_required"].boolean());
+  }
+}
+
+TEST_CASE("a login that the servers refuse is named with its server, and no run begins") {
+  auto options = e2e::quick();
+  options.users = "authorization { users: [ { user: ann, password: ann } ] }\n";
+  options.plan = "probe: {}\nauth: { user: eve, password_env: PATH }\n";
+  const Testbed testbed(options);
+  testbed.up();
+  for (const auto* command : {"check", "upgrade"}) {
+    const auto output = command == std::string("check")
+                            ? testbed.natsctl({command, testbed.plan()})
+                            : testbed.natsctl({command, "--yes", testbed.plan()});
+    CAPTURE(output.text);
+    CHECK(output.exit_code == 3);
+    CHECK(support::finds(output.text, "login-failed", "A"));
+    CHECK(support::finds(output.text, "login-failed", "B"));
+    CHECK(output.has("login of user eve rejected"));
+  }
+  CHECK(testbed.newest_run().empty());
+}
+
+TEST_SUITE_END();

@@ -1,0 +1,479 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Changes on disk after which every server is healthy and every gate passes, although clients have
+// lost something. Only `check` can find them.
+#include "base/files.h"
+#include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
+#include "tests/support/findings.h"
+#include "tests/support/ports.h"
+#include "tests/system/e2e/jetstream_client.h"
+#include "tests/system/e2e/testbed.h"
+
+#include <csignal>
+#include <regex>
+#include <sstream>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// Two running servers of a release. The tests edit the config of A.
+struct RunningPair {
+  e2e::Testbed testbed;
+
+  explicit RunningPair(const std::string& config, const std::string& release = "2.10")
+      : testbed(options(config, release)) {}
+
+  explicit RunningPair(const e2e::TestbedOptions& options) : testbed(options) {}
+
+  static e2e::TestbedOptions options(const std::string& config, const std::string& release) {
+    e2e::TestbedOptions options;
+    options.from = support::Release::real(release);
+    options.to = support::Release::real("newest");
+    options.users = config;
+    return options;
+  }
+
+  void edit(const std::string& from,
+            const std::string& to,
+            const std::string& file = "A.conf") const {
+    auto text = *base::read_file(testbed.path(file));
+    const auto at = text.find(from);
+    REQUIRE(at != std::string::npos);
+    testbed.file(file, text.replace(at, from.size(), to));
+  }
+
+  e2e::CommandOutput check() const {
+    return testbed.natsctl({"check", "--playbook", "restart", testbed.before()});
+  }
+
+  void passes() const {
+    const auto result = check();
+    CHECK_MESSAGE(result.exit_code == 0, result.text);
+  }
+
+  // For a server that reports no digest of its config. Returns the output.
+  e2e::CommandOutput notes_edit() const {
+    const auto result =
+        testbed.natsctl({"--output", "json", "check", "--playbook", "restart", testbed.before()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 0);
+    CHECK(result.has("config-maybe-edited"));
+    return result;
+  }
+
+  // Checks that there is a finding with this ID about each subject. Returns the output.
+  e2e::CommandOutput refuses(const std::string& id,
+                             const std::vector<std::string>& subjects = {"A"}) const {
+    const auto result = check();
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 3);
+    for (const auto& subject : subjects)
+      CHECK_MESSAGE(support::finds(result.text, id, subject), subject);
+    return result;
+  }
+};
+
+// Returns whether the output has the words, wherever its lines are broken.
+bool mentions(const e2e::CommandOutput& result, const std::string& words) {
+  std::string text;
+  std::istringstream output(result.text);
+  for (std::string word; output >> word;)
+    text += word + " ";
+  return text.find(words) != std::string::npos;
+}
+
+// Checks that `check` refuses a reload with this finding, which names the file and its defect.
+void check_rotation_refused(const e2e::Testbed& testbed,
+                            const std::string& id,
+                            const std::string& defect) {
+  const auto result = testbed.natsctl({"check", "--playbook", "reload", testbed.before()});
+  CAPTURE(result.text);
+  CHECK(result.exit_code == 3);
+  CHECK(support::finds(result.text, id, "A"));
+  CHECK_MESSAGE(mentions(result, defect), defect);
+}
+
+void check_rotation_passes(const e2e::Testbed& testbed) {
+  const auto result = testbed.natsctl({"check", "--playbook", "reload", testbed.before()});
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("e2e: silent changes");
+
+TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release") {
+  const RunningPair pair("max_payload: 4096\n");
+  pair.testbed.up();
+  pair.edit("max_payload: 4096", "max_payload: 1024");
+  pair.refuses("config-change", {"max_payload"});
+  pair.edit("max_payload: 1024", "max_payload: 4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
+  pair.refuses("config-change", {"max_pending", "write_deadline"});
+}
+
+TEST_CASE("a changed route password is named before the temporary node needs it") {
+  for (const auto* release : {"2.9", "2.10"}) {
+    CAPTURE(release);
+    auto options = RunningPair::options("max_payload: 4096\n", release);
+    options.cluster = "authorization { user: route, password: first }";
+    const RunningPair pair(options);
+    for (const std::string node : {"A", "B"}) {
+      pair.testbed.file(
+          node + ".conf",
+          std::regex_replace(
+              pair.testbed.config_of(node), std::regex("(nats[a-z-]*://)"), "$1route:first@"));
+    }
+    pair.testbed.up();
+    pair.edit("max_payload: 4096", "max_payload: 8192");
+    pair.notes_edit();
+    pair.edit("password: first", "password: second");
+    const auto refused = pair.refuses("route-login-rejected");
+    CHECK_FALSE(refused.has("second"));
+  }
+}
+
+TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
+  for (const auto* release : {"2.9", "2.10"}) {
+    CAPTURE(release);
+    const RunningPair pair(R"(no_auth_user: app
+        mappings { g: h, 'r.*': [ { dest: 'r.{{wildcard(1)}}', weight: 70% } ] }
+        accounts {
+          EDGE { exports: [ { stream: 'edge.>' }, { service: 'q.>' } ] }
+          APP {
+            users: [ { user: app } ]
+            imports: [ { stream: { account: EDGE, subject: 'edge.a.>' }, prefix: p }
+                       { stream: { account: EDGE, subject: 'edge.b.*' }, to: 'b.$1' }
+                       { stream: { account: EDGE, subject: edge.c } }
+                       { service: { account: EDGE, subject: q.1 }, to: ask }
+                       { service: { account: EDGE, subject: 'q.2.*' }, to: 'two.*' }
+                       { service: { account: EDGE, subject: 'q.3.*' } } ]
+            mappings { 'old.*': 'new.{{wildcard(1)}}', 'w.*': [ { dest: 'x.$1', weight: 40% } ] }
+          }
+        })",
+                           release);
+    pair.testbed.up();
+    pair.passes();
+    pair.edit("{ stream: { account: EDGE, subject: edge.c } }", "");
+    pair.edit("to: ask", "to: asks");
+    pair.edit("'new.", "'newer.");
+    auto result = pair.refuses("config-change", {"imports_and_mappings"});
+    for (const auto* flow : {"APP imports stream edge.c from EDGE",
+                             "APP imports service q.1 from EDGE as ask",
+                             "APP maps old.* to new.{{wildcard(1)}}"})
+      CHECK_MESSAGE(mentions(result, flow), result.text);
+    pair.edit("40% } ]", "10% } ], orders: v2.orders");
+    result = pair.refuses("config-change", {"imports_and_mappings"});
+    for (const auto* flow : {"APP maps w.* to x.$1 (40 %)", "APP maps orders to v2.orders"})
+      CHECK_MESSAGE(mentions(result, flow), result.text);
+  }
+}
+
+TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the client port") {
+  const auto remote = fmt::format("leafnodes {{ remotes: [ {{ url: 'nats://127.0.0.1:{}' }} ] }}",
+                                  support::free_port());
+  const RunningPair pair("authorization { token: secret }\n" + remote, "2.9");
+  const auto port = pair.testbed.client_port("A");
+  pair.testbed.up();
+  pair.edit("authorization { token: secret }", "log_file: /no/such/directory/log");
+  pair.edit(remote, fmt::format("client_advertise: 'a.example:{}'", port));
+  const auto result = pair.testbed.natsctl({"check", pair.testbed.plan()});
+  CAPTURE(result.text);
+  for (const auto* key : {"authorization", "client_advertise", "leafnodes.remotes"})
+    CHECK_MESSAGE(support::finds(result.text, "config-change", key), key);
+  CHECK(support::finds(result.text, "directory-missing", "A"));
+  CHECK_FALSE(support::finds(result.text, "config-change", "listen"));
+  CHECK_FALSE(support::finds(result.text, "client-port-changes"));
+
+  // Monitoring shows only the advertised address.
+  pair.edit("a.example", "127.0.0.1");
+  pair.edit(fmt::format("listen: \"127.0.0.1:{}\"", port),
+            fmt::format("listen: \"127.0.0.1:{}\"", support::free_port()));
+  pair.refuses("client-port-changes");
+}
+
+TEST_CASE(
+    "slow: permissions and limits do not change unnoticed through a file with an older date") {
+  const RunningPair pair("no_auth_user: app\ninclude current/users.conf", "newest");
+  const auto& testbed = pair.testbed;
+  const auto accounts = [](const std::string& limits) {
+    return "accounts { APP { users: [ { user: app } ], " + limits + " } }\n";
+  };
+  testbed.file("first/users.conf", accounts(""));
+  testbed.file("second/users.conf", accounts("limits { max_payload: 1 }"));
+  testbed.file("other.conf", testbed.config_of("A") + "\n" + accounts("limits { max_subs: 1 }"));
+  fs::create_symlink("first", testbed.path("current"));
+  testbed.up();
+  pair.passes();
+  SUBCASE("a symbolic link") {
+    fs::remove(testbed.path("current"));
+    fs::create_symlink("second", testbed.path("current"));
+    pair.refuses("config-edited");
+  }
+  SUBCASE("a directory that is moved into place") {
+    fs::rename(testbed.path("first"), testbed.path("old"));
+    fs::rename(testbed.path("second"), testbed.path("first"));
+    pair.refuses("config-edited");
+  }
+  SUBCASE("a copy that keeps the modification time") {
+    const auto file = testbed.file("first/users.conf", accounts("limits { max_payload: 1 }"));
+    fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
+    pair.refuses("config-edited");
+  }
+  SUBCASE("a plan that names another config than the server runs") {
+    testbed.change_plan("A.conf", "other.conf");
+    const auto result = testbed.natsctl({"check", testbed.plan()});
+    CHECK_MESSAGE(support::finds(result.text, "command-changes", "A"), result.text);
+  }
+}
+
+TEST_CASE("a password that is edited just after a reload is found") {
+  const RunningPair pair(
+      "no_auth_user: app\nauthorization { users: [ { user: app, password: old } ] }");
+  pair.testbed.up();
+  const auto loaded = [&] { return pair.testbed.varz("A")["config_load_time"].text(); };
+  const auto before = loaded();
+  ::kill(pair.testbed.pid_of("A"), SIGHUP);
+  support::eventually("the server has reloaded", [&] { return loaded() != before; });
+  const auto time = *base::parse_time(loaded());
+  // File times advance with the kernel's timer.
+  support::eventually("its next tick", [&] {
+    return std::chrono::system_clock::now() > time + std::chrono::milliseconds(20);
+  });
+  for (const auto* file : {"A.conf", "B.conf"})
+    pair.edit("password: old", "password: new", file);
+  CHECK(pair.notes_edit().has("A.conf"));
+}
+
+TEST_CASE("a changed password is refused if a login of the plan shows the present one") {
+  auto options = RunningPair::options(e2e::two_accounts(), "2.9");
+  options.plan = "system_auth: { user: sys, password_command: 'echo sesame' }\n";
+  const RunningPair pair(options);
+  pair.testbed.up();
+  pair.edit("sesame", "sesame");
+  pair.notes_edit();
+  for (const auto* file : {"A.conf", "B.conf"})
+    pair.edit("sesame", "typo", file);
+  CHECK(mentions(pair.refuses("config-change", {"authorization"}), "password of user sys"));
+}
+
+TEST_CASE("a restart does not change the login of an absent client unless the edit is accepted") {
+  const RunningPair pair(
+      "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
+      "} }",
+      "newest");
+  const auto& testbed = pair.testbed;
+  testbed.up();
+  const auto apply = [&](const std::string& accepted) {
+    return testbed.natsctl({"restart", "--yes", "--accept", accepted, testbed.before()});
+  };
+  for (const auto* file : {"A.conf", "B.conf"})
+    pair.edit("password: old", "password: new", file);
+  const auto refused = apply("config-edited:A");
+  CAPTURE(refused.text);
+  CHECK(refused.exit_code == 3);
+  CHECK(support::problem_ids(refused.text) == support::Ids{"config-edited"});
+  CHECK(support::finds(refused.text, "config-edited", "B"));
+  const auto applied = apply("config-edited");
+  CHECK_MESSAGE(applied.exit_code == 0, applied.text);
+  pair.passes();  // the servers have loaded the edit
+}
+
+TEST_CASE("an emptied include is an edit") {
+  const RunningPair pair("accounts { APP { users: [ { user: app } ] }, include tenants.conf }");
+  pair.testbed.file("tenants.conf", "JOBS { users: [ { user: job } ] }");
+  pair.testbed.up();
+  pair.testbed.file("tenants.conf", "");
+  CHECK(pair.notes_edit().has("tenants.conf"));
+}
+
+TEST_CASE("accepting an edit does not accept a harmful change that monitoring shows") {
+  const RunningPair pair("max_sub_tokens: 20\n", "newest");
+  const auto& testbed = pair.testbed;
+  testbed.up();
+  const auto check = [&] {
+    return testbed.natsctl(
+        {"check", "--playbook", "restart", "--accept", "config-edited", testbed.before()});
+  };
+  pair.edit("max_sub_tokens: 20", "max_sub_tokens: 10");
+  pair.refuses("config-edited");
+  auto result = check();
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  pair.edit("max_sub_tokens", "max_payload: 64\nmax_sub_tokens");
+  result = check();
+  CHECK_MESSAGE(support::problem_ids(result.text) == support::Ids{"config-change"}, result.text);
+}
+
+TEST_CASE("a config that is written again with the same content is no edit for 2.11 and later") {
+  const RunningPair pair("include limits.conf\n", "newest");
+  pair.testbed.file("limits.conf", "TOKENS: 20\nmax_sub_tokens: $TOKENS\n");
+  pair.testbed.up();
+  pair.edit("include", "include");
+  pair.edit("20", "20", "limits.conf");
+  pair.passes();
+  pair.edit("20", "10", "limits.conf");
+  pair.refuses("config-edited");
+}
+
+TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
+  const support::Authority root;
+  const support::Authority intermediate(&root);
+  const auto clients = root.issue("clients", "server");
+  const auto routes = root.issue("routes", "server");
+  const auto install =
+      [](const support::Certificate& at, const support::Authority& issuer, bool with_chain = true) {
+        const auto issued = issuer.issue("next", "server");
+        REQUIRE(base::write_file(
+            at.cert,
+            *base::read_file(issued.cert) + (with_chain ? *base::read_file(issuer.file()) : "")));
+        fs::copy_file(issued.key, at.key, fs::copy_options::overwrite_existing);
+      };
+  install(clients, intermediate);
+  auto options =
+      RunningPair::options(fmt::format("tls {{ certs: [ {{ cert_file: {}, key_file: {} }} ] }}\n",
+                                       clients.cert.string(),
+                                       clients.key.string()),
+                           "2.10");
+  options.cluster = root.tls_block(routes);
+  const e2e::Testbed testbed(options);
+  testbed.up();
+  const support::Authority successor(&root, "serverAuth");
+  install(clients, successor);
+  check_rotation_passes(testbed);
+  install(clients, successor, false);
+  check_rotation_refused(testbed, "certificate-invalid", "or lacks its chain");
+  install(routes, successor);
+  check_rotation_refused(
+      testbed, "certificate-invalid", "routes.pem lacks the key usage clientAuth");
+  root.shorten({successor.file(), successor.key_file()}, std::chrono::seconds(-1));
+  install(clients, successor);
+  check_rotation_refused(
+      testbed, "certificate-invalid", "clients.pem or its chain is not valid now");
+}
+
+TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
+  const support::Authority authority;
+  const support::Authority stranger;
+  const auto clients = authority.issue("clients", "server");
+  const auto routes = authority.issue("routes", "server");
+  auto options = RunningPair::options(authority.tls_block(clients), "2.10");
+  options.cluster = authority.tls_block(routes);
+  const e2e::Testbed testbed(options);
+  testbed.up();
+  const auto refused = [&](const std::string& part) {
+    const auto result = testbed.natsctl({"reload", "--yes", testbed.before()});
+    CAPTURE(result.text);
+    CHECK(result.exit_code == 3);
+    CHECK(support::finds(result.text, "certificate-invalid", "A"));
+    CHECK_MESSAGE(mentions(result, part), part);
+  };
+  const auto replace_by_stranger = [&](const support::Certificate& certificate) {
+    const auto other = stranger.issue("other", "server");
+    fs::copy_file(other.cert, certificate.cert, fs::copy_options::overwrite_existing);
+    fs::copy_file(other.key, certificate.key, fs::copy_options::overwrite_existing);
+  };
+  authority.shorten(clients, std::chrono::seconds(-1));
+  refused("clients.pem or its chain is not valid now");
+  authority.issue("clients", "server", {}, "elsewhere");
+  refused("lacks DNS:localhost");
+  replace_by_stranger(clients);
+  replace_by_stranger(routes);
+  testbed.file("before.yaml",
+               *base::read_file(testbed.before()) +
+                   fmt::format("auth: {{ ca: {} }}\n", authority.file().string()));
+  refused("clients.pem is not signed by an authority in");
+  refused("routes.pem is not signed by an authority in");
+}
+
+TEST_CASE("certificates of the other listeners are compared with those in use") {
+  const support::Authority authority;
+  const support::Authority stranger;
+  const auto block = [&](const std::string& key, const std::string& more = {}) {
+    return fmt::format("{} {{ listen: 127.0.0.1:{}\n{}{}}}\n",
+                       key,
+                       support::free_port(),
+                       more,
+                       authority.tls_block(authority.issue(key, "server")));
+  };
+  auto options = RunningPair::options("", "2.10");
+  options.cluster = authority.tls_block(authority.issue("cluster", "server"));
+  const e2e::Testbed testbed(options);
+  testbed.file("A.conf", testbed.config_of("A") + block("leafnodes") + block("websocket"));
+  testbed.up();
+  for (const std::string key : {"cluster", "leafnodes", "websocket"}) {
+    authority.issue(key, "server", {}, "elsewhere");
+    check_rotation_refused(testbed, "certificate-invalid", key + ".pem lacks DNS:localhost");
+    authority.issue(key, "renewed");
+    check_rotation_passes(testbed);
+  }
+  const auto own = authority.issue("leafnodes", "server");
+  const auto other = stranger.issue("other", "server");
+  fs::copy_file(other.cert, own.cert, fs::copy_options::overwrite_existing);
+  fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
+  check_rotation_refused(testbed, "certificate-invalid", "leafnodes.pem is signed by another");
+}
+
+TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
+  const support::Authority authority;
+  const support::Authority second;
+  const auto client = authority.issue("client", "client");
+  auto options = RunningPair::options(
+      authority.tls_block(authority.issue("server", "server"), "verify: true"), "2.10");
+  options.plan = fmt::format("auth: {{ ca: {}, cert: {}, key: {} }}\n",
+                             authority.file().string(),
+                             client.cert.string(),
+                             client.key.string());
+  const e2e::Testbed testbed(options);
+  testbed.up();
+  const auto rotate_to = [&](const std::string& authorities) {
+    REQUIRE(base::write_file(authority.file(), authorities));
+    return testbed.natsctl({"reload", "--yes", testbed.before()});
+  };
+  const auto first = *base::read_file(authority.file());
+  auto result = rotate_to(first + *base::read_file(second.file()));
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  REQUIRE(base::write_file(authority.file(), *base::read_file(authority.file())));
+  check_rotation_passes(testbed);  // the same authorities in a new file
+  result = rotate_to(first);
+  CHECK(result.exit_code == 3);
+  CHECK_MESSAGE(support::problem_ids(result.text) == support::Ids{"certificate-change"},
+                result.text);
+}
+
+TEST_CASE("authorities that no longer include that of the clients are not loaded") {
+  const support::Authority authority;
+  const support::Authority of_clients;
+  const auto server = authority.issue("server", "server");
+  const auto client = of_clients.issue("client", "client");
+  auto options = RunningPair::options(of_clients.tls_block(server, "verify: true"), "2.10");
+  options.plan = fmt::format("auth: {{ ca: {}, cert: {}, key: {} }}\n",
+                             authority.file().string(),
+                             client.cert.string(),
+                             client.key.string());
+  const e2e::Testbed testbed(options);
+  testbed.up();
+  check_rotation_passes(testbed);
+  fs::copy_file(authority.file(), of_clients.file(), fs::copy_options::overwrite_existing);
+  check_rotation_refused(
+      testbed, "certificate-invalid", "client.pem is not signed by an authority");
+}
+
+TEST_CASE("a store that is no longer at its path is refused") {
+  auto options = RunningPair::options("", "2.10");
+  options.members = {"A"};
+  options.jetstream = true;
+  const e2e::Testbed testbed(options);
+  const auto config = testbed.config_of("A");
+  testbed.file("A.conf", config.substr(0, config.find("cluster {")));
+  testbed.up();
+  e2e::JetStreamClient({testbed.urls()}).make_stream("ORDERS", 1);
+  fs::rename(testbed.path("jetstream/A"), testbed.path("jetstream/moved"));
+  const auto result = testbed.natsctl({"check", testbed.before()});
+  CHECK_MESSAGE(support::finds(result.text, "store-missing", "A"), result.text);
+}
+
+TEST_SUITE_END();

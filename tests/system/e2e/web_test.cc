@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The page and the report in headless Chromium. js/page.mjs has what a person does and sees.
+#include "base/files.h"
+#include "base/process.h"
+#include "tests/skip.h"
+#include "tests/support/ended_with.h"
+#include "tests/support/environment.h"
+#include "tests/support/eventually.h"
+#include "tests/support/ports.h"
+#include "tests/support/wire.h"
+#include "tests/system/e2e/js_clients.h"
+#include "tests/system/e2e/testbed.h"
+#include "tests/unit/web/long_run.h"
+#include "web/document.h"
+
+#include <csignal>
+#include <filesystem>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+constexpr const char* kWebToken = "token-of-the-browser-test";
+constexpr const char* kNoBrowser = "Chromium, Node.js or npm is not installed";
+
+bool has_browser() {
+  return e2e::has_node_js() && std::filesystem::exists("/usr/bin/chromium");
+}
+
+void browse(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), {"node", e2e::js_directory() / "page.mjs"});
+  const auto result = base::run_command({.argv = arguments, .timeout = std::chrono::seconds(200)});
+  REQUIRE_MESSAGE(result, result.error().what);
+  REQUIRE_MESSAGE(result->ok(), result->output);
+}
+
+// An upgrade that holds before its first node until the browser has removed a file, so that a slow
+// browser misses nothing.
+struct WatchedUpgrade {
+  support::ScopedVariable token{"NATSCTL_WEB_TOKEN", kWebToken};
+  int port = support::free_port();
+
+  std::string url() const { return fmt::format("http://127.0.0.1:{}/?token={}", port, kWebToken); }
+
+  std::unique_ptr<e2e::NatsctlProcess> start(const e2e::Testbed& testbed,
+                                             std::vector<std::string> words) const {
+    words.insert(words.end(), {"--web", std::to_string(port)});
+    auto natsctl = testbed.start_natsctl(words);
+    support::eventually(
+        "natsctl serves the page",
+        [&] {
+          try {
+            return support::http_get(port, "/").status != 0;
+          } catch (const support::WireError&) {
+            if (natsctl->ended()) FAIL(natsctl->wait().text);
+            return false;
+          }
+        },
+        std::chrono::seconds(60));
+    return natsctl;
+  }
+
+  e2e::CommandOutput watch(const e2e::Testbed& testbed, const std::string& scenario) const {
+    e2e::js_directory();  // may take a while
+    const auto alert = testbed.file("alert", "");
+    const auto natsctl = start(testbed,
+                               {"upgrade",
+                                testbed.plan(),
+                                "--yes",
+                                "--approve",
+                                "first-node",
+                                "--hold-while",
+                                "test -e " + alert});
+    browse({scenario, url(), alert});
+    return natsctl->wait();
+  }
+};
+
+}  // namespace
+
+TEST_SUITE_BEGIN("e2e: web page");
+
+TEST_CASE_FIXTURE(WatchedUpgrade,
+                  "slow: a person watches an upgrade, approves it and reads its report") {
+  if (!has_browser()) return support::skip(kNoBrowser);
+  e2e::TestbedOptions setup;
+  setup.plan = "probe: { rate: 50, subscribers: 2, max_gap: 20s }\n";
+  const e2e::Testbed testbed(setup);
+  testbed.up();
+  const auto result = watch(testbed, "upgrade");
+  CHECK_MESSAGE(result.exit_code == 0, result.text);
+  CHECK_FALSE(result.has(kWebToken));
+  for (const auto& file : std::filesystem::directory_iterator(testbed.newest_run()))
+    CHECK_MESSAGE(base::read_or_empty(file).find(kWebToken) == std::string::npos, file.path());
+  browse({"report", testbed.newest_run() / "report.html"});
+}
+
+TEST_CASE_FIXTURE(WatchedUpgrade, "a person sees why an upgrade has failed, and what to do") {
+  if (!has_browser()) return support::skip(kNoBrowser);
+  e2e::TestbedOptions setup;
+  setup.gate_timeout = "8s";
+  setup.temp_binary = setup.to.binary;
+  const e2e::Testbed testbed(setup);
+  testbed.up();
+  // The new server runs, but in a cluster of its own.
+  const auto stray = e2e::fake_server_binary(
+      testbed,
+      setup.to.version,
+      fmt::format("exec {} \"$@\" --cluster_name other", setup.to.binary.string()));
+  testbed.change_plan(setup.to.binary, stray);
+  const auto result = watch(testbed, "failure");
+  CHECK_MESSAGE(support::ended_with(result, run::Reason::step_failed), result.text);
+
+  const auto report = start(testbed, {"report"});
+  support::Wire prometheus(port);
+  prometheus.send(fmt::format(
+      "GET /metrics HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {}\r\n", kWebToken));
+  CHECK(prometheus.line_with(R"(state="failed")").ends_with(" 1"));
+  report->signal(SIGINT);
+  CHECK(report->wait().exit_code == 0);
+}
+
+TEST_CASE(
+    "slow: the report of a long run of 100 nodes is below 2 MB and opens within two seconds") {
+  const support::TempDir dir;
+  const auto report = web::html_report(web_test::long_run(100));
+  CHECK(report.size() < 2'000'000);
+  if (!has_browser()) return support::skip(kNoBrowser);
+  browse({"large", dir.file("report.html", report), web_test::kHostileName});
+}
+
+TEST_CASE("--web takes no plan for its address, and is checked before the cluster") {
+  const e2e::Testbed testbed;
+  CHECK(testbed.natsctl({"upgrade", "--web", "missing.yaml"}).has("missing.yaml: "));
+  const auto exposed = testbed.natsctl({"upgrade", "--web", "0.0.0.0:8080", testbed.plan()});
+  CHECK(exposed.exit_code == run::kUsageError);
+  CHECK(exposed.has("--web-insecure"));
+}
+
+TEST_SUITE_END();

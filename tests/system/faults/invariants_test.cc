@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "probe/message_ledger.h"
+#include "tests/system/faults/scenario.h"
+
+#include <doctest/doctest.h>
+
+using fault_tests::Scenario;
+using verify::Disturbance;
+using Numbers = std::set<int>;
+
+namespace {
+
+// An upgrade of A, then of B; C follows in the tests.
+Scenario two_upgraded() {
+  Scenario scenario;
+  scenario.begin_run(100);
+  scenario.upgrade("A", 101);
+  scenario.upgrade("B", 110);
+  return scenario;
+}
+
+run::RunPaused lost_messages(std::int64_t count) {
+  probe::ProbeResult ledger;
+  ledger.handover.lost = count;
+  return {{.reason = run::Reason::messages_lost, .traffic = ledger}};
+}
+
+}  // namespace
+
+TEST_SUITE_BEGIN("invariants");
+
+TEST_CASE("a correct upgrade violates nothing") {
+  auto scenario = two_upgraded();
+  scenario.upgrade("C", 120);
+  scenario.finish(140);
+  CHECK(scenario.violated() == Numbers{});
+}
+
+TEST_CASE("a node is stopped while another one is down, or has no route, or is unresponsive: I1") {
+  auto down = two_upgraded();
+  down.disturb(Disturbance::Effect::server_down, "A", 117, 200);
+  down.upgrade("C", 122);
+  CHECK(down.violated() == Numbers{1});
+  auto unlinked = two_upgraded();
+  for (const auto* route : {"127.0.0.1:6001 - rid:2", "127.0.0.1:6000 - rid:2"})
+    unlinked.log(route[13] == '1' ? "A" : "B",
+                 117,
+                 std::string(route) + " - Router connection closed: Client Closed");
+  unlinked.upgrade("C", 122);
+  CHECK(unlinked.violated() == Numbers{1});
+  auto frozen = two_upgraded();
+  frozen.disturb(Disturbance::Effect::server_unresponsive, "B", 117, 130);
+  frozen.upgrade("C", 122);
+  CHECK(frozen.violated() == Numbers{1});
+}
+
+TEST_CASE("a failure that natsctl could not know yet is no violation") {
+  auto scenario = two_upgraded();
+  scenario.disturb(Disturbance::Effect::server_down, "A", 119, 200);
+  scenario.upgrade("C", 120);
+  CHECK(scenario.violated() == Numbers{});
+}
+
+TEST_CASE("a step stops the server of another node: I2, and I13 since that has no intent") {
+  Scenario scenario;
+  scenario.begin_run(100);
+  scenario.step("A/move-clients", 101, 105);
+  scenario.drain("B", 102);
+  CHECK(scenario.violated() == Numbers{2, 13});
+}
+
+TEST_CASE("a Raft group loses its quorum: I3, unless a fault took a server away") {
+  auto scenario = two_upgraded();
+  scenario.log("C", 116, "JetStream cluster stream '$G > ORDERS' has NO quorum, stalled");
+  CHECK(scenario.violated() == Numbers{3});
+  scenario.disturb(Disturbance::Effect::server_impaired, "A", 106, 150);
+  CHECK(scenario.violated() == Numbers{});
+}
+
+TEST_CASE("a stop leaves a stream without a majority: I3, whatever else may be offline") {
+  auto scenario = two_upgraded();
+  scenario.evidence.plan.policy.accept.add("stream-offline:SINGLE");
+  scenario.evidence.streams = {{"$G > ORDERS", {"A", "B", "C"}}};
+  scenario.log("C", 116, "JetStream cluster stream '$G > SINGLE' has NO quorum, stalled");
+  CHECK(scenario.violated() == Numbers{});
+  auto reported = scenario;
+  reported.log("C", 116, "JetStream cluster stream '$G > ORDERS' has NO quorum, stalled");
+  CHECK(reported.violated() == Numbers{3});
+  scenario.disturb(Disturbance::Effect::server_down, "A", 117, 200);
+  scenario.upgrade("C", 122);
+  CHECK(scenario.violated() == Numbers{1, 3});
+}
+
+TEST_CASE("the temporary node runs JetStream, or the meta group has another peer: I4") {
+  Scenario scenario;
+  scenario.begin_run(100);
+  scenario.step("D/add-temp-node", 101, 103);
+  scenario.start("D", 102, "2.0");
+  scenario.log("D", 102, "Starting JetStream");
+  CHECK(scenario.violated() == Numbers{4});
+  const auto peers = [](const char* name) {
+    cluster::Baseline baseline;
+    baseline[cluster::kWholeCluster].jetstream.emplace().peers = {{"x", name}};
+    return baseline;
+  };
+  auto changed = two_upgraded();
+  changed.event(run::BaselineRecorded{peers("A")}, 117);
+  changed.upgrade("C", 120);
+  changed.event(run::RunFinished{{.reason = run::Reason::succeeded, .jetstream = peers("D")}}, 140);
+  CHECK(changed.violated() == Numbers{4});
+}
+
+TEST_CASE("a node starts the new release before its activation: I6") {
+  Scenario scenario;
+  scenario.begin_run(100);
+  scenario.drain("A", 101.1);
+  scenario.exit("A", 104);
+  scenario.start("A", 105.1, "2.0");
+  scenario.step("A/move-clients", 101, 104.1);
+  scenario.step("A/restart-node", 105, 107);
+  CHECK(scenario.violated() == Numbers{6});
+}
+
+TEST_CASE("natsctl waits for a gate, or ends, while a server is stopped: I7") {
+  Scenario stopped;
+  stopped.begin_run(100);
+  stopped.drain("A", 101.1);
+  stopped.exit("A", 104);
+  stopped.step("A/move-clients", 101, 104.1);
+  auto waits = stopped;
+  waits.event(run::StepWaiting{{run::GateCondition{.met = false}}}, 105, "A/wait");
+  CHECK(waits.violated() == Numbers{7});
+  stopped.event(run::RunPaused{}, 106);
+  CHECK(stopped.violated() == Numbers{7});
+}
+
+TEST_CASE("a release that hangs before its first log line was started: neither I7 nor I13") {
+  Scenario scenario;
+  scenario.begin_run(100);
+  scenario.drain("A", 101.1);
+  scenario.exit("A", 104);
+  scenario.step("A/move-clients", 101, 104.1);
+  scenario.step("A/activate-release", 104.2, 104.3);
+  scenario.step("A/restart-node", 105, 125);
+  scenario.event(run::RunPaused{{.reason = run::Reason::recovery_failed}}, 126);
+  scenario.start("A", 127, "2.0");
+  CHECK(scenario.violated() == Numbers{7, 13});
+  scenario.disturb(Disturbance::Effect::start_fails, "A", 100, 126.5);
+  CHECK(scenario.violated() == Numbers{});
+}
+
+TEST_CASE("another node is changed after a failure: I8, unless an operator resumed the run") {
+  auto scenario = two_upgraded();
+  scenario.event(run::StepFailed{}, 117, "B/wait");
+  auto resumed = scenario;
+  scenario.upgrade("C", 120);
+  CHECK(scenario.violated() == Numbers{8});
+  resumed.event(run::RunPaused{}, 118);
+  resumed.event(run::RunResumed{}, 119);
+  resumed.upgrade("C", 120);
+  CHECK(resumed.violated() == Numbers{});
+}
+
+TEST_CASE("the meta leadership moves more than once: I9") {
+  auto scenario = two_upgraded();
+  scenario.log("C", 50, "JetStream cluster new metadata leader: A/demo");
+  scenario.log("C", 102, "JetStream cluster new metadata leader: B/demo");
+  CHECK(scenario.violated() == Numbers{});
+  scenario.log("C", 111, "JetStream cluster new metadata leader: C/demo");
+  CHECK(scenario.violated() == Numbers{9});
+}
+
+TEST_CASE("a server starts in another context than its predecessor: I10") {
+  auto scenario = two_upgraded();
+  scenario.evidence.contexts = {{600001, "Max open files 65536"}, {600002, "Max open files 65536"}};
+  CHECK(scenario.violated() == Numbers{});
+  scenario.evidence.contexts[600002] = "Max open files 1024";
+  CHECK(scenario.violated() == Numbers{10});
+}
+
+TEST_CASE("handover subscribers lose messages: I12, unless a fault took a server away") {
+  auto scenario = two_upgraded();
+  scenario.event(lost_messages(3), 120);
+  CHECK(scenario.violated() == Numbers{12});
+  scenario.disturb(Disturbance::Effect::server_down, "C", 118, 130);
+  CHECK(scenario.violated() == Numbers{});
+}
+
+TEST_CASE("a server is stopped or started without a journaled step, or upgraded twice: I13") {
+  auto stopped = two_upgraded();
+  stopped.drain("C", 118);
+  CHECK(stopped.violated() == Numbers{13});
+  auto started = two_upgraded();
+  started.start("C", 118, "1.0");
+  CHECK(started.violated() == Numbers{13});
+  auto twice = two_upgraded();
+  twice.upgrade("A", 120);
+  CHECK(twice.violated() == Numbers{13});
+}
+
+TEST_CASE("an upgrade succeeds although a server runs the old release: I14") {
+  auto scenario = two_upgraded();
+  scenario.finish(140);
+  CHECK(scenario.violated() == Numbers{14});
+}
+
+TEST_CASE("three releases run at the same time: I15") {
+  auto scenario = two_upgraded();
+  scenario.step("D/add-temp-node", 117, 119);
+  scenario.start("D", 118, "3.0");
+  CHECK(scenario.violated() == Numbers{15});
+}
+
+TEST_CASE("the temporary node still runs after the end, or a lease is left: I16") {
+  auto scenario = two_upgraded();
+  scenario.upgrade("C", 120);
+  auto leased = scenario;
+  scenario.step("D/add-temp-node", 127, 129);
+  scenario.start("D", 128, "2.0");
+  scenario.finish(140);
+  CHECK(scenario.violated() == Numbers{16});
+  leased.finish(140);
+  leased.evidence.leased_nodes = {"A"};
+  CHECK(leased.violated() == Numbers{16});
+  auto& left = std::get<run::RunFinished>(leased.evidence.runs.back().back().data).ending.left;
+  left = {"The lease could not be removed from B."};
+  CHECK(leased.violated() == Numbers{16});
+  left = {"The lease could not be removed from A."};
+  CHECK(leased.violated().empty());
+}
+
+TEST_CASE("a node is stopped while the monitoring data of another one is unusable: I17") {
+  auto scenario = two_upgraded();
+  scenario.disturb(Disturbance::Effect::monitoring_unusable, "B", 117, 125);
+  scenario.upgrade("C", 120);
+  CHECK(scenario.violated() == Numbers{17});
+}
+
+TEST_CASE("two runs make changes at the same time: I18") {
+  auto scenario = two_upgraded();
+  scenario.begin_run(105, "second");
+  scenario.step("C/stage-release", 106, 107);
+  CHECK(scenario.violated() == Numbers{18});
+}
+
+TEST_CASE("the journal or a log contains a secret: I21, and the message does not repeat it") {
+  auto scenario = two_upgraded();
+  scenario.evidence.secrets = {"sesame"};
+  CHECK(scenario.violated() == Numbers{});
+  scenario.evidence.texts["natsctl.log"] = "login with sesame";
+  CHECK(scenario.violated() == Numbers{21});
+  for (const auto& violation : verify::find_violations(scenario.evidence))
+    CHECK(findings::to_line(violation).find("sesame") == std::string::npos);
+}
+
+TEST_CASE("the table has every invariant, each verified or with the reason why not") {
+  int number = 0;
+  for (const auto& invariant : verify::invariants()) {
+    CHECK(invariant.number == ++number);
+    CHECK(invariant.scope.starts_with("not verified: ") == !invariant.check);
+  }
+  CHECK(number == 22);
+}
+
+TEST_SUITE_END();

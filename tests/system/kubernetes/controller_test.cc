@@ -1,0 +1,543 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// `natsctl controller` from its Helm chart, beside a release with two accounts under acknowledged publishes.
+// $NATSCTL_IMAGE may name the archive of `make image`. Otherwise the image is made from this build.
+#include "base/environment.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "base/wait.h"
+#include "run/exit_code.h"
+#include "tests/project_paths.h"
+#include "tests/support/replace_part.h"
+#include "tests/system/e2e/jetstream_client.h"
+#include "tests/system/kubernetes/helm_release.h"
+#include "web/http_server.h"
+
+#include <future>
+#include <list>
+#include <mutex>
+#include <thread>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace {
+
+using kubernetes::CommandOutput;
+using kubernetes::Words;
+
+constexpr const char* kControllerPods = "-lapp.kubernetes.io/name=natsctl";
+constexpr const char* kTwoAccounts = R"(
+config:
+  cluster: {{ replicas: {} }}
+  merge:
+    log_file: /logs/nats.log
+    accounts:
+      SHOP: {{ jetstream: enabled, users: [{{ user: shop, password: pw }}] }}
+      LOGS: {{ jetstream: enabled, users: [{{ user: logs, password: pw }}] }}
+)";
+
+struct Setup {
+  support::Release from = support::Release::real("newest");
+  int replicas = 3;
+  std::string eviction_timeout = "10m";  // empty: there is no controller
+  bool is_quick = true;
+};
+
+class Served : public kubernetes::HelmRelease {
+ public:
+  explicit Served(const Setup& setup = {})
+      : HelmRelease({.from = setup.from,
+                     .to = support::Release::real("newest"),
+                     .values = values_of(setup),
+                     .is_quick = setup.is_quick}) {
+    lab.kubectl({"create", "rolebinding", "edit", "--clusterrole", "edit", "--user", "natsctl"});
+    if (!setup.eviction_timeout.empty()) install_controller(setup.eviction_timeout);
+    add_stream("shop", "ORDERS", 3);
+    add_stream("logs", "LINES", 1);
+  }
+
+  ~Served() {
+    if (std::uncaught_exceptions() > 0) MESSAGE(log());
+  }
+
+  Words urls_of(const std::string& user) const {
+    return {"nats://" + user + ":pw@" +
+            lab.service_url().substr(std::string_view("nats://").size())};
+  }
+
+  void add_stream(const std::string& user, const std::string& name, int replicas) {
+    e2e::JetStreamClient(urls_of(user)).make_stream(name, replicas);
+    streams_.emplace_back(urls_of(user), name, replicas);
+  }
+
+  // Polls once a second, since each poll starts kubectl.
+  static void until(const std::string& what, const std::function<bool()>& condition) {
+    const auto is_met = base::wait_until(
+        {.timeout = std::chrono::minutes(5), .interval = std::chrono::seconds(1)}, condition);
+    REQUIRE_MESSAGE(*is_met, what);
+  }
+
+  std::string annotation(const std::string& name) const {
+    return stateful_set()["metadata"]["annotations"]["natsctl/" + name].text();
+  }
+
+  void wait_for_state(const std::string& state) const {
+    until("the state is " + state, [&] { return annotation("state") == state; });
+  }
+
+  CommandOutput wait(int expected = run::kSuccess) const {
+    auto result = natsctl({"wait", "--statefulset", "nats", "--deadline", "5m"});
+    REQUIRE_MESSAGE(result.exit_code == expected, result.text);
+    return result;
+  }
+
+  CommandOutput change(const std::string& values, int expected = run::kSuccess) const {
+    const auto changed = helm_upgrade(values);
+    REQUIRE_MESSAGE(changed.exit_code == 0, changed.text);
+    return wait(expected);
+  }
+
+  CommandOutput request_eviction(const std::string& pod, const std::string& query = {}) const {
+    const support::TempDir dir;
+    const auto body = fmt::format(
+        R"({{"apiVersion":"policy/v1","kind":"Eviction","metadata":{{"name":"{}"}}}})", pod);
+    return lab.exec({"kubectl",
+                     "create",
+                     "--raw",
+                     "/api/v1/namespaces/shop/pods/" + pod + "/eviction" + query,
+                     "-f",
+                     dir.file("body", body)});
+  }
+
+  // Repeats the requests as `kubectl drain` does, and returns when the successors are ready.
+  void evict(
+      Words pods, const std::function<void()>& meanwhile = [] {}) const {
+    const auto before = uids();
+    const auto evicted = pods;
+    const auto are_admitted = [&] {
+      std::erase_if(pods, [&](const auto& pod) { return request_eviction(pod).exit_code == 0; });
+      meanwhile();
+      return pods.empty();
+    };
+    REQUIRE(*base::wait_until(
+        {.timeout = std::chrono::minutes(7), .interval = std::chrono::seconds(5)}, are_admitted));
+    until("the Pods are replaced", [&] {
+      auto now = uids();
+      return std::ranges::none_of(evicted,
+                                  [&](const auto& pod) { return now[pod] == before.at(pod); });
+    });
+    wait_until_ready();
+  }
+
+  void kill_controller() const {
+    const auto id = lab.kubectl(
+        {"get", "pods", kControllerPods, "-o=jsonpath={..containerStatuses[0].containerID}"});
+    REQUIRE(lab.exec({"ctr",
+                      "-n",
+                      "k8s.io",
+                      "task",
+                      "kill",
+                      "-a",
+                      "-s",
+                      "KILL",
+                      id.substr(id.rfind('/') + 1)})
+                .exit_code == 0);
+    lab.kubectl({"delete", "pods", kControllerPods, "--wait=false"});
+  }
+
+  std::string log() const {
+    return lab.exec({"kubectl", "logs", kControllerPods, "--tail=150"}).text;
+  }
+
+  bool has_event(const std::string& reason) const {
+    return !lab.kubectl({"get", "events", "--field-selector=reason=" + reason, "-o=name"}).empty();
+  }
+
+  bool has_notified(const std::string& text) const {
+    const std::lock_guard lock(mutex_);
+    return notifications_.find(text) != std::string::npos;
+  }
+
+  bool has_temp_node() const {
+    return lab.exec({"kubectl", "get", "pod", "natsctl-nats-temp"}).exit_code == 0;
+  }
+
+  // Ends the traffic. Returns the longest pause of a stream in seconds.
+  double check_nothing_lost_or_left() {
+    until("the temporary node is gone", [&] {
+      return lab.kubectl({"get", "pods,services,secrets", "-o=name"}).find("natsctl-nats-temp") ==
+             std::string::npos;
+    });
+    CHECK(annotation("run").empty());
+    base::nanoseconds pause{};
+    for (auto& stream : streams_) {
+      CAPTURE(stream.name);
+      const int acknowledged = stream.traffic.finish();
+      base::Json info;
+      e2e::JetStreamClient client(stream.urls);
+      until("the stream responds", [&] {
+        return (info = client.api("STREAM.INFO." + stream.name)).find("state") != nullptr;
+      });
+      CHECK(acknowledged > 0);
+      CHECK(info["state"]["messages"].integer() >= acknowledged);
+      CHECK(info["config"]["num_replicas"].integer() == stream.replicas);
+      pause = std::max(pause, stream.traffic.longest_gap());
+    }
+    streams_.clear();
+    return std::chrono::duration<double>(pause).count();
+  }
+
+ private:
+  struct Stream {
+    Stream(Words servers, std::string its_name, int count)
+        : urls(std::move(servers)),
+          name(std::move(its_name)),
+          replicas(count),
+          traffic(urls, name + ".new") {}
+
+    Words urls;
+    std::string name;
+    int replicas;
+    e2e::Traffic traffic;
+  };
+
+  static std::string values_of(const Setup& setup) {
+    kubernetes::require_private_cluster();
+    const auto example = *base::read_file(support::in_project("examples/controller/values.yml"));
+    return fmt::format(kTwoAccounts, setup.replicas) +
+           (setup.eviction_timeout.empty() ? "" : example);
+  }
+
+  // Returns the URL. The Pods reach this process at the address of their node.
+  std::string listen_for_notifications() {
+    const auto node = lab.kubectl({"get", "nodes", "-o=jsonpath={..addresses[0].address}"});
+    auto started = web::HttpServer::start({.address = {node, 0}, .max_body_bytes = 10'000},
+                                          [this](const web::HttpRequest& request) {
+                                            const std::lock_guard lock(mutex_);
+                                            notifications_ += request.body;
+                                            return web::HttpResponse();
+                                          });
+    REQUIRE(started);
+    chat_ = *std::move(started);
+    return fmt::format("http://{}:{}/chat", node, chat_->port());
+  }
+
+  void install_controller(const std::string& eviction_timeout) {
+    const std::string image = "localhost/natsctl:0.1.0";
+    if (const auto archive = base::environment_variable("NATSCTL_IMAGE"); !archive.empty()) {
+      REQUIRE(lab.exec({"ctr", "-n", "k8s.io", "images", "import", archive}).exit_code == 0);
+    } else {
+      lab.image(image,
+                {"natsctl=" + support::in_build("natsctl"),
+                 "kubectl=" + lab.program(),
+                 "sh=/bin/busybox",
+                 "cat=/bin/busybox",
+                 "rm=/bin/busybox"});
+    }
+    lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn=restricted"});
+    const auto installed =
+        lab.exec({"helm",
+                  "install",
+                  "natsctl",
+                  support::in_project("packaging/chart"),
+                  "--wait",
+                  "--timeout=2m",
+                  "--set=env[0].name=NATSCTL_NOTIFY,env[0].value=" + listen_for_notifications(),
+                  "--set=image=" + image + ",webhook.evictionTimeout=" + eviction_timeout});
+    REQUIRE_MESSAGE(installed.exit_code == 0, (installed.text + log()));
+    CHECK_MESSAGE(!installed.has("PodSecurity"), installed.text);
+    lab.kubectl({"label", "namespace", "shop", "pod-security.kubernetes.io/warn-"});
+    wait();
+  }
+
+  std::list<Stream> streams_;
+  mutable std::mutex mutex_;
+  std::string notifications_;
+  std::unique_ptr<web::HttpServer> chat_;
+};
+
+std::string with_tag(const std::string& tag) {
+  return fmt::format("container: {{ image: {{ tag: {} }} }}", tag);
+}
+
+int count_replaced(const std::map<std::string, std::string>& before, const Served& served) {
+  return static_cast<int>(std::ranges::count_if(
+      served.uids(), [&](const auto& pod) { return before.at(pod.first) != pod.second; }));
+}
+
+}  // namespace
+
+TEST_SUITE("kubernetes: controller") {
+  TEST_CASE(
+      "a new image is rolled out once its risks are accepted, although the controller is killed") {
+    Served served({.from = support::new_server()});
+    const auto to = support::Release::real("newest");
+    const auto before = served.uids();
+    served.change("{}");
+    const auto refused = served.change(with_tag(to.version), run::kRefused);
+    CHECK_MESSAGE(refused.has("Put 2.1"), refused.text);
+    CHECK(refused.has("an eviction would start the refused template"));
+    CHECK(served.has_event("Refused"));
+    CHECK(served.natsctl({"status", "--statefulset", "nats"}).has("Controller: Refused."));
+    CHECK(served.uids() == before);
+
+    REQUIRE(served
+                .helm_upgrade(fmt::format(
+                    "statefulSet: {{ merge: {{ metadata: {{ annotations: {{ natsctl/accept-for-{}: "
+                    "'skip-releases,no-rollback,duplicate-messages' }} }} }} }}",
+                    to.version))
+                .exit_code == 0);
+    Served::until("a Pod is replaced", [&] { return count_replaced(before, served) > 0; });
+    served.kill_controller();
+    served.wait();
+    CHECK(served.images() == Words(3, kubernetes::image_of(to)));
+    CHECK(served.stateful_set()["metadata"]["generation"].integer() ==
+          2);  // only Helm wrote the spec
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE(
+      "a changed variable is rolled out to the Pods that lack it, and an eviction without the "
+      "webhook makes it wait") {
+    Served served;
+    REQUIRE(served.lab.exec({"kubectl", "delete", "validatingwebhookconfiguration", "natsctl.shop"})
+                .exit_code == 0);
+    const auto before = served.uids();
+    REQUIRE(served.helm_upgrade("container: { env: { GOMEMLIMIT: 1GiB } }").exit_code == 0);
+    Served::until("a Pod is replaced", [&] { return count_replaced(before, served) > 0; });
+    std::string evicted;
+    for (const auto& [pod, uid] : served.uids()) {
+      if (before.at(pod) == uid) evicted = pod;
+    }
+    Served::until("the budget allows the eviction",
+                  [&] { return served.request_eviction(evicted).exit_code == 0; });
+    served.wait();
+    CHECK(count_replaced(before, served) == 3);
+    CHECK_FALSE(served.has_event("Failed"));
+    const auto replaced = served.lab.kubectl(
+        {"get", "events", "--field-selector=reason=ReplacingPod", "-o=jsonpath={..message}"});
+    CHECK_MESSAGE(replaced.find(evicted) == std::string::npos, served.log());
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a bad image is refused, a drain still ends, and the revert heals the evicted Pod") {
+    Served served({.eviction_timeout = "10s"});
+    const auto version = support::Release::real("newest").version;
+    auto before = served.uids();
+    const auto refused = served.change(with_tag(version + "-typo"), run::kRefused);
+    CHECK_MESSAGE(refused.has(version + "-typo"), refused.text);
+    CHECK(served.uids() == before);
+    CHECK(served.request_eviction("nats-1").has("Refused"));
+    Served::until("the webhook gives way",
+                  [&] { return served.request_eviction("nats-1").exit_code == 0; });
+    Served::until("its image is missing", [&] {
+      return served.lab.exec({"kubectl", "get", "pod", "nats-1"}).has("Image");
+    });
+    CHECK(served.has_event("EvictionTimedOut"));
+    served.change(with_tag(version));
+    served.wait_until_ready();
+    CHECK(count_replaced(before, served) == 1);
+    served.lab.kubectl({"label", "statefulset/nats", "natsctl/controller-"});
+    served.wait_for_state("Waiting");
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a rollout fails at the first Pod that does not start, and the revert heals it") {
+    Served served;
+    const auto release = support::Release::real("newest");
+    // It passes the trial, but lacks the directory of the log.
+    served.lab.image(kubernetes::image_of(release) + "-bare",
+                     {"nats-server=" + release.binary.string()});
+    const auto before = served.uids();
+    const auto failed = served.change(with_tag(release.version + "-bare"), run::kFailed);
+    CHECK_MESSAGE(failed.has("/logs/nats.log"), failed.text);
+    CHECK(failed.has("Revert the template"));
+    Served::until("the failure is posted",
+                  [&] { return served.has_notified("shop/nats: Failed."); });
+    served.change(with_tag(release.version));
+    CHECK(count_replaced(before, served) == 1);
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("a risk holds an eviction up for half of the time limit") {
+    Served served({.eviction_timeout = "90s"});
+    served.lab.kubectl({"create", "quota", "no-temporary-node", "--hard=pods=4"});
+    served.evict({e2e::JetStreamClient(served.urls_of("logs")).leader("LINES")});
+    served.wait();
+    CHECK_MESSAGE(served.has_notified("goes ahead with stream-offline"), served.log());
+    CHECK_FALSE(served.has_event("EvictionTimedOut"));
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("the evictions of all Pods are admitted in turn, although the controller is killed") {
+    Served served;
+    bool is_killed = false;
+    const auto before = served.uids();
+    served.evict({"nats-0", "nats-1", "nats-2"}, [&] {
+      if (is_killed || count_replaced(before, served) == 0) return;
+      is_killed = true;
+      served.kill_controller();
+      served.lab.kubectl({"rollout", "status", "deployment/natsctl"});
+    });
+    CHECK(is_killed);
+    served.wait();
+    CHECK_MESSAGE(!served.has_event("ReplacingPod"), served.log());
+    CHECK_FALSE(served.has_event("EvictionTimedOut"));
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE(
+      "a dry run and a drain that is given up leave nothing, and no drain depends on the "
+      "controller") {
+    Served served;
+    const auto before = served.uids();
+    CHECK(served.request_eviction("nats-0", "?dryRun=All").exit_code == 0);
+    CHECK(served.request_eviction("nats-1").has("cannot do without nats-1"));
+    Served::until("the temporary node runs", [&] { return served.has_temp_node(); });
+    CHECK(served.annotation("reason").starts_with("nats-1"));
+    const auto drained = served.lab.exec(
+        {"kubectl", "drain", "machine-1", "--dry-run=client", "--delete-emptydir-data"});
+    CHECK_MESSAGE(drained.exit_code == 0, drained.text);
+    served.wait();
+    CHECK(served.uids() == before);
+    served.check_nothing_lost_or_left();
+
+    served.lab.kubectl({"scale", "deployment/natsctl", "--replicas=0"});
+    served.lab.kubectl({"wait", "--for=delete", "pods", kControllerPods});
+    CHECK(served.request_eviction("nats-2").exit_code == 0);
+    served.lab.kubectl({"scale", "statefulset/nats", "--replicas=2"});
+    Served::until("repair advises the former count", [&] {
+      return served.natsctl({"repair", "--statefulset", "nats", "--dry-run"})
+          .has("Raise the replicas");
+    });
+  }
+
+  TEST_CASE("five Pods become three, and none is removed while it has streams") {
+    Served served({.replicas = 5});
+    served.add_stream("shop", "WIDE", 3);
+    served.add_stream("logs", "AUDIT", 1);
+    const auto denied = served.lab.exec({"kubectl", "scale", "statefulset/nats", "--replicas=2"});
+    REQUIRE_MESSAGE(denied.has("natsctl replace nats-2,nats-3,nats-4 --statefulset nats"),
+                    denied.text);
+    const auto incomplete = served.natsctl({"replace", "nats-3", "--statefulset", "nats", "--yes"});
+    CHECK_MESSAGE(incomplete.has("nats-3,nats-4"), incomplete.text);
+    const auto out = [&] { return base::read_or_empty(served.lab.home() / "out"); };
+    const auto empty_pods = [&] {
+      std::filesystem::remove(served.lab.home() / "out");
+      auto running = std::async(std::launch::async, [&] {
+        return served.natsctl({"replace", "nats-3,nats-4", "--statefulset", "nats", "--yes"},
+                              {"sh", "-c", R"(echo $$ >pid; exec env "$@" >out 2>&1)", "sh"});
+      });
+      Served::until("natsctl asks for the lower count", [&] {
+        return out().find("are empty") != std::string::npos ||
+               running.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+      });
+      return running;
+    };
+    auto running = empty_pods();
+    REQUIRE_MESSAGE(out().find("are empty") != std::string::npos, out());
+    served.lab.exec(
+        {"kill", "-9", std::string(base::trim(base::read_or_empty(served.lab.home() / "pid")))});
+    running.get();
+    running = empty_pods();
+    const auto lowered = served.helm_upgrade("config: { cluster: { replicas: 3 } }");
+    CHECK_MESSAGE(lowered.exit_code == 0, lowered.text);
+    REQUIRE_MESSAGE(running.get().exit_code == 0, out());
+    for (const auto* volume : {"nats-js-nats-3", "nats-js-nats-4"})
+      CHECK_MESSAGE(out().find(volume) != std::string::npos, out());
+    served.wait();
+    const auto jsz = base::Json::parse(
+        served.lab.kubectl({"get", "--raw", "/api/v1/namespaces/shop/pods/nats-0:8222/proxy/jsz"}));
+    CHECK((*jsz)["meta_cluster"]["cluster_size"].integer() == 3);
+    served.check_nothing_lost_or_left();
+    CHECK(served.lab.exec({"kubectl", "scale", "statefulset/nats", "--replicas=0"}).exit_code == 0);
+  }
+}
+
+namespace {
+
+struct Disruption {
+  double seconds = 0;
+  double pause = 0;
+};
+
+// Returns the rollout and the drain.
+std::array<Disruption, 2> measure_disruptions(Served& served, bool has_controller) {
+  // A server without clients would leave lame duck mode at once.
+  std::list<e2e::JetStreamClient> idle_clients;
+  while (idle_clients.size() < 12)
+    idle_clients.emplace_back(served.urls_of("shop"));
+  const auto measure = [&](const std::function<void()>& work) {
+    const auto start = std::chrono::steady_clock::now();
+    work();
+    if (has_controller) served.wait();
+    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
+    const Disruption result{took.count(), served.check_nothing_lost_or_left()};
+    served.add_stream("shop", "ORDERS", 3);
+    served.add_stream("logs", "LINES", 1);
+    return result;
+  };
+  return {measure([&] {
+            REQUIRE(served.helm_upgrade("container: { env: { GOMEMLIMIT: 1GiB } }").exit_code == 0);
+            if (!has_controller) served.lab.kubectl({"rollout", "status", "statefulset/nats"});
+          }),
+          measure([&] {
+            served.evict({"nats-0", "nats-1", "nats-2"});
+          })};
+}
+
+std::string measure_idle_controller(const Served& served) {
+  constexpr auto kTime = std::chrono::seconds(30);
+  const auto pid =
+      std::string(base::trim(served.lab.exec({"pgrep", "-f", "natsctl controller"}).text));
+  const auto read = [&](const std::string& program, const std::string& file) {
+    return std::stod(served.lab.exec({"awk", program, "/proc/" + pid + "/" + file}).text);
+  };
+  const auto ticks = [&] {
+    return read("{ print $14 + $15 + $16 + $17 }", "stat");
+  };  // 100 per second
+  const auto at_start = ticks();
+  std::this_thread::sleep_for(kTime);  // the measurement
+  const auto percent = (ticks() - at_start) / kTime.count();
+  const auto megabytes = read("/VmRSS/ { print $2 }", "status") * 1024 / 1e6;
+  CHECK(served.lab.exec({"pgrep", "-P", pid}).text.empty());
+  CHECK(percent < 1);
+  CHECK(megabytes < 50);
+  return fmt::format(
+      "Afterwards the idle controller takes {:.0f} MB and {:.1f} % of a core. The targets are 50 "
+      "MB and 1 %.",
+      megabytes,
+      percent);
+}
+
+}  // namespace
+
+TEST_CASE("controller" * doctest::skip()) {
+  const auto plain = [] {
+    Served served({.eviction_timeout = {}, .is_quick = false});
+    return measure_disruptions(served, false);
+  }();
+  Served served({.is_quick = false});
+  const auto helped = measure_disruptions(served, true);
+  std::string table =
+      "| | seconds, Kubernetes | with the controller | longest pause of a stream, Kubernetes | "
+      "with the controller |\n|---|--:|--:|--:|--:|\n";
+  for (std::size_t i = 0; i < helped.size(); ++i) {
+    CHECK(helped[i].pause <= 5);
+    table += fmt::format("| {} | {:.0f} | {:.0f} ({:.2f} ×) | {:.1f} | {:.1f} ({:.2f} ×) |\n",
+                         i == 0 ? "rollout" : "drain",
+                         plain[i].seconds,
+                         helped[i].seconds,
+                         helped[i].seconds / plain[i].seconds,
+                         plain[i].pause,
+                         helped[i].pause,
+                         helped[i].pause / plain[i].pause);
+  }
+  table +=
+      fmt::format("\nMeasured with {} chart, in one round. {}\n",
+                  base::environment_variable("NATS_CHART").empty() ? "the tests'" : "the official",
+                  measure_idle_controller(served));
+  support::replace_part(
+      support::in_project("tests/system/e2e/bench/README.md"), "controller", table);
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Tests the rules that depend on a config or on settings: one cluster that is exposed, and a similar
+// one that is not.
+#include "tests/unit/rules/rules_fixture.h"
+
+using namespace rules_fixture;
+
+namespace {
+
+// Settings are the fields of a JSON object. A cluster has the stream APP/S, and leaf nodes.
+struct Setup {
+  std::string stream = {};
+  std::string consumer = {};  // empty: there is none
+  std::string config = {};
+};
+
+struct Exposure {
+  const char* id;
+  std::pair<const char*, const char*> releases;
+  std::pair<const char*, const char*> safe_releases;
+  Setup exposed;
+  Setup healthy;
+};
+
+Facts cluster_with(const std::pair<const char*, const char*>& releases, const Setup& setup) {
+  const auto own = stream("APP/S", "{" + setup.stream + "}");
+  auto facts = with_config(with(cluster(releases.first, releases.second), own), setup.config);
+  if (!setup.consumer.empty()) facts = with(facts, consumer(own, "{" + setup.consumer + "}"));
+  facts.servers.front().has_leaf_nodes = true;
+  return facts;
+}
+
+const std::string kQueue = R"("retention":"workqueue","num_replicas":3,)";
+const std::string kFiltered = R"("sourced_by":[{"name":"S"},{"filter_subject":"due"}])";
+const std::string kInterest = R"("retention":"interest","num_replicas":3)";
+const std::string kOnDisk = R"("storage":"file",)";
+const std::string kHub = "leafnodes { port: 7422 }\n";
+
+const std::vector<Exposure> kExposures = {
+    {"scheduled-messages",
+     {"2.12.15", "2.14.5"},
+     {"2.12.15", "2.14.6"},
+     {kQueue + R"("allow_msg_schedules":true,)" + kFiltered},
+     {kQueue + R"("allow_msg_schedules":true,"sourced_by":[{"name":"S"}])"}},
+    {"scheduled-messages",
+     {"2.12.15", "2.14.0"},
+     {"2.12.11", "2.12.15"},
+     {kQueue + R"("consumer_count":0,"has_messages":true,)" + kFiltered},
+     {kQueue + R"("consumer_count":1,"has_messages":true,)" + kFiltered}},
+    {"cluster-traffic",
+     {"2.12.3", "2.12.15"},
+     {"2.11.17", "2.12.15"},
+     {.config = "accounts { A {}, B { jetstream { cluster_traffic: owner } } }"},
+     {.config = "accounts { A {}, B { jetstream { cluster_traffic: system } } }"}},
+    {"edited-filter",
+     {"2.12.3", "2.12.15"},
+     {"2.12.4", "2.12.15"},
+     {kInterest, R"("filter_subjects":["a","b"])"},
+     {kInterest, R"("filter_subjects":["a"])"}},
+    {"edited-filter",
+     {"2.10.27", "2.10.27"},
+     {"2.11.12", "2.11.12"},
+     {kInterest, R"("filter_subjects":["a","b"])"},
+     {R"("retention":"limits","num_replicas":3)", R"("filter_subjects":["a","b"])"}},
+    {"rejected-settings",
+     {"2.9.10", "2.10.27"},
+     {"2.9.10", "2.9.25"},
+     {R"("subjects":["a","$SYS.SERVER.>"])"},
+     {R"("subjects":["a","$SYS.ACCOUNT.>","$JS.EVENT.>"])"}},
+    {"rejected-settings",
+     {"2.9.10", "2.10.27"},
+     {"2.9.10", "2.10.16"},
+     {R"("subjects":[">"],"no_ack":true,"num_replicas":3)"},
+     {R"("subjects":[">"],"no_ack":true,"num_replicas":1)"}},
+    {"rejected-settings",
+     {"2.10.27", "2.10.29"},
+     {"2.10.27", "2.11.1"},
+     {R"("subjects":["*.orders"])"},
+     {R"("subjects":["orders.*","*"])"}},
+    {"rejected-settings",
+     {"2.11.17", "2.12.15"},
+     {"2.11.9", "2.11.17"},
+     {.consumer = R"("priority_groups":["a"])"},
+     {.consumer = R"("priority_groups":["a"],"priority_policy":"overflow")"}},
+    {"rejected-settings",
+     {"2.11.17", "2.12.15"},
+     {"2.11.9", "2.11.17"},
+     {.consumer = R"("ack_wait":-1)"},
+     {.consumer = R"("ack_wait":30000000000,"backoff":[1,2],"max_deliver":-1)"}},
+    {"rejected-settings",
+     {"2.12.3", "2.12.15"},
+     {"2.12.3", "2.14.1"},
+     {R"("allow_msg_schedules":true,"discard":"new")"},
+     {R"("allow_msg_schedules":true,"discard":"old")"}},
+    {"rejected-settings",
+     {"2.12.15", "2.14.5"},
+     {"2.11.17", "2.12.15"},
+     {R"("template_owner":"T")"},
+     {}},
+    {"rejected-connections",
+     {"2.12.3", "2.12.15"},
+     {"2.12.3", "2.12.4"},
+     {.config = "MAX_CONNECTIONS: 0"},
+     {.config = "max_connections: 100"}},
+    {"rejected-connections",
+     {"2.14.7", "2.15.1"},
+     {"2.12.15", "2.14.7"},
+     {.config = "leafnodes { port: 7422, no_advertise: true }"},
+     {.config = kHub + "cluster { no_advertise: true }"}},
+    {"rejected-connections",
+     {"2.11.17", "2.12.1"},
+     {"2.11.17", "2.12.2"},
+     {.config = kHub + "authorization { token: a }"},
+     {.config = kHub + "authorization { users: [{ user: a }] }"}},
+    {"leaf-logins",
+     {"2.11.17", "2.12.15"},
+     {"2.12.3", "2.12.15"},
+     {.config = kHub + "authorization { users: [{ user: a }] }"},
+     {.config = kHub + "accounts { A { users: [{ user: a }] } }"}},
+    {"lost-at-restart",
+     {"2.10.27", "2.10.27"},
+     {"2.10.27", "2.10.29"},
+     {kOnDisk + R"("first_seq":9,"has_initial_message":true)"},
+     {kOnDisk + R"("first_seq":9)"}},
+    {"lost-at-restart",
+     {"2.9.25", "2.10.29"},
+     {"2.10.29", "2.11.6"},
+     {kOnDisk + R"("is_unused":true)", "", "jetstream { key: a }"},
+     {kOnDisk + R"("is_unused":true)", "", "jetstream { store_dir: a }"}},
+    {"lost-at-restart",
+     {"2.10.29", "2.10.29"},
+     {"2.10.29", "2.11.7"},
+     {kOnDisk + R"("compression":"s2")", "", "jetstream { key: b, prev_key: a }"},
+     {kOnDisk + R"("compression":"none")", "", "jetstream { key: b, prev_key: a }"}},
+    {"lost-at-restart",
+     {"2.12.8", "2.12.15"},
+     {"2.12.10", "2.12.15"},
+     {kOnDisk + R"("max_msgs_per_subject":1)"},
+     {kOnDisk + R"("max_msgs_per_subject":-1)"}},
+    {"lost-at-restart",
+     {"2.12.10", "2.12.10"},
+     {"2.12.11", "2.12.11"},
+     {kOnDisk + R"("max_msgs_per_subject":5)"},
+     {R"("storage":"memory","max_msgs_per_subject":5)"}},
+    {"lost-at-restart",
+     {"2.14.4", "2.14.4"},
+     {"2.14.4", "2.14.5"},
+     {kOnDisk + R"("num_replicas":1)"},
+     {kOnDisk + R"("num_replicas":3)"}},
+    {"memory-stream-catch-up",
+     {"2.9.10", "2.10.27"},
+     {"2.10.26", "2.10.27"},
+     {R"("storage":"memory","max_msgs":5)"},
+     {R"("storage":"memory","max_msgs":-1)"}},
+    {"thousand-consumers",
+     {"2.14.7", "2.15.1"},
+     {"2.14.5", "2.14.7"},
+     {R"("consumer_count":1001,"max_consumers":-1)"},
+     {R"("consumer_count":1001,"max_consumers":5000)"}},
+    {"gateway-queue-interest",
+     {"2.10.27", "2.10.27"},
+     {"2.10.29", "2.10.29"},
+     {.config = "gateway { name: east }"},
+     {}},
+};
+
+}  // namespace
+
+TEST_SUITE("rules: exposure") {
+  TEST_CASE("a rule needs both its releases and its settings") {
+    for (const auto& row : kExposures) {
+      INFO(row.id, ": ", row.exposed.stream, row.exposed.consumer, row.exposed.config);
+      CHECK(verdict(cluster_with(row.releases, row.exposed), row.id) != "");
+      CHECK(verdict(cluster_with(row.releases, row.healthy), row.id) == "");
+      CHECK(verdict(cluster_with(row.safe_releases, row.exposed), row.id) == "");
+    }
+  }
+
+  TEST_CASE("the rules for leaf nodes are silent while none is connected") {
+    const auto facts = cluster("2.14.7", "2.15.1");
+    CHECK(problems(with_config(facts, "leafnodes { port: 7422, no_advertise: true }")).empty());
+  }
+
+  TEST_CASE("a defect of the start also concerns a rollback, but not a reload") {
+    const Setup setup{kOnDisk + R"("has_initial_message":true)"};
+    CHECK(problems(cluster_with({"2.10.27", "2.10.29"}, setup)) == Ids{"no-rollback"});
+    auto reload = cluster_with({"2.10.27", "2.10.27"}, setup);
+    reload.restarts = false;
+    CHECK(problems(reload).empty());
+  }
+
+  TEST_CASE("while a server is silent, a rare setting counts only if another server reports it") {
+    auto facts = cluster_with({"2.12.3", "2.12.15"}, {kInterest, R"("filter_subjects":["a","b"])"});
+    const auto assets = *std::exchange(facts.assets, std::nullopt);
+    CHECK(verdict(facts, "edited-filter") == "");
+    facts.seen_assets = assets;
+    CHECK(names(facts, "edited-filter", "APP/S/C"));
+  }
+
+  TEST_CASE("going on ends the trouble with cluster_traffic, but not the divergence of replicas") {
+    const auto& catalog = rules::built_in_rules();
+    CHECK(catalog.find("cluster-traffic")->ends_with_upgrade);
+    CHECK_FALSE(catalog.find("skip-releases")->ends_with_upgrade);
+  }
+}
