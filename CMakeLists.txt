@@ -103,11 +103,15 @@ set(STANDARD_HEADERS
   <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <cstdint> <deque> <filesystem>
   <fstream> <functional> <map> <memory> <mutex> <optional> <set> <span> <sstream> <string>
   <string_view> <thread> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
+if(CMAKE_BUILD_TYPE STREQUAL Dev)
+  list(APPEND STANDARD_HEADERS <cmake/dev_templates.h>)
+endif()
 
 # precompiled(<library> <releases> headers...): a precompiled header for REUSE_FROM. The compiler cache hashes only the .sum file,
 # which therefore contains the releases of the compiler and the libraries.
 function(precompiled library releases)
   target_precompile_headers(${library} PRIVATE ${ARGN})
+  set_target_properties(${library} PROPERTIES CXX_COMPILER_LAUNCHER "")  # Clang's has the paths and times of this build
   foreach(extension gch pch)  # of GCC and of Clang
     file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${library}.dir/cmake_pch.hxx.${extension}.sum
          CONTENT "${COMPILER_RELEASE}${releases} ${ARGN}" @ONLY)
@@ -167,6 +171,7 @@ endif()
 add_subdirectory(src/base)
 add_subdirectory(src/nats)
 if(CMAKE_BUILD_TYPE STREQUAL Dev)  # tests spend most of their time here, on JSON
+  target_sources(base PRIVATE cmake/dev_templates.cc)
   target_compile_options(base PRIVATE -O1)
   target_compile_options(nats PRIVATE -O1)
   set_target_properties(base nats PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)

@@ -39,10 +39,13 @@ function(tests name)
   # fails, for example if CMake has split its title at a ';'. For the exit code 77 see skip.h.
   set(properties TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
                  SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
-  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tce=smoke:* PROPERTIES ${properties} LABELS ${T_LABELS})
+  # A title that begins with "smoke: " moves a system test into `make test`, and "system: " moves any other test out of it.
+  set(other system)
   if(T_LABELS STREQUAL system)
-    doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tc=smoke:* PROPERTIES ${properties} LABELS smoke)
+    set(other smoke)
   endif()
+  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tce=${other}:* PROPERTIES ${properties} LABELS ${T_LABELS})
+  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tc=${other}:* PROPERTIES ${properties} LABELS ${other})
   add_dependencies(${T_LABELS}_programs ${name})
 endfunction()
 
@@ -73,4 +76,4 @@ group(unit ${unit_directories})
 group(scenario scenario)
 group(broker broker broker/protocol broker/fuzz)
 group(system system/install system/faults system/e2e system/lab system/containers system/kubernetes bench)
-add_dependencies(system_programs bench natsctl_bench)
+add_dependencies(system_programs unit_programs scenario_programs broker_programs bench natsctl_bench)

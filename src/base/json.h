@@ -32,7 +32,13 @@ class Json {
   using Field = std::pair<std::string, Json>;
   using Object = std::vector<Field>;
 
-  Json() = default;
+  // Not inline: they are large, and nearly every file needs them.
+  Json();
+  Json(const Json& other);
+  Json(Json&& other) noexcept;
+  Json& operator=(const Json& other);
+  Json& operator=(Json&& other) noexcept;
+  ~Json();
 
   Json(std::nullptr_t) {}
 

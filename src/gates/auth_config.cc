@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
+#include "cluster/io/system_account.h"
 #include "cluster/temp_node_access.h"
 #include "config/access.h"
 #include "config/read_config.h"

@@ -10,9 +10,10 @@ file(READ host/restart.sh RESTART_SCRIPT)
 file(READ host/files.sh FILES_SCRIPT)
 file(READ host/host_script.sh HOST_SCRIPT)
 file(READ host/record.sh RECORD_SCRIPT)
-# The script travels with every call, so it does without its comments.
+# The script travels with every call, so it does without its comments and its indentation.
 foreach(part LAUNCH_SCRIPT SUDO_SCRIPT RIGHTS_SCRIPT PROGRAM_SCRIPT RESTART_SCRIPT FILES_SCRIPT HOST_SCRIPT RECORD_SCRIPT)
   string(REGEX REPLACE "\n *# [^\n]*" "" ${part} "\n${${part}}")
+  string(REGEX REPLACE "\n +" "\n" ${part} "${${part}}")
 endforeach()
 configure_file(host/host_script.cc.in ${CMAKE_BINARY_DIR}/generated/platform/host_script.cc @ONLY)
 target_sources(platform PRIVATE ${CMAKE_BINARY_DIR}/generated/platform/host_script.cc)

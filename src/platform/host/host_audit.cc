@@ -10,7 +10,15 @@
 
 namespace platform {
 
+namespace {
+
 using base::Result;
+
+// Prints the directory on the way to $1 that the user cannot enter.
+constexpr const char* kCheckAccessScript =
+    R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -x "$at" ] || echo "closed $at")sh";
+
+}  // namespace
 
 Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id) {
   auto found = audit_supervisor(TRY(run_script({"supervisor", std::to_string(id.pid)})), node_);
@@ -21,7 +29,7 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
   const auto script = start_script(
       running_context, {"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::tried);
   const auto trial =
-      TRY(run_script({"try", running_context.attribute("user")}, with_input(script)));
+      TRY(run_script({"try", running_context.attribute("user")}, {.argv = {}, .input = script}));
   findings::append(found, audit_process(trial, node_, running_context));
   return found;
 }

@@ -34,10 +34,6 @@ constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
 constexpr std::size_t kMaxFileParts = 256;
 
-// Prints the directory on the way to $1 that the user cannot enter.
-constexpr const char* kCheckAccessScript =
-    R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -x "$at" ] || echo "closed $at")sh";
-
 std::string to_string(const base::ProcessId& id) {
   return fmt::format("process {}", id.pid);
 }

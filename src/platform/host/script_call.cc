@@ -23,7 +23,6 @@ using base::Result;
 constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
 constexpr int kRefusedStatus = 3;
 constexpr int kNeedsRootStatus = 4;
-constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
 
 // The verbs whose answers a OneLook keeps. Those of the second list are polled. All others may change the node.
 constexpr std::array kRememberedVerbs = {"facts",

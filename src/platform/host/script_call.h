@@ -7,6 +7,8 @@
 
 namespace platform {
 
+inline constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
+
 // Runs verbs of host_script.sh in one command, and returns a response for each. Within a OneLook, a read-only
 // verb is sent only once. The stdin of the command belongs to the verb that reads it.
 base::Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+namespace upgrade {
+
 // What differs between a rolling change, a reload, a repair and a replacement. upgrade/upgrade.cc takes the
 // same steps for each: discover, plan, check, confirm, run. The methods are in the order of their use, and
 // their errors are mistakes of the operator. Each implementation is one file of this directory, and has no

@@ -180,29 +180,6 @@ TEST_SUITE("e2e: access") {
                   refused.text);
   }
 
-  TEST_CASE("a run goes on without a temporary node that does not join") {
-    Tutorial site(true);
-    const auto binary = e2e::fake_server_binary(site.testbed, "2.15.0", "exit 1");
-    site.testbed.change_plan("use: auto", "use: auto, binary: " + binary);
-    const auto done = site.testbed.natsctl({"upgrade", "--yes", site.testbed.plan()});
-    CHECK_MESSAGE((done.exit_code == 0 && done.has("continuing without the temporary node")),
-                  done.text);
-    CHECK(site.info("A").version == support::Release::real("newest").version);
-  }
-
-  TEST_CASE("a temporary node that does not join with an edited config is a risk") {
-    Tutorial site(true);
-    const auto binary = e2e::fake_server_binary(site.testbed, "2.15.0", "exit 1");
-    site.testbed.change_plan("use: auto", "use: auto, binary: " + binary);
-    site.testbed.file("A.conf",
-                      base::read_or_empty(site.testbed.path("A.conf")) + "debug: false\n");
-    const auto stopped = site.testbed.natsctl(
-        {"upgrade", "--yes", "--accept", "config-edited", site.testbed.plan()});
-    CHECK_MESSAGE(
-        (stopped.exit_code == 3 && support::finds(stopped.text, "edited-config-cannot-join")),
-        stopped.text);
-  }
-
   TEST_CASE("a node that only gives access admits nobody else, also with an old release") {
     auto options = e2e::quick();
     options.from = options.to = support::Release::real("2.9");

@@ -185,18 +185,4 @@ TEST_SUITE("e2e: approvals, holds and notifications") {
     for (const auto* body : {"", "{}", "<html>Log in</html>"})
       CHECK(exit_code_for(200, body) == 2);
   }
-
-  TEST_CASE("a webhook that cannot be used is refused before the run, without showing its URL") {
-    const e2e::Testbed testbed;
-    const auto upgrade = [&](const std::string& file) {
-      const auto result =
-          testbed.natsctl({"upgrade", "--yes", testbed.plan(), "--notify-file", file});
-      CHECK_MESSAGE(result.exit_code == run::kUsageError, result.text);
-      CHECK(result.has("--notify-file"));
-      CHECK_FALSE(result.has("s3cret"));
-    };
-    upgrade(testbed.path("missing"));
-    upgrade(testbed.file("webhook", "chat.example.com/s3cret"));
-    upgrade("https://chat.example.com/s3cret");
-  }
 }

@@ -43,51 +43,6 @@ std::string yaml_port(const Testbed& testbed, const std::string& node) {
 
 TEST_SUITE_BEGIN("e2e: bad input");
 
-TEST_CASE("all plan errors are reported at once with location and hint, before any change") {
-  Testbed testbed;
-  testbed.up();
-  const UnchangedClusterGuard untouched(testbed);
-  testbed.change_plan("config: A.conf", "confg: A.conf");
-  testbed.change_plan(yaml_port(testbed, "B"), yaml_port(testbed, "A"));
-  testbed.change_plan("2.10.29/nats-broker", "2.10.29/no-such-program");
-  for (const auto* command : {"check", "upgrade", "rehearse"}) {
-    CAPTURE(command);
-    const auto result = testbed.natsctl({command, testbed.plan()});
-    CAPTURE(result.text);
-    CHECK(result.exit_code == 2);
-    CHECK(result.has("unknown key 'confg'; did you mean 'config'?"));
-    CHECK(result.has("plan.yaml:6:"));
-    CHECK(result.has("no-such-program"));
-  }
-}
-
-TEST_CASE("a wrong checksum, a playbook given as a plan and invalid YAML exit with 2") {
-  Testbed testbed;
-  testbed.up();
-  const UnchangedClusterGuard untouched(testbed);
-  testbed.change_plan("release: {", "release: { sha256: " + std::string(64, '0') + ",");
-  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 2);
-  const auto playbook =
-      testbed.file("playbook.yaml", "apiVersion: natsctl/v1\nkind: Playbook\nname: x\n");
-  const auto result = testbed.natsctl({"upgrade", "--yes", playbook});
-  CHECK(result.exit_code == 2);
-  CHECK(result.has("ClusterPlan"));
-  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.file("bad.yaml", "nodes: [\n")}).exit_code ==
-        2);
-}
-
-TEST_CASE("an invalid command line exits with 2 and a hint") {
-  Testbed testbed;
-  const auto result = testbed.natsctl({"upgrad", testbed.plan()});
-  CHECK(result.exit_code == 2);
-  CHECK(result.has("did you mean natsctl upgrade?"));
-  CHECK(testbed.natsctl({"upgrade", "--statefullset=nats"}).has("did you mean --statefulset?"));
-  CHECK(testbed.natsctl({"status", "--usr", "app", testbed.plan()}).has("did you mean --user?"));
-  CHECK(testbed.natsctl({"runs", "--yes"}).exit_code == 0);
-  CHECK(testbed.natsctl({"upgrade"}).exit_code == 2);
-  CHECK(testbed.natsctl({"upgrade", "--deadline", "soon", testbed.plan()}).exit_code == 2);
-}
-
 TEST_CASE("the argument after the servers of a client command is its subject") {
   const support::ServerProcess server({.release = support::Release::broker()});
   const Testbed testbed;
@@ -97,15 +52,6 @@ TEST_CASE("the argument after the servers of a client command is its subject") {
   CHECK(asked.exit_code == 1);  // no server answers: the arguments were valid
   CHECK(testbed.natsctl({"pub", "-s", url + "," + url, "news", "text"}).exit_code == 0);
   CHECK(testbed.natsctl({"pub", "-s", url, "-s", url, "news", "text"}).exit_code == 0);
-}
-
-TEST_CASE("no run starts without a terminal or --yes") {
-  Testbed testbed;
-  testbed.up();
-  const UnchangedClusterGuard untouched(testbed);
-  const auto result = testbed.natsctl({"upgrade", testbed.plan()});
-  CHECK(result.exit_code == 2);
-  CHECK(result.has("--yes"));
 }
 
 TEST_CASE("a busy port of the temporary node is found before anything is touched") {
@@ -119,20 +65,6 @@ TEST_CASE("a busy port of the temporary node is found before anything is touched
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CHECK(result.exit_code == 3);
   CHECK(result.has(std::to_string(testbed.client_port("C"))));
-}
-
-TEST_CASE("a member that is down is found before anything is touched") {
-  TestbedOptions options;
-  options.members = {"A", "B", "D"};
-  Testbed testbed(options);
-  testbed.up();
-  const auto pid = testbed.pid_of("D");
-  ::kill(pid, SIGKILL);
-  const UnchangedClusterGuard untouched(testbed);
-  CHECK(testbed.natsctl({"check", testbed.plan()}).exit_code == 3);
-  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
-  CHECK(result.exit_code == 3);
-  CHECK(result.has("D"));
 }
 
 TEST_CASE("client addresses that belong to each other's node are found, also with one port") {
@@ -152,30 +84,6 @@ TEST_CASE("client addresses that belong to each other's node are found, also wit
   CAPTURE(result.text);
   CHECK(result.exit_code == 3);
   CHECK(result.has("is that of B"));
-}
-
-TEST_CASE("a member with other users is found before anything is touched") {
-  Testbed testbed;
-  testbed.up();
-  const UnchangedClusterGuard untouched(testbed);
-  const auto config = *base::read_file(testbed.path("B.conf"));
-  testbed.file("B.conf", config + "authorization { users = [ { user: bob, password: x } ] }\n");
-  const auto result = testbed.natsctl({"check", testbed.plan()});
-  CAPTURE(result.text);
-  CHECK(result.exit_code == 3);
-  CHECK(support::finds(result.text, "users-differ", "B"));
-  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
-}
-
-TEST_CASE("a binary that reports another version is detected before any change") {
-  Testbed testbed;
-  testbed.up();
-  const UnchangedClusterGuard untouched(testbed);
-  testbed.change_plan("2.10.29, binary", "2.10.30, binary");
-  const auto result = testbed.natsctl({"check", testbed.plan()});
-  CHECK(result.exit_code == 3);
-  CHECK(result.has("2.10.29"));
-  CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 }
 
 TEST_SUITE_END();
@@ -214,11 +122,6 @@ void check_recovered(const std::string& instead, const std::string& expected_mes
 
 TEST_CASE("a new binary that exits immediately is reverted, and other nodes are unchanged") {
   check_recovered("echo cannot open the sky; exit 1", "cannot open the sky");
-}
-
-TEST_CASE(
-    "slow: a new binary that never becomes healthy is reverted, and other nodes are unchanged") {
-  check_recovered("exec sleep 1000", "node-healthy");
 }
 
 TEST_SUITE_END();

@@ -143,30 +143,4 @@ TEST_CASE("slow: killed at every event of a pause, an interrupt, a resume and a 
   CHECK_FALSE(testbed.answers("C"));
 }
 
-TEST_CASE("Ctrl-C pauses at a safe point and prints how to resume") {
-  const auto options = e2e::quick();
-  Testbed testbed(options);
-  testbed.up();
-  testbed.kill_at("before run_paused");
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  support::eventually("C has joined", [&] { return testbed.answers("C"); });
-  running->signal(SIGINT);
-  CHECK(running->wait().exit_code == 128 + SIGKILL);
-  testbed.kill_at("");
-  running = testbed.start_natsctl({"resume"});
-  const auto lines = testbed.journal_lines();
-  support::eventually("it resumes", [&] { return testbed.journal_lines() > lines + 3; });
-  running->signal(SIGINT);
-  const auto result = running->wait();
-  CAPTURE(result.text);
-  CHECK(support::ended_with(result, run::Reason::interrupted));
-  CHECK(result.has("natsctl resume 2"));
-  for (const auto& node : options.members)
-    CHECK(testbed.answers(node));
-  const auto resumed = testbed.natsctl({"resume"});
-  CAPTURE(resumed.text);
-  CHECK(resumed.exit_code == 0);
-  check_same_end(testbed, options);
-}
-
 TEST_SUITE_END();

@@ -111,12 +111,4 @@ TEST_SUITE("e2e: drill") {
     CHECK(test.clients_of("A") == 3);
     CHECK(test.clients_of("B") == 1);
   }
-
-  TEST_CASE("a drill is refused on 2.9, which cannot disconnect single clients") {
-    DrillCluster test("2.9");
-    test.connect("orders");
-    const auto result = test.drill({"--yes"});
-    CHECK(result.exit_code == 3);
-    CHECK(result.has("requires 2.10 or later"));
-  }
 }

@@ -104,7 +104,8 @@ TEST_SUITE("e2e: machines") {
     CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("A, B")), unknown.text);
   }
 
-  TEST_CASE("a process is replaced under load, and an abort before its removal brings it back") {
+  TEST_CASE(
+      "smoke: a process is replaced under load, and an abort before its removal brings it back") {
     for (const auto* release : {"2.10", "newest"}) {
       CAPTURE(release);
       FourServers site(release);
@@ -218,18 +219,6 @@ TEST_SUITE("e2e: machines") {
     CHECK(problems_of("COPY") == support::Ids{"source-may-skip"});
   }
 
-  TEST_CASE("a repair on a release that scales unsafely is a risk") {
-    FourServers site("2.9");
-    site.testbed.up();
-    e2e::JetStreamClient(site.urls()).make_stream("ORDERS", 4);
-    const auto repair = [&](const std::string& good) {
-      return site.testbed.natsctl({"repair", "--dry-run", "--good", good, site.testbed.before()})
-          .text;
-    };
-    CHECK(support::problem_ids(repair("ORDERS=A")) == support::Ids{"unsafe-scaling"});
-    CHECK(support::finds(repair("ORDERS=A,ORDERS=B"), "cannot-repair", "ORDERS=B"));
-  }
-
   TEST_CASE("status shows a JetStream peer that is down, also with a port for leaf nodes") {
     FourServers site("2.10");
     for (const auto* node : {"A", "B", "D", "E"})
@@ -249,35 +238,5 @@ TEST_SUITE("e2e: machines") {
           return shown.exit_code == run::kRefused && shown.text.find("\nE ") != std::string::npos;
         },
         std::chrono::minutes(1));
-  }
-
-  TEST_CASE("no stream is moved from 2.9 to 2.10") {
-    FourServers site("2.9");
-    site.testbed.up();
-    e2e::kill_server(site.testbed, "E");
-    site.testbed.manual_start("E", support::Release::real("2.10").binary);
-    site.testbed.wait_for_stable_meta_group();
-    const auto mixed = site.testbed.natsctl(site.replace_a());
-    CHECK_MESSAGE((mixed.exit_code == run::kRefused && mixed.has("Moves stall")), mixed.text);
-  }
-
-  TEST_CASE("no stream is moved to 2.15 from an older release, or from a server that is down") {
-    FourServers site("2.10");
-    site.testbed.up();
-    e2e::kill_server(site.testbed, "E");
-    site.testbed.manual_start("E", support::Release::real("newest").binary);
-    site.testbed.wait_for_stable_meta_group();
-    e2e::JetStreamClient(site.urls()).make_stream("ORDERS", 4);
-    const auto mixed = site.testbed.natsctl(site.replace_a());
-    CHECK_MESSAGE((mixed.exit_code == run::kRefused && mixed.has("Moves stall")), mixed.text);
-
-    e2e::kill_server(site.testbed, "A");
-    support::eventually(
-        "A is named as down",
-        [&] {
-          return site.testbed.natsctl(site.replace_a()).has("It is down, and may hold streams");
-        },
-        std::chrono::minutes(1));
-    CHECK(site.meta_size() == 4);
   }
 }

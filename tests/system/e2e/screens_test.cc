@@ -71,7 +71,7 @@ int execute_printed(const e2e::CommandOutput& printed, const std::string& part) 
 }  // namespace
 
 TEST_SUITE("e2e: screens") {
-  TEST_CASE("an upgrade with JetStream shows one screen before and five lines after") {
+  TEST_CASE("smoke: an upgrade with JetStream shows one screen before and five lines after") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     options.from = support::Release::real("2.9");
@@ -133,26 +133,6 @@ TEST_SUITE("e2e: screens") {
     REQUIRE(refused.exit_code == run::kRefused);
     CHECK(execute_printed(refused, "--accept single-server") == 0);
     CHECK(testbed.version("A") == options.to.version);
-  }
-
-  TEST_CASE("after drift the printed abort works, and restarts no server") {
-    const auto options = e2e::quick();
-    Testbed testbed(options);
-    testbed.up();
-    testbed.kill_at("before step_started B/wait");
-    REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 128 + SIGKILL);
-    testbed.kill_at("");
-    ::kill(testbed.pid_of("A"), SIGKILL);
-    support::eventually("A is gone", [&] { return !testbed.answers("A"); });
-    testbed.manual_start("A", options.from.binary);
-    support::eventually("A is back", [&] { return testbed.answers("A"); });
-    const auto ids = testbed.server_ids();
-    const auto stopped = testbed.natsctl({"resume"});
-    REQUIRE_MESSAGE(support::ended_with(stopped, run::Reason::drift), stopped.text);
-    CHECK_FALSE(stopped.has("natsctl rollback"));
-    CHECK(execute_printed(stopped, "natsctl abort") == 0);
-    CHECK(testbed.server_ids() == ids);
-    CHECK_FALSE(testbed.answers("C"));
   }
 
   TEST_CASE("the demo ends with balanced clients, and its last lines show them") {

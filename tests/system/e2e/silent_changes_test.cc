@@ -107,15 +107,6 @@ void check_rotation_passes(const e2e::Testbed& testbed) {
 
 TEST_SUITE_BEGIN("e2e: silent changes");
 
-TEST_CASE("a lowered limit is refused, also by a playbook that keeps the release") {
-  const RunningPair pair("max_payload: 4096\n");
-  pair.testbed.up();
-  pair.edit("max_payload: 4096", "max_payload: 1024");
-  pair.refuses("config-change", {"max_payload"});
-  pair.edit("max_payload: 1024", "max_payload: 4096\nwrite_deadline: '1ms'\nmax_pending: 4096");
-  pair.refuses("config-change", {"max_pending", "write_deadline"});
-}
-
 TEST_CASE("a changed route password is named before the temporary node needs it") {
   for (const auto* release : {"2.9", "2.10"}) {
     CAPTURE(release);
@@ -259,53 +250,6 @@ TEST_CASE("a changed password is refused if a login of the plan shows the presen
   for (const auto* file : {"A.conf", "B.conf"})
     pair.edit("sesame", "typo", file);
   CHECK(mentions(pair.refuses("config-change", {"authorization"}), "password of user sys"));
-}
-
-TEST_CASE("a restart does not change the login of an absent client unless the edit is accepted") {
-  const RunningPair pair(
-      "no_auth_user: app\naccounts { APP { users: [ { user: app }, { user: job, password: old } ] "
-      "} }",
-      "newest");
-  const auto& testbed = pair.testbed;
-  testbed.up();
-  const auto apply = [&](const std::string& accepted) {
-    return testbed.natsctl({"restart", "--yes", "--accept", accepted, testbed.before()});
-  };
-  for (const auto* file : {"A.conf", "B.conf"})
-    pair.edit("password: old", "password: new", file);
-  const auto refused = apply("config-edited:A");
-  CAPTURE(refused.text);
-  CHECK(refused.exit_code == 3);
-  CHECK(support::problem_ids(refused.text) == support::Ids{"config-edited"});
-  CHECK(support::finds(refused.text, "config-edited", "B"));
-  const auto applied = apply("config-edited");
-  CHECK_MESSAGE(applied.exit_code == 0, applied.text);
-  pair.passes();  // the servers have loaded the edit
-}
-
-TEST_CASE("an emptied include is an edit") {
-  const RunningPair pair("accounts { APP { users: [ { user: app } ] }, include tenants.conf }");
-  pair.testbed.file("tenants.conf", "JOBS { users: [ { user: job } ] }");
-  pair.testbed.up();
-  pair.testbed.file("tenants.conf", "");
-  CHECK(pair.notes_edit().has("tenants.conf"));
-}
-
-TEST_CASE("accepting an edit does not accept a harmful change that monitoring shows") {
-  const RunningPair pair("max_sub_tokens: 20\n", "newest");
-  const auto& testbed = pair.testbed;
-  testbed.up();
-  const auto check = [&] {
-    return testbed.natsctl(
-        {"check", "--playbook", "restart", "--accept", "config-edited", testbed.before()});
-  };
-  pair.edit("max_sub_tokens: 20", "max_sub_tokens: 10");
-  pair.refuses("config-edited");
-  auto result = check();
-  CHECK_MESSAGE(result.exit_code == 0, result.text);
-  pair.edit("max_sub_tokens", "max_payload: 64\nmax_sub_tokens");
-  result = check();
-  CHECK_MESSAGE(support::problem_ids(result.text) == support::Ids{"config-change"}, result.text);
 }
 
 TEST_CASE("a config that is written again with the same content is no edit for 2.11 and later") {

@@ -106,42 +106,6 @@ TEST_CASE("killed in each phase without its journal, the same command reaches th
   check_same_end(site.testbed, site.options);
 }
 
-TEST_CASE("a restart that is taken over restarts no server twice") {
-  TwoOperators site;
-  const TwoOperators::Words restart = {"restart", "--yes", site.testbed.before()};
-  run_until(site.testbed, restart, "before step_finished A/restart-node");
-  site.colleague(Reason::succeeded, restart);
-  for (const auto* node : {"A", "B"})
-    CHECK(site.testbed.starts(node, site.options.from.version) == 2);
-  site.first(Reason::superseded, {"resume"});
-}
-
-TEST_CASE("slow: a colleague's command starts the server that a power failure has left down") {
-  TwoOperators site;
-  run_until(site.testbed, site.upgrade(), "after step_started A/restart-node");
-  kill_server(site.testbed, "A");
-  CHECK(site.colleague(Reason::succeeded, site.upgrade()).has("A is down"));
-  check_each_upgraded(site.testbed, site.options);
-}
-
-TEST_CASE("slow: a repeated command does not turn a failed check into a success") {
-  auto options = e2e::quick();
-  options.plan = "hooks: { after_node: ['test -e $SMOKE_TEST'] }\n";
-  TwoOperators site(options);
-  site.testbed.change_plan("$SMOKE_TEST", site.testbed.path("passed"));
-  site.first(Reason::step_failed, site.upgrade());
-  const auto run = site.testbed.newest_run().filename().string();
-  CHECK(support::finds(
-      site.colleague(Reason::findings, site.upgrade({"--take-over"})).text, "unfinished-run", run));
-  const TwoOperators::Words replace = {"replace", "B", "--yes", "--take-over", site.testbed.plan()};
-  CHECK(support::finds(site.colleague(Reason::findings, replace).text, "other-run-first", run));
-  site.testbed.file("passed", "");
-  CHECK(
-      site.first(Reason::succeeded, site.upgrade({"--accept", "unfinished-run"})).has("A/after-1"));
-  CHECK(site.first(Reason::usage_error, {"abort", run}).has("taken over by"));
-  check_same_end(site.testbed, options);
-}
-
 TEST_CASE("slow: the temporary node ends when natsctl is silent, and the run starts it again") {
   TwoOperators site;
   auto& testbed = site.testbed;

@@ -129,17 +129,6 @@ TEST_CASE("slow: the tutorial's second form: A is the seed, the mesh comes from 
   check_upgraded(testbed, options);
 }
 
-TEST_CASE("slow: a completed upgrade is not repeated") {
-  Testbed testbed;
-  testbed.up();
-  REQUIRE(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 0);
-  const auto ids = testbed.server_ids();
-  const auto again = testbed.natsctl({"upgrade", testbed.plan()});
-  CHECK(again.exit_code == 0);
-  CHECK(again.has("already runs"));
-  CHECK(testbed.server_ids() == ids);
-}
-
 TEST_CASE(
     "three real servers, 2.9 to 2.10, while C and JavaScript clients stay and exchange messages") {
   if (!e2e::has_node_js()) return support::skip("Node.js is not installed");

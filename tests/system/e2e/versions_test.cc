@@ -205,15 +205,4 @@ TEST_CASE("a check without a target says whether to upgrade, and with which comm
   CHECK_FALSE(testbed.natsctl({"check", testbed.plan()}).has("CVE-"));
 }
 
-TEST_CASE("a cluster without JetStream can skip releases if the old release accepts its config") {
-  Testbed testbed(options("2.10", "newest"));
-  testbed.up();
-  check(testbed, {});
-
-  add_to_config(testbed, "B", "feature_flags { js_ack_fc_v2: false }\n");
-  CHECK(check(testbed, {"config-blocks-rollback"}).has("feature_flags"));
-  testbed.accept({"config-blocks-rollback"});
-  check(testbed, {});
-}
-
 TEST_SUITE_END();

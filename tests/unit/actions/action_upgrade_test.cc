@@ -189,11 +189,11 @@ void check_upgrade(const support::Release& from, const support::Release& to) {
 }  // namespace
 
 TEST_SUITE("actions: an upgrade of servers") {
-  TEST_CASE("the actions upgrade a real cluster under traffic") {
+  TEST_CASE("system: the actions upgrade a real cluster under traffic") {
     check_upgrade(support::Release::real("2.9"), support::Release::real("2.10"));
   }
 
-  TEST_CASE("the actions upgrade a cluster of bundled brokers under traffic") {
+  TEST_CASE("system: the actions upgrade a cluster of bundled brokers under traffic") {
     check_upgrade(support::Release::broker(), support::Release::broker_next());
   }
 

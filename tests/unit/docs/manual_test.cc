@@ -220,9 +220,11 @@ TEST_SUITE("manual") {
   TEST_CASE("a test names every error and every risk, other than to say that it is absent") {
     std::string tests;
     for (const auto& file : fs::recursive_directory_iterator(support::in_project("tests"))) {
-      if (file.path().extension() != ".cc") continue;
+      const bool is_scenario = file.path().parent_path().filename() == "cases";
+      if (file.path().extension() != ".cc" && !is_scenario) continue;
       for (const auto& line : base::split(base::read_or_empty(file.path()), '\n')) {
-        if (line.find("CHECK_FALSE") == std::string::npos)
+        if (is_scenario ? line.starts_with("expect output")
+                        : line.find("CHECK_FALSE") == std::string::npos)
           tests += line.substr(0, line.find("// "));
       }
     }

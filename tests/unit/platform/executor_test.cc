@@ -61,7 +61,7 @@ struct LocalCommandHost : LocalHost {
 }  // namespace
 
 TEST_SUITE("platform: process executor") {
-  TEST_CASE("a local process meets the executor contract") {
+  TEST_CASE("system: a local process meets the executor contract") {
     for (const auto& test : support::executor_contract()) {
       SUBCASE(test.sentence) {
         LocalHost host;
@@ -70,7 +70,7 @@ TEST_SUITE("platform: process executor") {
     }
   }
 
-  TEST_CASE("a local start command meets the executor contract") {
+  TEST_CASE("system: a local start command meets the executor contract") {
     for (const auto& test : support::executor_contract()) {
       SUBCASE(test.sentence) {
         LocalCommandHost host;

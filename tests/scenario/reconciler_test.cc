@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/reconciler.h"
+
+#include "base/contains.h"
+#include "tests/scenario/simulation/simulation.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+using base::Json;
+
+// A run whose progress the test sets.
+struct ScriptedRun {
+  std::vector<std::string> arguments;
+  controller::RunOutput output = {};
+  bool has_ended = false;
+  bool is_reaped = false;
+
+  bool has(const std::string& argument) const { return base::contains(arguments, argument); }
+};
+
+class ScriptedChild final : public controller::ChildRun {
+ public:
+  explicit ScriptedChild(ScriptedRun& run) : run_(run) {}
+
+  ~ScriptedChild() override { run_.is_reaped = true; }
+
+  bool read(const std::function<void(const std::string&)>&) override { return run_.has_ended; }
+
+  const controller::RunOutput& output() const override { return run_.output; }
+
+ private:
+  ScriptedRun& run_;
+};
+
+// The Reconciler in a namespace with one StatefulSet of three ready Pods.
+struct ManagedSet {
+  ManagedSet() {
+    simulation.kubernetes = [this](const net::HttpRequest& request) {
+      if (is_api_down) return net::HttpResponse{.status = 403, .body = "{}"};
+      return net::HttpResponse{.status = 200, .body = respond(request).dump()};
+    };
+    step();
+  }
+
+  Json stateful_set() const {
+    return *Json::parse(fmt::format(
+        R"({{"metadata":{{"name":"nats","namespace":"default","annotations":{}}},"status":{{"updateRevision":"{}"}},
+             "spec":{{"replicas":3,"updateStrategy":{{"type":"OnDelete"}},"selector":{{"matchLabels":{{"app":"nats"}}}},
+                      "template":{{"spec":{{"containers":[{{"name":"nats","image":"nats:{}"}}]}}}}}}}})",
+        annotations.dump(),
+        revision,
+        revision));
+  }
+
+  Json pod(int ordinal) const {
+    return *Json::parse(fmt::format(
+        R"({{"metadata":{{"name":"nats-{0}","uid":"uid-{0}","labels":{{"controller-revision-hash":"{1}"}}}},
+             "status":{{"conditions":[{{"type":"Ready","status":"True"}}],
+                        "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
+        ordinal,
+        revision_of_pods));
+  }
+
+  Json respond(const net::HttpRequest& request) {
+    const auto path = request.path.substr(0, request.path.find('?'));
+    const auto body = request.body.empty() ? Json() : *Json::parse(request.body);
+    if (path.ends_with("/pods"))
+      return Json::object({{"items", Json::Array{pod(0), pod(1), pod(2)}}});
+    if (path.ends_with("/statefulsets"))
+      return Json::object({{"items", Json::Array(has_label ? 1 : 0, stateful_set())}});
+    if (path.ends_with("/events")) events.push_back(body["reason"].text());
+    for (const auto& [key, value] : body["metadata"]["annotations"].fields())
+      annotations.set(key, value);
+    return stateful_set();
+  }
+
+  void step(base::nanoseconds after = 1s) {
+    simulation.world.clock.wait(after, {});
+    REQUIRE(reconciler.step());
+  }
+
+  void change_template(const std::string& version = "2.14.5") {
+    revision = version;
+    step();
+    REQUIRE_FALSE(runs.empty());
+  }
+
+  void end_run(run::Reason reason, const std::vector<std::string>& risks = {}) {
+    runs.back().output = {
+        .run = reason == run::Reason::findings ? "" : "run-1", .reason = reason, .risks = risks};
+    runs.back().has_ended = true;
+    step();
+  }
+
+  bool evict(const std::string& uid) {
+    return evictions.request(uid, simulation.world.clock.now());
+  }
+
+  std::string state() const { return annotations["natsctl/state"].text(); }
+
+  std::string revision = "2.14.4";
+  std::string revision_of_pods = revision;
+  bool has_label = true;
+  bool is_api_down = false;
+  Json annotations = Json::object();
+  std::vector<std::string> events;
+  std::deque<ScriptedRun> runs;
+  simulation::Simulation simulation;
+  platform::Kubectl kubectl{plan::ExecutorSpec()};
+  controller::Evictions evictions{10min};
+  controller::Reconciler reconciler{
+      kubectl, evictions, {{}, "/nonexistent", {}, [this](std::vector<std::string> arguments) {
+                             runs.push_back({std::move(arguments)});
+                             return std::unique_ptr<controller::ChildRun>(
+                                 std::make_unique<ScriptedChild>(runs.back()));
+                           }}};
+};
+
+}  // namespace
+
+TEST_SUITE("reconciler") {
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: one run rolls out a new template") {
+    CHECK(runs.empty());
+    change_template();
+    CHECK(runs.back().has("--outdated"));
+    step(5min);
+    revision_of_pods = revision;
+    end_run(run::Reason::succeeded);
+    step(30min);
+    CHECK(runs.size() == 1);
+    CHECK(events == std::vector<std::string>{"Current", "RollingOut", "Current"});
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: a refusal is retried with backoff, and at once when its risk is accepted") {
+    change_template();
+    end_run(run::Reason::findings, {"no-rollback"});
+    CHECK(state() == "Waiting");
+    step(10s);
+    REQUIRE(runs.size() == 2);
+    CHECK_FALSE(runs.back().has("--accept=no-rollback"));
+    end_run(run::Reason::findings, {"no-rollback"});
+    CHECK(state() == "Refused");
+    step(10s);
+    CHECK(runs.size() == 2);
+    annotations.set("natsctl/accept", "no-rollback");
+    step();
+    CHECK(runs.back().has("--accept=no-rollback"));
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a failed rollout waits for another template") {
+    change_template();
+    end_run(run::Reason::step_failed);
+    step(1h);
+    CHECK(state() == "Failed");
+    CHECK(runs.size() == 1);
+    change_template("2.14.6");
+    CHECK(runs.size() == 2);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a run that has died is repeated") {
+    change_template();
+    end_run(run::Reason::internal_error);
+    step(10s);
+    CHECK(runs.size() == 2);
+    CHECK_FALSE(base::contains(events, "Failed"));
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: a newer template or a removed label ends the run, and an API outage does not") {
+    change_template();
+    is_api_down = true;
+    CHECK_FALSE(reconciler.step());
+    CHECK_FALSE(runs.at(0).is_reaped);
+    is_api_down = false;
+    change_template("2.14.6");
+    CHECK(runs.at(0).is_reaped);
+    has_label = false;
+    step();
+    CHECK(runs.at(1).is_reaped);
+    CHECK(events.back() == "LabelRemoved");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: an eviction is admitted only when its Pod is prepared") {
+    CHECK_FALSE(evict("uid-1"));
+    step();
+    CHECK(runs.at(0).has("nats-1"));
+    step();
+    CHECK_FALSE(evict("uid-1"));
+    runs.back().output.is_ready_for_eviction = true;
+    step();
+    CHECK_FALSE(evict("uid-2"));
+    CHECK(evict("uid-1"));
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: an eviction that is given up ends its run") {
+    evict("uid-1");
+    step();
+    step(1min);
+    CHECK(runs.at(0).is_reaped);
+    CHECK(state() == "Current");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a risk holds an eviction up for half of its time limit") {
+    const auto start = simulation.world.clock.now();
+    while (!base::contains(events, "RisksTaken")) {
+      REQUIRE_FALSE(evict("uid-1"));
+      reconciler.has_run() ? end_run(run::Reason::findings, {"stream-offline"}) : step(5s);
+    }
+    CHECK(simulation.world.clock.now() - start >= 5min);
+    CHECK(simulation.world.clock.now() - start < 6min);
+  }
+}

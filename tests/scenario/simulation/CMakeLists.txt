@@ -1,0 +1,1 @@
+module(simulation DEPENDS cli test_support)

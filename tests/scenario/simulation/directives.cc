@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "tests/scenario/simulation/scenario.h"
+
+#include <doctest/doctest.h>
+
+namespace simulation {
+
+namespace {
+
+using Words = std::vector<std::string>;
+
+Words tail(const Words& words, std::ptrdiff_t from) {
+  return {words.begin() + from, words.end()};
+}
+
+// Returns the value of the word KEY=VALUE.
+std::string option(const Words& words, const std::string& key, const std::string& otherwise = {}) {
+  for (const auto& word : words) {
+    if (word.starts_with(key + "=")) return word.substr(key.size() + 1);
+  }
+  return otherwise;
+}
+
+fs::path binary_of(const std::string& version) {
+  return fs::absolute("bin") / version / "nats-server";
+}
+
+std::string config_of(const Words& names, std::size_t index, bool has_jetstream) {
+  Words routes;
+  for (std::size_t i = 0; i < names.size(); ++i)
+    routes.push_back(fmt::format("\"nats://127.0.0.1:{}\"", 6222 + i));
+  return fmt::format(
+      "server_name: {}\nlisten: 127.0.0.1:{}\nhttp: 127.0.0.1:{}\n"
+      "cluster {{ name: demo, listen: 127.0.0.1:{}, routes: [{}] }}\n{}include common.conf\n",
+      names[index],
+      4222 + index,
+      8222 + index,
+      6222 + index,
+      base::join(routes, ", "),
+      has_jetstream ? "jetstream { store_dir: /var/lib/nats/" + names[index] + " }\n" : "");
+}
+
+}  // namespace
+
+void Scenario::create_cluster(const Words& words) {
+  const auto names = base::split(words.at(1), ',');
+  const bool has_jetstream = base::contains(words, "jetstream");
+  const Binary from{option(words, "from", "2.14.4")};
+  const Binary to{option(words, "to", "2.14.5"), option(words, "defect")};
+  from.write(binary_of(from.version));
+  to.write(binary_of(to.version));
+  auto plan = fmt::format(
+      "apiVersion: natsctl/v1\nkind: ClusterPlan\ncluster: demo\n"
+      "release: {{ version: {0}, binary: bin/{0}/nats-server }}\n"
+      "temp_node: {{ use: {1}, name: T, client: 127.0.0.1:4444, route: 127.0.0.1:6444, executor: "
+      "{{ dir: hosts/T }} }}\n"
+      "policy: {{ gates: {{ stable_for: {2}, timeout: {3} }} }}\nnodes:\n",
+      to.version,
+      option(words, "temp", "auto"),
+      option(words, "stable", "500ms"),
+      option(words, "timeout", "10s"));
+
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    world().write_file(names[i] + "/common.conf", base::read_or_empty("common.conf"));
+    world().write_file(names[i] + "/nats.conf", config_of(names, i, has_jetstream));
+    plan += fmt::format(
+        "  - {{ name: {0}, config: {0}/nats.conf, client: 127.0.0.1:{1}, route: 127.0.0.1:{2}, "
+        "monitor: "
+        "127.0.0.1:{3}, executor: {{ dir: hosts/{0} }} }}\n",
+        names[i],
+        4222 + i,
+        6222 + i,
+        8222 + i);
+  }
+  world().write_file("plan.yaml", plan);
+  world().clock.wait(1min, {});
+  if (has_jetstream) world().jetstream.peers = names;
+  for (const auto& name : names) {
+    auto& host = world().hosts[name] = {.name = name,
+                                        .config = fs::absolute(name + "/nats.conf"),
+                                        .next_binary = binary_of(from.version)};
+    REQUIRE(world().start(host));
+    host.starts.clear();
+  }
+  world().clock.wait(9min, {});
+}
+
+bool Scenario::add_workload(const Words& words) {
+  if (words[0] == "client") {
+    auto& client = world().clients.emplace_back();
+    client.connection = {.kind = "Client",
+                         .type = "nats",
+                         .ip = "127.0.0.1",
+                         .name = words.at(1),
+                         .lang = "go",
+                         .version = "1.47.0",
+                         .authorized_user = option(words, "user")};
+    client.reconnects = !base::contains(words, "never-reconnects");
+    world().connect(client, world().hosts.at(option(words, "on")));
+    client.connection.start -= 5min;
+  } else if (words[0] == "stream") {
+    support::FakeStream stream{.name = words.at(1),
+                               .copies = base::split(option(words, "on"), ','),
+                               .storage = option(words, "storage", "file"),
+                               .created = "2026-12-01T00:00:00Z"};
+    stream.leader = stream.copies.front();
+    replicas_[stream.name] = stream.replicas = static_cast<int>(stream.copies.size());
+    if (const auto server = option(words, "truncated"); !server.empty())
+      stream.ends_at[server] = stream.last / 2;
+    world().jetstream.streams.push_back(stream);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+bool Scenario::change_file(const Words& words) {
+  if (words[0] == "write") {
+    world().write_file(words.at(1), words.at(2) + "\n");
+  } else if (words[0] == "append") {
+    world().write_file(words.at(1), base::read_or_empty(words[1]) + words.at(2) + "\n");
+  } else if (words[0] == "edit") {
+    const auto text = base::read_or_empty(words.at(1));
+    CHECK(text.find(words.at(2)) != std::string::npos);
+    world().write_file(words[1], base::replace_all(text, words[2], words.at(3)));
+  } else if (words[0] == "policy") {
+    change_file({"edit", "plan.yaml", "policy: {", "policy: { " + words.at(1) + ","});
+  } else if (words[0] == "remove") {
+    CHECK(fs::remove_all(words.at(1)) > 0);
+  } else if (words[0] == "binary") {
+    Binary{words.at(2), option(words, "defect")}.write(words[1]);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void Scenario::affect_server(Host& host, const Words& words) {
+  const auto& event = words.at(1);
+  if (event == "crashes") {
+    world().end_process(host);
+  } else if (event == "crashes-on-reload") {
+    host.crashes_on_reload = true;
+  } else if (event == "enters-lame-duck-mode") {
+    world().signal(host, platform::Signal::lame_duck);
+  } else if (event == "stalls") {
+    host.stalled_until = world().clock.now() + *base::parse_duration(words.at(2));
+  } else if (event == "is-slow") {
+    host.delay = *base::parse_duration(words.at(2));
+  } else if (event == "rejects") {
+    host.rejects_requests = true;
+  } else if (event == "is-unreachable") {
+    host.is_unreachable = true;
+  } else if (event == "recovers") {
+    host.rejects_requests = host.is_unreachable = false;
+    host.stalled_until = {};
+    if (!host.server && !host.is_temporary) CHECK(world().start(host));
+  } else if (event == "restarts-with") {  // by hand, so the selected release stays
+    world().end_process(host);
+    const auto selected = std::exchange(host.next_binary, binary_of(words.at(2)));
+    Binary{words[2]}.write(host.next_binary);
+    CHECK(world().start(host));
+    host.server->process.release.clear();
+    host.next_binary = selected;
+  } else {
+    FAIL_CHECK("unknown event " << event);
+  }
+}
+
+bool Scenario::holds(const Words& words) {
+  const auto& hosts = world().hosts;
+  if (words.at(0) == "not") return !holds(tail(words, 1));
+  if (words[0] == "exit") return last_.exit_code == std::stoi(words.at(1));
+  if (words[0] == "output")
+    return base::replace_all(last_.output, "'", "`").find(words.at(1)) != std::string::npos;
+  if (words[0] == "file")
+    return fs::exists(words.at(1)) &&
+           (words.size() == 2 || base::read_or_empty(words[1]).find(words[2]) != std::string::npos);
+  if (words[0] == "journal")
+    return std::ranges::any_of(journals_, [&](const auto& one) {
+      return holds({"file", one.first, words.at(1)});
+    });
+  if (words[0] == "untouched") {
+    return std::ranges::all_of(hosts, [](const auto& one) {
+      const Host& host = one.second;
+      return host.is_temporary ? !host.server : host.starts.empty() && host.reloads == 0;
+    });
+  }
+  if (words[0] == "peers") return base::join(world().jetstream.peers, ",") == words.at(1);
+  if (words[0] == "stream") {
+    const auto& stream =
+        *std::ranges::find(world().jetstream.streams, words.at(1), &support::FakeStream::name);
+    return stream.ends_at.empty() &&
+           std::ranges::is_permutation(stream.copies, base::split(option(words, "on"), ','));
+  }
+  return std::ranges::all_of(base::split(words[0], ','), [&](const std::string& name) {
+    const auto& host = hosts.at(name);
+    if (words.at(1) == "down") return !host.server;
+    if (words[1] == "runs") return host.is_in_cluster() && host.server->varz.version == words.at(2);
+    if (words[1] == "started") return host.starts == tail(words, 2);
+    if (words[1] == "unrestarted") return host.is_up() && host.starts.empty();
+    if (words[1] == "unlocked") return host.record.text.empty();
+    if (words[1] == "loaded")
+      return host.is_up() && host.server->config.text().find(words.at(2)) != std::string::npos;
+    throw std::invalid_argument("unknown expectation " + words[1]);
+  });
+}
+
+void Scenario::execute(const Words& words) {
+  const auto& verb = words.at(0);
+  if (verb == "$") {
+    run_command(tail(words, 1));
+  } else if (verb == "expect") {
+    CHECK_MESSAGE(holds(tail(words, 1)), last_.output);
+  } else if (verb == "cluster") {
+    create_cluster(words);
+  } else if (verb == "at") {
+    triggers_.emplace(words.at(1).substr(0, words[1].size() - 1), tail(words, 2));
+  } else if (verb == "after") {
+    world().clock.after(*base::parse_duration(words.at(1).substr(0, words[1].size() - 1)),
+                        [this, words] { execute(tail(words, 2)); });
+  } else if (verb == "wait") {
+    world().clock.wait(*base::parse_duration(words.at(1)), {});
+  } else if (verb == "answer") {
+    simulation_.replies.push_back(words.at(1));
+  } else if (verb == "export") {
+    variables_.emplace_back(words.at(1).c_str(), words.at(2));
+  } else if (verb == "ctrl-c") {
+    interrupt_->request_stop();
+  } else if (verb == "kill") {
+    kill_natsctl();
+  } else if (!add_workload(words) && !change_file(words)) {
+    REQUIRE_MESSAGE(world().hosts.contains(verb), "this is neither a directive nor a server");
+    affect_server(world().hosts.at(verb), words);
+  }
+}
+
+}  // namespace simulation

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
+#include "cluster/temp_node_access.h"
+#include "tests/scenario/simulation/responses.h"
+
+namespace simulation {
+
+namespace {
+
+using base::Json;
+
+std::vector<const Server*> peers_of(const World& world, const Host& host) {
+  std::vector<const Server*> peers;
+  for (const auto& [name, other] : world.hosts) {
+    if (name != host.name && host.is_in_cluster() && other.is_in_cluster())
+      peers.push_back(&*other.server);
+  }
+  return peers;
+}
+
+// Since 2.10, two servers have a pool of three routes, and one for the system account.
+int routes_between(const Server& one, const Server& other) {
+  return one.varz.cluster.pool_size && other.varz.cluster.pool_size ? 4 : 1;
+}
+
+Json varz_of(const World& world, const Host& host) {
+  auto varz = host.server->varz;
+  varz.now = world.clock.wall();
+  varz.connections = std::ranges::count(world.clients, host.name, &Client::host);
+  varz.total_connections = *varz.connections + std::ssize(host.server->closed);
+  varz.routes = varz.leafnodes = varz.in_msgs = varz.out_msgs = varz.slow_consumers =
+      varz.subscriptions = 0;
+  auto servers = peers_of(world, host);
+  varz.remotes = std::ssize(servers);
+  for (const auto* peer : servers)
+    *varz.routes += routes_between(*host.server, *peer);
+  servers.push_back(&*host.server);
+  for (const auto* server : servers) {
+    if (!server->is_in_lame_duck_mode &&
+        !base::contains(server->varz.tags, cluster::kAccessOnlyTag))
+      varz.connect_urls.push_back(server->varz.host + ":" + std::to_string(server->varz.port));
+  }
+  if (world.has_jetstream(host.name)) {
+    auto jsz = jsz_of(world, host);
+    jsz.account_details.clear();
+    const auto json = jsz.to_json();
+    varz.jetstream = Json::object(
+        {{"config", json["config"]}, {"stats", Json::object()}, {"meta", json["meta_cluster"]}});
+  }
+  return varz.to_json();
+}
+
+Json routez_of(const World& world, const Host& host) {
+  auto routes = Json::array();
+  for (const auto* peer : peers_of(world, host)) {
+    const auto start = base::format_time(std::max(peer->varz.start, host.server->varz.start));
+    for (int i = 0; i < routes_between(*host.server, *peer); ++i) {
+      auto route = Json::object({{"rid", 4 * peer->process.id.pid + i},
+                                 {"remote_id", peer->id},
+                                 {"start", start},
+                                 {"ip", "127.0.0.1"}});
+      if (host.server->varz.cluster.pool_size) route.set("remote_name", peer->varz.server_name);
+      if (i == 3) route.set("account", peer->varz.system_account);
+      routes.push(std::move(route));
+    }
+  }
+  auto routez = Json::object({{"server_id", host.server->id},
+                              {"now", base::format_time(world.clock.wall())},
+                              {"num_routes", std::ssize(routes.items())}});
+  routez.set("routes", std::move(routes));
+  return routez;
+}
+
+Json connz_of(const World& world, const Host& host, const Json& options) {
+  nats::Connz connz{.server_id = host.server->id, .now = world.clock.wall()};
+  for (const auto& client : world.clients) {
+    if (client.host == host.name) connz.connections.push_back(client.connection);
+  }
+  if (options.find("state") != nullptr) connz.connections = host.server->closed;
+  connz.total = connz.num_connections = std::ssize(connz.connections);
+  return connz.to_json();
+}
+
+Json healthz_of(const World& world, const Host& host) {
+  nats::Healthz health{.status = "ok"};
+  if (host.server->is_in_lame_duck_mode) {
+    health = {.status = "error", .error = "failed to be ready for connections after 1ms: server"};
+  } else if (world.has_jetstream(host.name) && world.jetstream.meta_leader.empty()) {
+    health = {.status = "unavailable",
+              .error = "JetStream has not established contact with a meta leader"};
+  }
+  return health.to_json();
+}
+
+void describe_peers(const World& world, std::vector<nats::RaftPeer>& peers) {
+  for (auto& peer : peers) {
+    peer.peer = "id" + peer.name;
+    if (world.has_jetstream(peer.name)) continue;
+    peer.current = false;
+    peer.offline = true;
+    peer.active = world.clock.now() - world.hosts.at(peer.name).down_since;
+  }
+}
+
+}  // namespace
+
+nats::Jsz jsz_of(const World& world, const Host& host) {
+  if (!world.has_jetstream(host.name))
+    return {.server_id = host.server->id, .now = world.clock.wall(), .disabled = true};
+  auto jsz = world.jetstream.reported_by(host.name);
+  jsz.server_id = host.server->id;
+  jsz.now = world.clock.wall();
+  jsz.config = {.max_memory = 1U << 30U,
+                .max_storage = 1U << 30U,
+                .store_dir = host.server->config.jetstream().store_dir + "/jetstream"};
+  jsz.meta_cluster->peer = "id" + jsz.meta_cluster->leader;
+  describe_peers(world, jsz.meta_cluster->replicas);
+  auto& account = jsz.account_details.front();
+  account.name = account.id = "$G";
+  account.reserved_memory = account.reserved_storage = UINT64_MAX;
+  jsz.streams = account.stream_detail.size();
+  for (auto& stream : account.stream_detail) {
+    stream.cluster->name = jsz.meta_cluster->name;
+    stream.config.subjects = {stream.name};
+    stream.state.bytes = 100 * stream.state.messages;
+    stream.state.first_ts = stream.state.last_ts = stream.created;
+    describe_peers(world, stream.cluster->replicas);
+  }
+  return jsz;
+}
+
+Json monitor(const World& world,
+             const Host& host,
+             const std::string& endpoint,
+             const Json& options) {
+  if (endpoint == "varz") return varz_of(world, host);
+  if (endpoint == "routez") return routez_of(world, host);
+  if (endpoint == "connz") return connz_of(world, host, options);
+  if (endpoint == "healthz") return healthz_of(world, host);
+  if (endpoint == "jsz") return jsz_of(world, host).to_json();
+  auto response = Json::object({{"server_id", host.server->id}});
+  if (endpoint == "accountz") {
+    auto accounts = host.server->config.accounts();
+    for (const auto& name : {std::string("$G"), host.server->varz.system_account}) {
+      if (!base::contains(accounts, name)) accounts.push_back(name);
+    }
+    response.set("system_account", host.server->varz.system_account);
+    response.set("accounts", accounts);
+  } else if (endpoint == "subsz") {
+    response.set("num_subscriptions", 0);
+  } else if (endpoint != "leafz" && endpoint != "gatewayz") {
+    return {};
+  }
+  return response;
+}
+
+}  // namespace simulation

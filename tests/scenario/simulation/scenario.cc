@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/scenario/simulation/scenario.h"
+
+#include "base/contains.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "base/user_name.h"
+#include "cli/command_line.h"
+
+#include <doctest/doctest.h>
+#include <unistd.h>
+
+namespace simulation {
+
+namespace {
+
+const fs::path kState = "state";  // has a state directory for each operator
+const fs::path kStateAtKill = "state-at-kill";
+
+// A journal waits for the disk after each event.
+std::list<support::ScopedVariable> prefer_memory() {
+  std::list<support::ScopedVariable> variables;
+  if (::access("/dev/shm", W_OK) == 0) variables.emplace_back("TMPDIR", "/dev/shm");
+  return variables;
+}
+
+int run_natsctl(std::vector<std::string> words, const base::Interrupt& interrupt) {
+  std::vector<char*> argv;
+  for (auto& word : words)
+    argv.push_back(word.data());
+  return cli::run_command_line(static_cast<int>(argv.size()), argv.data(), interrupt);
+}
+
+bool has_any(const std::vector<std::string>& words, const std::string& list) {
+  return std::ranges::find_first_of(words, base::split(list, ' ')) != words.end();
+}
+
+}  // namespace
+
+std::vector<std::string> split_words(const std::string& line) {
+  std::vector<std::string> words;
+  bool is_quoted = false;
+  bool is_new = true;
+  for (const char c : base::replace_all(line, "\\n", "\n")) {
+    const bool separates = c == ' ' && !is_quoted;
+    if (std::exchange(is_new, separates) && !separates) words.emplace_back();
+    if (c == '\'') {
+      is_quoted = !is_quoted;
+    } else if (!separates) {
+      words.back() += c;
+    }
+  }
+  return words;
+}
+
+Scenario::Scenario() : variables_(prefer_memory()) {
+  fs::current_path(directory_.path());
+  fs::create_directory(kState);
+  variables_.emplace_back("XDG_STATE_HOME", directory_ / kState);
+  for (const auto* name : {"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"})
+    variables_.emplace_back(name, directory_ / "home");
+  for (const auto* name : {"NATSCTL_ACCEPT", "NATSCTL_NOTIFY", "NATSCTL_RELEASE_MIRROR", "COLUMNS"})
+    variables_.emplace_back(name, "");
+  variables_.emplace_back("TZ", "UTC");
+  ::tzset();
+  world().before_request = [this] {
+    if (!triggers_.empty()) follow_journals();
+  };
+  world().before_stop = [this](const Host& host) { check_stop(host); };
+  simulation_.shell = [this](const std::string& script) {
+    const auto words = split_words(script);
+    if (words.front() == "test") return fs::exists(words.back()) ? 0 : 1;
+    execute(words);
+    return 0;
+  };
+}
+
+Scenario::~Scenario() {
+  fs::current_path(outer_directory_);
+  while (!variables_.empty())
+    variables_.pop_back();
+}
+
+std::string Scenario::play(const std::string& text) {
+  std::string transcript;
+  for (const auto& line : base::split(base::trim(text), '\n')) {
+    if (line.starts_with('|')) continue;
+    transcript += line + "\n";
+    if (line.empty() || line.starts_with('#')) continue;
+    INFO(line);
+    execute(split_words(line));
+    if (!line.starts_with('$')) continue;
+    for (const auto& printed :
+         base::split(fmt::format("{}exit {}", normalized(last_.output), last_.exit_code), '\n'))
+      transcript += std::string(base::trim("| " + printed)) + "\n";
+  }
+  return transcript;
+}
+
+void Scenario::run_command(const Words& words) {
+  if (interrupt_) {
+    other_commands_.emplace_back([words](const std::stop_token&) {
+      output::print_line(fmt::format(
+          "({}: exit {})", base::join(words, " "), run_natsctl(words, base::Interrupt())));
+    });
+    return;
+  }
+  world().clock.wait(3s, {});  // the operator types
+  last_ = {};
+  open_steps_ = 0;
+  const int changes = world().changes;
+  last_.exit_code = run_natsctl(words, interrupt_.emplace());
+  other_commands_.clear();
+  const auto output = simulation_.take_output();
+  if (std::exchange(world().is_natsctl_dead, false)) {
+    last_.exit_code = kKilled;
+    fs::remove_all(kState);
+    fs::rename(kStateAtKill, kState);
+  } else {
+    last_.output = output;
+  }
+  for (const auto& [step, event] : std::exchange(triggers_, {}))
+    world().violations.push_back("natsctl made no request in or after step " + step);
+  follow_journals();
+  interrupt_.reset();
+  check_end(words, world().changes - changes);
+}
+
+// The command cannot be killed in this process. It is canceled instead, and whatever it does from now on has no effect.
+void Scenario::kill_natsctl() {
+  world().is_natsctl_dead = true;
+  last_.output = simulation_.take_output();
+  fs::copy(kState, kStateAtKill, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
+  for (auto& [name, host] : world().hosts)  // the process in the leases no longer exists
+    host.record.text =
+        base::replace_all(host.record.text, fmt::format("\"{}.", ::getpid()), "\"4999999.");
+  world().clock.after({}, [this] {
+    for (int stage = 0; interrupt_ && stage < 3; ++stage)
+      interrupt_->request_stop();
+  });
+}
+
+void Scenario::follow_journals() {
+  if (world().is_natsctl_dead) return;
+  std::vector<run::Event> events;
+  std::error_code missing;
+  for (const auto& state : fs::directory_iterator(kState)) {
+    for (const auto& run : fs::directory_iterator(state.path() / "runs", missing)) {
+      const auto file = run.path() / "journal.jsonl";
+      auto& reader = journals_.try_emplace(file, file).first->second;
+      if (fs::file_size(file, missing) == reader.position().bytes) continue;
+      if (auto more = reader.read()) std::ranges::move(*more, std::back_inserter(events));
+    }
+  }
+  for (const auto& event : events) {
+    if (event.is<run::StepFinished>() || event.is<run::StepFailed>())
+      open_steps_ = std::max(0, open_steps_ - 1);
+    if (!event.is<run::StepStarted>()) continue;
+    ++open_steps_;
+    last_.steps.push_back(event.step);
+    while (triggers_.contains(event.step))
+      execute(triggers_.extract(triggers_.lower_bound(event.step)).mapped());
+  }
+}
+
+// ---- The invariants of docs/invariants.md that hold in every scenario, whatever it expects.
+
+void Scenario::check_stop(const Host& host) {
+  follow_journals();
+  if (open_steps_ == 0)
+    world().violations.push_back("I13: " + host.name + " is stopped outside of a journaled step");
+  if (host.is_temporary || !host.accepts_clients() || !host.is_in_cluster()) return;
+  const auto& peers = world().jetstream.peers;
+  for (const auto& [name, other] : world().hosts) {
+    const bool is_member = !other.is_temporary && (peers.empty() || base::contains(peers, name));
+    if (is_member && !other.accepts_clients())
+      world().violations.push_back(
+          fmt::format("I1: {} is stopped while {} is down", host.name, name));
+  }
+}
+
+void Scenario::check_end(const Words& command, int changes) {
+  INFO(last_.output);
+  for (const auto& violation : std::exchange(world().violations, {}))
+    FAIL_CHECK(violation);
+  const bool only_reads = has_any(command, "check status runbook report runs explain --dry-run");
+  if (only_reads || last_.exit_code == run::kUsageError) CHECK_MESSAGE(changes == 0, "I19");
+
+  CHECK_MESSAGE(last_.output.find("s3cret") == std::string::npos, "I21");
+  for (const auto& file : fs::recursive_directory_iterator(kState))
+    CHECK_MESSAGE(base::read_or_empty(file).find("s3cret") == std::string::npos,
+                  "I21: ",
+                  file.path().string());
+
+  if (only_reads || last_.exit_code != 0 ||
+      !has_any(command, "upgrade restart reload replace resume"))
+    return;
+  std::set<std::string> versions;
+  for (const auto& [name, host] : world().hosts) {
+    INFO(host.name);
+    CHECK_MESSAGE(host.record.text.empty(), "I16: a lease or a record is left");
+    if (host.is_temporary) {
+      CHECK_MESSAGE((!host.server || last_.output.find("still runs") != std::string::npos), "I16");
+    } else if (has_any(command, "upgrade")) {
+      versions.insert(host.is_in_cluster() ? host.server->varz.version : "down");
+    }
+  }
+  CHECK_MESSAGE((versions.size() <= 1 && !versions.contains("down")), "I14");
+  for (const auto& stream : world().jetstream.streams)
+    CHECK_MESSAGE(stream.replicas == replicas_.at(stream.name), "I16: ", stream.name);
+}
+
+// Replaces what differs between two processes.
+std::string Scenario::normalized(std::string text) const {
+  for (const auto& [file, reader] : journals_) {
+    const auto run = file.parent_path().filename().string();
+    text = base::replace_all(text, run, run.substr(0, run.rfind('-')));
+  }
+  text = base::replace_all(text, directory_.path().string(), "~");
+  text = base::replace_all(text, base::user_at_host(), "user@laptop");
+  return base::replace_all(text, fmt::format("process {}", ::getpid()), "process 100");
+}
+
+}  // namespace simulation

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/interrupt.h"
+#include "run/journal.h"
+#include "tests/scenario/simulation/simulation.h"
+#include "tests/support/environment.h"
+#include "tests/support/temp_dir.h"
+
+#include <list>
+
+namespace simulation {
+
+// Interprets the lines of a scenario (../README.md) in a simulation. Expectations and invariants are doctest
+// assertions. It changes the working directory and variables of the process, so there is only one at a time.
+class Scenario {
+ public:
+  static constexpr int kKilled = 137;
+
+  struct Outcome {
+    int exit_code = 0;
+    std::string output = {};
+    std::vector<std::string> steps = {};  // that it has started
+  };
+
+  Scenario();
+  ~Scenario();
+
+  // Executes lines, and returns them with the output of each command after it.
+  std::string play(const std::string& text);
+
+  const Outcome& last() const { return last_; }  // of the last command
+
+  World& world() { return simulation_.world; }
+
+ private:
+  using Words = std::vector<std::string>;
+
+  // directives.cc
+  void execute(const Words& words);
+  void create_cluster(const Words& words);
+  bool add_workload(const Words& words);
+  bool change_file(const Words& words);
+  void affect_server(Host& host, const Words& words);
+  bool holds(const Words& words);
+
+  // scenario.cc
+  void run_command(const Words& words);
+  void kill_natsctl();
+  void follow_journals();
+  void check_stop(const Host& host);
+  void check_end(const Words& command, int changes);
+  std::string normalized(std::string text) const;
+
+  const fs::path outer_directory_ = fs::current_path();
+  std::list<support::ScopedVariable> variables_;
+  support::TempDir directory_;
+  Simulation simulation_;
+  std::multimap<std::string, Words> triggers_;  // by step
+  std::map<fs::path, run::JournalReader> journals_;
+  std::map<std::string, int> replicas_;  // by stream, as created
+  int open_steps_ = 0;
+  std::optional<base::Interrupt> interrupt_;  // of the command that runs
+  std::list<base::Thread> other_commands_;    // that run at the same time
+  Outcome last_;
+};
+
+// Splits at spaces outside of single quotes. Within those, \n is a line feed.
+std::vector<std::string> split_words(const std::string& line);
+
+}  // namespace simulation

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/scenario/simulation/simulation.h"
+
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/text.h"
+
+namespace simulation {
+
+Simulation::Simulation()
+    : stream_(::open_memstream(&buffer_, &size_)),
+      scope_({world.clock, *this, *this, *this, *this}) {}
+
+Simulation::~Simulation() {
+  std::fclose(stream_);
+  std::free(buffer_);
+}
+
+std::string Simulation::take_output() {
+  std::fflush(stream_);
+  return {buffer_ + std::exchange(taken_, size_), buffer_ + size_};
+}
+
+std::optional<std::string> Simulation::read_reply() {
+  if (replies.empty()) return std::nullopt;
+  auto reply = replies.front();
+  replies.pop_front();
+  std::fprintf(stream_, "%s\n", reply.c_str());
+  return reply;
+}
+
+base::Result<base::CommandResult> Simulation::run(const base::Command& command) {
+  if (!world.reaches(nullptr)) return base::Error(base::ErrorCode::canceled, "killed");
+  if (command.argv.front() == "/bin/sh") return base::CommandResult{shell(command.argv.back()), {}};
+  return run_program(command);
+}
+
+base::CommandResult run_program(const base::Command& command, const platform::Files& overlay) {
+  const auto& argv = command.argv;
+  if (argv[0] == "rm") return {};
+  if (argv[0] == "test") return {argv[1] == argv[3] ? 0 : 1, {}};
+  if (argv[0] == "sh" && argv[2].starts_with("sha256sum"))
+    return {0, base::sha256(base::read_or_empty(argv[3]))};
+  const auto binary = Binary::read(argv[0]);
+  if (binary.version.empty()) return {127, argv[0] + ": not found"};
+  if (argv[1] == "-v") return {0, "nats-server: v" + binary.version + "\n"};
+  const auto config = load_config(binary, argv.back(), overlay);
+  if (!config) return {1, "nats-server: " + config.error().what + "\n"};
+  const auto digest = digest_of(binary, *config);
+  return {0,
+          fmt::format("nats-server: configuration file {} is valid{}\n",
+                      argv.back(),
+                      digest ? " (" + *digest + ")" : "")};
+}
+
+}  // namespace simulation

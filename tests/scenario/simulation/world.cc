@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/scenario/simulation/world.h"
+
+#include "base/contains.h"
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "cluster/temp_node_access.h"
+#include "config/server_settings.h"
+#include "nats/config_parser.h"
+#include "nats/version.h"
+
+#include <fstream>
+
+namespace simulation {
+
+using base::Error;
+using base::ErrorCode;
+using base::Result;
+using platform::Signal;
+
+Binary Binary::read(const fs::path& file) {
+  Binary binary;
+  std::string program;
+  std::ifstream(file) >> program >> binary.version >> binary.defect;
+  binary.version.erase(0, 1);
+  return binary;
+}
+
+void Binary::write(const fs::path& file) const {
+  fs::create_directories(file.parent_path());
+  std::ofstream(file) << "nats-server: v" << version << "\n" << defect;
+  fs::permissions(file, fs::perms::owner_all);
+}
+
+Result<config::ServerConfig> load_config(const Binary& binary,
+                                         const fs::path& file,
+                                         const platform::Files& overlay) {
+  const auto read = [&](const fs::path& path) {
+    return overlay.contains(path) ? Result<std::string>(overlay.at(path)) : base::read_file(path);
+  };
+  const auto text = TRY(read(file));
+  auto tree = TRY(nats::parse_config(text, file, nats::process_environment(), read));
+  if (tree.find("no_such_key") != nullptr || binary.defect == "rejects-config")
+    return Error(ErrorCode::invalid, file.string() + ":1:1: unknown field \"no_such_key\"");
+  return config::ServerConfig(std::move(tree));
+}
+
+std::optional<std::string> digest_of(const Binary& binary, const config::ServerConfig& config) {
+  if (nats::Version::parse(binary.version)->minor < 11) return std::nullopt;
+  return "sha256:" + base::sha256(config.text());
+}
+
+bool World::reaches(const Host* host) {
+  before_request();
+  return !is_natsctl_dead && (host == nullptr || !host->is_unreachable);
+}
+
+void World::load(Server& server, config::ServerConfig config) const {
+  auto settings = config::settings_in(config);
+  auto& varz = server.varz;
+  varz.server_name = config.name();
+  varz.host = config.address(config::Listener::clients).host;
+  varz.port = config.address(config::Listener::clients).port;
+  varz.http_host = config.http_address().host;
+  varz.http_port = config.http_address().port;
+  varz.cluster = {.name = server.binary.defect == "isolated" ? "alone" : config.cluster_name(),
+                  .addr = config.address(config::Listener::cluster).host,
+                  .cluster_port = config.address(config::Listener::cluster).port};
+  for (const auto& route : base::split(settings["cluster.routes"], ','))
+    varz.cluster.urls.emplace_back(base::trim(route));
+  if (!varz.version.starts_with("2.9.")) varz.cluster.pool_size = 3;
+  varz.auth_required = settings["authorization"] == config::kOn;
+  varz.max_connections = std::stoll(settings["max_connections"]);
+  varz.max_subscriptions = std::stoll(settings["max_subscriptions"]);
+  varz.max_payload = std::stoll(settings["max_payload"]);
+  varz.max_pending = std::stoll(settings["max_pending"]);
+  varz.max_control_line = std::stoll(settings["max_control_line"]);
+  varz.ping_max = std::stoi(settings["ping_max"]);
+  varz.ping_interval = *base::parse_duration(settings["ping_interval"]);
+  varz.write_deadline = *base::parse_duration(settings["write_deadline"]);
+  varz.system_account = config.system_account();
+  varz.tags = config.tags();
+  varz.config_load_time = clock.wall();
+  varz.config_digest = digest_of(server.binary, config);
+  server.config = std::move(config);
+}
+
+void World::while_running(Host& host, base::nanoseconds delay, std::function<void()> event) {
+  clock.after(delay, [&host, id = host.server->id, run = std::move(event)] {
+    if (host.server && host.server->id == id) run();
+  });
+}
+
+Result<void> World::start(Host& host) {
+  const auto binary = Binary::read(host.next_binary);
+  host.starts.push_back(binary.version);
+  auto config = load_config(binary, host.config);
+  if (binary.defect == "exits") config = Error(ErrorCode::io, "cannot open the sky");
+  if (!config) {
+    host.log += "nats-server: " + config.error().what + "\n";
+    return Error(ErrorCode::io, "the server exited: " + config.error().what);
+  }
+  auto& server = host.server.emplace();
+  server.process = {{++last_pid_, 1},
+                    host.next_binary,
+                    {"nats-server", "-c", host.config},
+                    {},
+                    host.active_release};
+  server.varz.server_id = server.id = fmt::format("N{}{}", host.name, last_pid_);
+  server.varz.version = binary.defect.starts_with("2.") ? binary.defect : binary.version;
+  server.varz.start = clock.wall();
+  server.binary = binary;
+  load(server, *std::move(config));
+  host.log += "[1] [INF] Starting nats-server\n";
+  if (binary.defect == "hangs") return {};
+  while_running(host, 200ms + std::exchange(host.delay, {}), [this, &server] {
+    server.is_listening = true;
+    server.process.listens = {
+        server.varz.port, server.varz.cluster.cluster_port, server.varz.http_port};
+    std::erase(server.process.listens, 0);
+    elect_leaders();
+  });
+  return {};
+}
+
+void World::signal(Host& host, Signal signal) {
+  if (signal == Signal::reload) {
+    while_running(host, 10ms + std::exchange(host.delay, {}), [this, &host] { reload(host); });
+  } else if (signal == Signal::lame_duck) {
+    enter_lame_duck_mode(host);
+  } else if (stops_server(signal)) {
+    end_process(host);
+  }
+}
+
+void World::reload(Host& host) {
+  if (std::exchange(host.crashes_on_reload, false)) {
+    host.log += "panic: runtime error: invalid memory address\n";
+    return end_process(host);
+  }
+  auto next = load_config(host.server->binary, host.config);
+  auto before = config::settings_in(host.server->config);
+  for (const std::string key : {"server_name", "listen", "max_subscriptions", "max_pending"}) {
+    if (next && config::settings_in(*next)[key] != before[key])
+      next = Error(ErrorCode::refused, "config reload not supported for " + key);
+  }
+  if (host.rejects_requests) next = Error(ErrorCode::refused, "too many open files");
+  if (!next) {
+    host.log += "[1] [ERR] Failed to reload server configuration: " + next.error().what + "\n";
+    return;
+  }
+  ++host.reloads;
+  load(*host.server, *std::move(next));
+}
+
+void World::enter_lame_duck_mode(Host& host) {
+  auto& server = *host.server;
+  server.is_in_lame_duck_mode = true;
+  std::erase(server.process.listens, server.varz.port);
+  elect_leaders();
+  const bool has_clients = std::ranges::count(clients, host.name, &Client::host) > 0;
+  while_running(host, has_clients ? server.config.lame_duck().grace : 100ms, [this, &host] {
+    end_process(host);
+  });
+}
+
+void World::end_process(Host& host) {
+  for (auto& client : clients) {
+    if (client.host == host.name) disconnect(client, "Server Shutdown");
+  }
+  host.server.reset();
+  host.down_since = clock.now();
+  elect_leaders();
+  if (std::exchange(host.is_restarting, false)) static_cast<void>(start(host));
+}
+
+void World::connect(Client& client, const Host& host) {
+  client.host = host.name;
+  client.connection.cid = ++last_cid_;
+  client.connection.port = 40'000 + static_cast<int>(last_cid_);
+  client.connection.start = client.connection.last_activity = clock.wall();
+}
+
+void World::disconnect(Client& client, const std::string& reason) {
+  auto& closed =
+      hosts.at(std::exchange(client.host, {})).server->closed.emplace_back(client.connection);
+  closed.stop = clock.wall();
+  closed.reason = reason;
+  if (client.reconnects) reconnect(client);
+}
+
+// Libraries choose at random. Here the connection ID decides.
+void World::reconnect(Client& client) {
+  clock.after(200ms, [this, &client] {
+    std::vector<const Host*> candidates;
+    for (const auto& [name, host] : hosts) {
+      if (host.accepts_clients() &&
+          !base::contains(host.server->varz.tags, cluster::kAccessOnlyTag))
+        candidates.push_back(&host);
+    }
+    if (candidates.empty()) return reconnect(client);
+    connect(client, *candidates[last_cid_ % candidates.size()]);
+  });
+}
+
+bool World::has_jetstream(const std::string& name) const {
+  const auto& host = hosts.at(name);
+  return host.is_in_cluster() && host.accepts_clients() && base::contains(jetstream.peers, name);
+}
+
+std::string World::successor(const std::vector<std::string>& peers,
+                             const std::string& leader) const {
+  std::set<std::string> voters;
+  for (const auto& peer : peers) {
+    if (has_jetstream(peer)) voters.insert(peer);
+  }
+  if (2 * voters.size() <= peers.size()) return {};
+  const auto next = voters.upper_bound(leader);
+  return next == voters.end() ? *voters.begin() : *next;
+}
+
+void World::elect_leaders() {
+  const auto elect = [&](const std::vector<std::string>& peers, std::string& leader) {
+    const auto next = successor(peers, leader);
+    if (next.empty() || !base::contains(peers, leader) || !has_jetstream(leader)) leader = next;
+  };
+  elect(jetstream.peers, jetstream.meta_leader);
+  for (auto& stream : jetstream.streams)
+    elect(stream.copies, stream.leader);
+}
+
+void World::write_file(const fs::path& file, const std::string& text) {
+  const auto path = fs::absolute(file);
+  fs::create_directories(path.parent_path());
+  std::ofstream(path) << text;
+  change_times_[path] = clock.wall();
+}
+
+base::WallTime World::change_time(const fs::path& file) const {
+  return change_times_.contains(file) ? change_times_.at(file) : base::WallTime();
+}
+
+}  // namespace simulation

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "config/server_config.h"
+#include "nats/monitoring.h"
+#include "platform/executor.h"
+#include "tests/scenario/simulation/virtual_clock.h"
+#include "tests/support/fake_jetstream.h"
+
+namespace simulation {
+
+// Hosts, servers and clients, as far as natsctl can observe them. contract_test.cc compares that with real servers.
+//
+// Configs and binaries are real files. A binary is a text: its version line, and optionally a defect. There is no
+// model of Raft: a group has a leader whenever most of its servers are up, and replicas are never behind.
+
+namespace fs = std::filesystem;
+using namespace std::chrono_literals;
+
+struct Binary {
+  std::string version;
+  std::string defect =
+      {};  // exits, hangs, isolated, rejects-config, or the version that it really runs
+
+  static Binary read(const fs::path& file);
+  void write(const fs::path& file) const;
+};
+
+struct Server {
+  platform::RunningServer process = {};
+  std::string id = {};
+  Binary binary = {};
+  config::ServerConfig config = {};
+  nats::Varz varz = {};  // the fields that change only with the config
+  bool is_listening = false;
+  bool is_in_lame_duck_mode = false;
+  std::vector<nats::ConnInfo> closed = {};
+};
+
+struct Host {
+  std::string name;
+  fs::path config;
+  std::optional<Server> server = {};
+  std::vector<std::string> starts = {};  // versions, since the scenario began
+  int reloads = 0;
+  std::string log = {};
+  fs::path next_binary = {};
+  std::string active_release = {};
+  bool is_restarting = false;
+  bool is_temporary = false;
+  platform::StoredRecord record = {};
+
+  // Faults.
+  base::nanoseconds delay{};      // of its next start, reload or JetStream request
+  base::Time stalled_until{};     // its server accepts connections, and does not respond
+  bool rejects_requests = false;  // that would change something
+  bool is_unreachable = false;    // for natsctl only
+  bool crashes_on_reload = false;
+  base::Time down_since{};
+
+  bool is_up() const { return server && server->is_listening; }
+
+  bool is_in_cluster() const { return is_up() && server->binary.defect != "isolated"; }
+
+  bool accepts_clients() const { return is_up() && !server->is_in_lame_duck_mode; }
+};
+
+struct Client {
+  nats::ConnInfo connection;
+  std::string host;  // empty while it is disconnected
+  bool reconnects = true;
+};
+
+class World {
+ public:
+  VirtualClock clock;
+  std::map<std::string, Host> hosts;
+  std::deque<Client> clients;
+  support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
+
+  bool is_natsctl_dead = false;         // its requests no longer arrive
+  int changes = 0;                      // that natsctl has requested
+  std::vector<std::string> violations;  // of invariants
+  std::function<void()> before_request = [] {};
+  std::function<void(const Host&)> before_stop = [](const Host&) {};  // that natsctl requests
+
+  // Every request of natsctl begins with this. Returns whether it gets to the host.
+  bool reaches(const Host* host);
+
+  // The life of a server. start() runs Host::next_binary, and fails if that exits at once.
+  base::Result<void> start(Host& host);
+  void signal(Host& host, platform::Signal signal);
+  void end_process(Host& host);
+
+  void connect(Client& client, const Host& host);
+  void disconnect(Client& client, const std::string& reason);
+
+  bool has_jetstream(const std::string& name) const;  // and is up
+  // Returns the first of the peers after `leader` that can lead; empty without a quorum.
+  std::string successor(const std::vector<std::string>& peers, const std::string& leader) const;
+  void elect_leaders();
+
+  void write_file(const fs::path& file, const std::string& text);
+  base::WallTime change_time(const fs::path& file) const;
+
+ private:
+  void load(Server& server, config::ServerConfig config) const;
+  void reload(Host& host);
+  void enter_lame_duck_mode(Host& host);
+  void reconnect(Client& client);
+  void while_running(Host& host, base::nanoseconds delay, std::function<void()> event);
+
+  std::map<fs::path, base::WallTime> change_times_;
+  int last_pid_ = 5'000'000;  // above those of Linux
+  std::uint64_t last_cid_ = 0;
+};
+
+// Reads a config as `nats-server -t` does. `overlay` has files that are not on disk.
+base::Result<config::ServerConfig> load_config(const Binary& binary,
+                                               const fs::path& file,
+                                               const platform::Files& overlay = {});
+// Returns "sha256:…", or nothing before 2.11.
+std::optional<std::string> digest_of(const Binary& binary, const config::ServerConfig& config);
+
+}  // namespace simulation
