@@ -20,7 +20,7 @@ demo: ## Upgrade two local servers under traffic
 	@examples/two-nodes-local/demo
 
 test: build/build.ninja ## Run unit, scenario, broker and smoke tests
-	@$(BUILD) unit_programs scenario_programs broker_programs fuzz_programs e2e_tests
+	@$(BUILD) unit_programs scenario_programs broker_programs fuzz_programs smoke_programs
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@tests/support/get-promtool

@@ -39,13 +39,9 @@ function(tests name)
   # fails, for example if CMake has split its title at a ';'. For the exit code 77 see skip.h.
   set(properties TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
                  SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
-  # A title that begins with "smoke: " moves a system test into `make test`, and "system: " moves any other test out of it.
-  set(other system)
-  if(T_LABELS STREQUAL system)
-    set(other smoke)
-  endif()
-  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tce=${other}:* PROPERTIES ${properties} LABELS ${T_LABELS})
-  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tc=${other}:* PROPERTIES ${properties} LABELS ${other})
+  # A title that begins with "system: " moves a test to `make test-system`.
+  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tce=system:* PROPERTIES ${properties} LABELS ${T_LABELS})
+  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tc=system:* PROPERTIES ${properties} LABELS system COST 60)
   add_dependencies(${T_LABELS}_programs ${name})
 endfunction()
 
@@ -60,7 +56,7 @@ add_subdirectory(support)
 add_subdirectory(unit/platform/fake_kubectl)
 
 # For each label, the target LABEL_programs builds what its tests need.
-foreach(label unit scenario broker fuzz system lab containers kubernetes)
+foreach(label smoke unit scenario broker fuzz system lab containers kubernetes)
   add_custom_target(${label}_programs)
 endforeach()
 
@@ -72,6 +68,7 @@ function(group DEFAULT_LABEL)
 endfunction()
 
 file(GLOB unit_directories CONFIGURE_DEPENDS unit/*)
+group(smoke system/smoke)  # first, since they take longest
 group(unit ${unit_directories})
 group(scenario scenario)
 group(broker broker broker/protocol broker/fuzz)

@@ -1,4 +1,4 @@
-# The checks that every change must pass. Parts for which a runner lacks the privileges are listed as skipped.
+# The checks that every change must pass. They run as parallel jobs. Tests for which a runner lacks the privileges are skipped.
 name: Check
 on:
   pull_request:
@@ -11,6 +11,22 @@ concurrency:
   cancel-in-progress: true
 jobs:
   check:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: tests, run: .ci/repeat make test }
+          - { name: system, run: .ci/repeat make test-system }
+          - { name: slow, run: make test-long SUITE=slow }
+          - { name: hosts, run: .ci/repeat make test-lab }
+          - { name: containers, run: .ci/repeat make test-containers }
+          - { name: asan, run: make sanitize SUITE=asan }
+          - { name: tsan, run: make sanitize SUITE=tsan }
+          - { name: lint, run: make lint }
+    env:
+      XDG_CACHE_HOME: /cache  # of the compiler, of clang-tidy, and of downloads
+      CCACHE_MAXSIZE: 500M
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -23,4 +39,25 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git make
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
-      - run: .ci/run
+      - uses: actions/cache@v4
+        with:
+          path: /cache
+          key: ${{ matrix.name }}-${{ github.sha }}
+          restore-keys: ${{ matrix.name }}-
+      - run: ${{ matrix.run }}
+  # The runners have version 2 of the control groups, so these tests use kind, which is installed there.
+  kubernetes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/ccache
+            ~/.cache/natsctl
+          key: kubernetes-${{ github.sha }}
+          restore-keys: kubernetes-
+      - uses: azure/setup-helm@v4
+      - run: kind create cluster
+      - run: make test-kubernetes NATSCTL_TEST_CONTEXT=kind-kind

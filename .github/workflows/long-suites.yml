@@ -1,4 +1,4 @@
-# The suites that are too slow for every change. The lab, the container engines and Kubernetes need a whole machine, and are not here.
+# The suites that are too slow for every change.
 name: Long suites
 on:
   schedule:
@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-slow, sanitize, test-faults, test-seeds, test-streams, test-matrix, test-scale, sweep]
+        suite: [faults, seeds, streams, matrix, scale, sweep]
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -24,4 +24,4 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git make
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
-      - run: make ${{ matrix.target }}
+      - run: make test-long SUITE=${{ matrix.suite }}

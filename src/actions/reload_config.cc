@@ -52,7 +52,9 @@ Result<void> on_each_host(
     const std::function<Result<void>(const plan::Node&, platform::Executor&)>& work) {
   const auto errors = platform::collect_sentences(members, [&](const plan::Node& node) {
     const auto done = work(node, *context.executors.at(node.name));
-    return done ? platform::Sentences() : platform::Sentences{node.name + ": " + done.error().what};
+    if (done) return platform::Sentences();
+    const auto& what = done.error().what;
+    return platform::Sentences{what.starts_with(node.name + ": ") ? what : node.name + ": " + what};
   });
   return errors.empty() ? Result<void>() : Error(ErrorCode::refused, base::join(errors, "\n"));
 }

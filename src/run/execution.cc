@@ -336,9 +336,11 @@ Result<void> Execution::check_complete(const cluster::Snapshot& snapshot) const 
         return cluster::has_jetstream(node.second);
       }))
     return {};
-  const auto results = gates::evaluate(
-      {"raft-groups-have-leader"},
-      {context.plan, playbook::Step(), snapshot, state().before, context.clock.now()});
+  playbook::Step step;  // its arguments name the servers that may have left
+  if (!state().steps.list.empty()) step.args = state().steps.list.front().args;
+  const auto results =
+      gates::evaluate({"raft-groups-have-leader"},
+                      {context.plan, step, snapshot, state().before, context.clock.now()});
   if (gates::all_met(results)) return {};
   return base::Error(base::ErrorCode::timeout,
                      "cannot record the state of JetStream: " + gates::main_cause(results).text);

@@ -155,7 +155,7 @@ void sweep_failures(const Job& job, const std::string& fault) {
 
 TEST_SUITE("fault sweep") {
   SWEEP("system: sweep of an upgrade", kUpgrade)
-  SWEEP("sweep of a reload", kReload)
-  SWEEP("sweep of a repair", kRepair)
-  SWEEP("sweep of a replacement", kReplace)
+  SWEEP("system: sweep of a reload", kReload)
+  SWEEP("system: sweep of a repair", kRepair)
+  SWEEP("system: sweep of a replacement", kReplace)
 }

@@ -58,7 +58,8 @@ struct ManagedSet {
 
   Json pod(int ordinal) const {
     return *Json::parse(fmt::format(
-        R"({{"metadata":{{"name":"nats-{0}","uid":"uid-{0}","labels":{{"controller-revision-hash":"{1}"}}}},
+        R"({{"metadata":{{"name":"nats-{0}","uid":"uid-{0}","labels":{{"controller-revision-hash":"{1}"}},
+                         "ownerReferences":[{{"kind":"StatefulSet","name":"nats"}}]}},
              "status":{{"conditions":[{{"type":"Ready","status":"True"}}],
                         "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
         ordinal,

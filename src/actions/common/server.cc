@@ -82,8 +82,18 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   if (!facts.running) return Error(ErrorCode::not_found, node.name + ": no server is running");
   const auto& running = *facts.running;
   const bool is_managed = !running.release.empty();
-  const auto snapshot = context.poller.poll_now(node.name);
-  const auto* sample = snapshot.find(node.name);
+  cluster::Snapshot snapshot;
+  const cluster::Sample* sample = nullptr;
+  // Only its response identifies a process that natsctl has not started. It may be busy, or starting.
+  const auto is_decided = [&]() -> Result<bool> {
+    snapshot = context.poller.poll_now(node.name);
+    sample = snapshot.find(node.name);
+    if (is_managed || !sample || sample->varz) return true;
+    if (TRY(context.executors.at(node.name)->runs(running.id))) return false;
+    return Error(ErrorCode::not_found, node.name + ": the server has exited");
+  };
+  TRY(context.wait_until(
+      {"waiting for " + node.name + " to respond", context.plan.policy.gates.timeout}, is_decided));
   if (!sample || !sample->varz) {
     if (is_managed) return running;
     return Error(

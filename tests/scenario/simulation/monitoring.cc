@@ -123,7 +123,11 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
     stream.cluster->name = jsz.meta_cluster->name;
     stream.config.subjects = {stream.name};
     stream.state.bytes = 100 * stream.state.messages;
-    stream.state.first_ts = stream.state.last_ts = stream.created;
+    stream.state.first_ts = stream.created;
+    stream.state.last_ts =
+        base::format_time(base::WallTime(1796083200s + stream.state.last_seq * 1s));
+    jsz.bytes += stream.state.bytes;
+    jsz.messages += stream.state.messages;
     describe_peers(world, stream.cluster->replicas);
   }
   return jsz;

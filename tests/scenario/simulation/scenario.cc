@@ -122,6 +122,9 @@ void Scenario::run_command(const Words& words) {
   for (const auto& [step, event] : std::exchange(triggers_, {}))
     world().violations.push_back("natsctl made no request in or after step " + step);
   follow_journals();
+  for (auto& [name, host] : world().hosts)  // the process in the leases no longer exists
+    host.record.text =
+        base::replace_all(host.record.text, fmt::format("\"{}.", ::getpid()), "\"4999999.");
   interrupt_.reset();
   check_end(words, world().changes - changes);
 }
@@ -131,9 +134,6 @@ void Scenario::kill_natsctl() {
   world().is_natsctl_dead = true;
   last_.output = simulation_.take_output();
   fs::copy(kState, kStateAtKill, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
-  for (auto& [name, host] : world().hosts)  // the process in the leases no longer exists
-    host.record.text =
-        base::replace_all(host.record.text, fmt::format("\"{}.", ::getpid()), "\"4999999.");
   world().clock.after({}, [this] {
     for (int stage = 0; interrupt_ && stage < 3; ++stage)
       interrupt_->request_stop();

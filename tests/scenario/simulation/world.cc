@@ -28,7 +28,7 @@ Binary Binary::read(const fs::path& file) {
 }
 
 void Binary::write(const fs::path& file) const {
-  fs::create_directories(file.parent_path());
+  fs::create_directories(fs::absolute(file).parent_path());
   std::ofstream(file) << "nats-server: v" << version << "\n" << defect;
   fs::permissions(file, fs::perms::owner_all);
 }
@@ -235,6 +235,7 @@ void World::write_file(const fs::path& file, const std::string& text) {
   fs::create_directories(path.parent_path());
   std::ofstream(path) << text;
   change_times_[path] = clock.wall();
+  fs::last_write_time(path, std::chrono::file_clock::from_sys(clock.wall()));
 }
 
 base::WallTime World::change_time(const fs::path& file) const {

@@ -35,10 +35,6 @@ class UnchangedClusterGuard {
   std::map<std::string, std::string> ids_;
 };
 
-std::string yaml_port(const Testbed& testbed, const std::string& node) {
-  return "client: 127.0.0.1:" + std::to_string(testbed.client_port(node));
-}
-
 }  // namespace
 
 TEST_SUITE_BEGIN("e2e: bad input");

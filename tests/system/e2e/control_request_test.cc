@@ -17,30 +17,6 @@ using support::Release;
 
 namespace {
 
-// Starts an upgrade and returns once one of the members runs the new release; D is the third
-// member.
-std::unique_ptr<e2e::NatsctlProcess> upgrade_until_one_is_done(const Testbed& testbed,
-                                                               const TestbedOptions& setup) {
-  auto running = testbed.start_natsctl({"upgrade", "--yes", testbed.plan()});
-  support::eventually(
-      "a member runs the release",
-      [&] {
-        return running->ended() ||
-               std::any_of(setup.members.begin(), setup.members.end(), [&](const auto& node) {
-                 return testbed.version(node) == setup.to.version;
-               });
-      },
-      std::chrono::seconds(60));
-  return running;
-}
-
-int upgraded(const Testbed& testbed, const TestbedOptions& setup) {
-  return static_cast<int>(
-      std::count_if(setup.members.begin(), setup.members.end(), [&](const auto& node) {
-        return testbed.version(node) == setup.to.version;
-      }));
-}
-
 void check_as_before(const Testbed& testbed, const TestbedOptions& setup) {
   for (const auto& node : setup.members) {
     CAPTURE(node);
@@ -51,12 +27,6 @@ void check_as_before(const Testbed& testbed, const TestbedOptions& setup) {
   }
   CHECK_FALSE(testbed.answers("C"));
   CHECK_FALSE(std::filesystem::exists(testbed.path("state/C")));
-}
-
-TestbedOptions three_brokers() {
-  TestbedOptions setup;
-  setup.members = {"A", "B", "D"};
-  return setup;
 }
 
 }  // namespace

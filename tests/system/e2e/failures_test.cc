@@ -42,15 +42,6 @@ void check_untouched(const Testbed& testbed, const std::map<std::string, std::st
   CHECK_FALSE(testbed.answers("C"));
 }
 
-// Replaces the release by a binary that reports the right version and runs `instead`.
-Testbed& with_fake_release(Testbed& testbed,
-                           const TestbedOptions& options,
-                           const std::string& instead) {
-  testbed.change_plan(options.to.binary, fake_server_binary(testbed, options.to.version, instead));
-  testbed.change_plan("use: always,", "use: always, binary: " + options.from.binary.string() + ",");
-  return testbed;
-}
-
 void check_first_recovered(const Testbed& testbed,
                            const TestbedOptions& options,
                            const std::string& first) {

@@ -104,8 +104,7 @@ TEST_SUITE("e2e: machines") {
     CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("A, B")), unknown.text);
   }
 
-  TEST_CASE(
-      "smoke: a process is replaced under load, and an abort before its removal brings it back") {
+  TEST_CASE("a process is replaced under load, and an abort before its removal brings it back") {
     for (const auto* release : {"2.10", "newest"}) {
       CAPTURE(release);
       FourServers site(release);

@@ -23,17 +23,6 @@ CommandOutput play(const Testbed& testbed, const std::string& playbook, const st
   return testbed.natsctl({"upgrade", "--yes", "--playbook", playbook, plan});
 }
 
-// Writes a copy of a built-in playbook with short gates.
-std::string with_short_soak(const Testbed& testbed, const std::string& name) {
-  auto text = *base::read_file(support::in_project("playbooks/") + name + ".yaml");
-  for (const auto* stable_for : {"stable_for: 2m", "stable_for: 1m"}) {
-    const auto at = text.find(stable_for);
-    if (at != std::string::npos)
-      text.replace(at, std::string(stable_for).size(), "stable_for: 500ms");
-  }
-  return testbed.file(name + "-short.yaml", text);
-}
-
 }  // namespace
 
 TEST_SUITE_BEGIN("e2e: playbooks");

@@ -162,7 +162,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("smoke: new files keep the mode of the old ones, which a rollback restores") {
+TEST_CASE("new files keep the mode of the old ones, which a rollback restores") {
   const Servers servers{options_for(Release::real("newest"), "include users.conf")};
   const auto& testbed = servers.testbed;
   const auto users = testbed.file("users.conf", kUsers);  // of all three servers

@@ -71,7 +71,7 @@ int execute_printed(const e2e::CommandOutput& printed, const std::string& part) 
 }  // namespace
 
 TEST_SUITE("e2e: screens") {
-  TEST_CASE("smoke: an upgrade with JetStream shows one screen before and five lines after") {
+  TEST_CASE("an upgrade with JetStream shows one screen before and five lines after") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     options.from = support::Release::real("2.9");

@@ -406,7 +406,7 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.replicas("GOOD") == 1);
   }
 
-  TEST_CASE("smoke: a damaged leader is found under load, and a repair that was killed mends it") {
+  TEST_CASE("a damaged leader is found under load, and a repair that was killed mends it") {
     check_repair("2.10", "D", "after replicas_recorded");
   }
 
