@@ -174,6 +174,7 @@ if(CMAKE_BUILD_TYPE STREQUAL Dev)  # tests spend most of their time here, on JSO
   target_sources(base PRIVATE cmake/dev_templates.cc)
   target_compile_options(base PRIVATE -O1)
   target_compile_options(nats PRIVATE -O1)
+  set_source_files_properties(src/base/log.cc src/base/process.cc TARGET_DIRECTORY base PROPERTIES COMPILE_OPTIONS -O0)
   set_target_properties(base nats PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endif()
 

@@ -24,7 +24,7 @@ test: build/build.ninja ## Run unit, scenario, broker and smoke tests
 	@.ci/install-packages test
 	@tests/support/get-nats-servers
 	@tests/support/get-promtool
-	@$(CTEST) $(PARALLEL) -L 'unit|scenario|broker|fuzz|smoke'
+	@$(CTEST) $(PARALLEL) -L 'unit|scenario|broker|fuzz|smoke' -LE system
 
 test-system: build/build.ninja ## Run natsctl against real local servers
 	@$(BUILD) system_programs

@@ -39,9 +39,8 @@ function(tests name)
   # fails, for example if CMake has split its title at a ';'. For the exit code 77 see skip.h.
   set(properties TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_RUN_SERIAL} ENVIRONMENT GOMAXPROCS=2
                  SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "cases:.0.[|]")
-  # A title that begins with "system: " moves a test to `make test-system`.
-  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tce=system:* PROPERTIES ${properties} LABELS ${T_LABELS})
-  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_SPEC -tc=system:* PROPERTIES ${properties} LABELS system COST 60)
+  doctest_discover_tests(${name} TEST_PREFIX "${name}:" TEST_LIST discovered PROPERTIES ${properties} LABELS ${T_LABELS})
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_SOURCE_DIR}/tests/label_system_tests.cmake)
   add_dependencies(${T_LABELS}_programs ${name})
 endfunction()
 

@@ -189,6 +189,7 @@ Result<void> repair_damaged_streams(Context& context) {
   // A stream that an earlier attempt has left with one replica is good, and only needs the others back.
   if (has_shrunk(context.scaled)) TRY(require_success(restore_groups(context)));
   const auto options = playbook::repair_options_of({.list = {context.step}});
+  TRY(poll_all_streams(context));  // without the response of a server, its damage would not show
   const auto damages = cluster::compare_streams(context.poller).damages;
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);

@@ -195,10 +195,12 @@ void Scenario::check_end(const Words& command, int changes) {
   if (only_reads || last_.exit_code != 0 ||
       !has_any(command, "upgrade restart reload replace resume"))
     return;
+  // What a run cannot undo, it names, and leaves on record for the next run.
+  const bool names_leftovers = holds({"output", "Additional replicas remain"});
   std::set<std::string> versions;
   for (const auto& [name, host] : world().hosts) {
     INFO(host.name);
-    CHECK_MESSAGE(host.record.text.empty(), "I16: a lease or a record is left");
+    CHECK_MESSAGE(host.record.text.empty() != names_leftovers, "I16: leases and records");
     if (host.is_temporary) {
       CHECK_MESSAGE((!host.server || last_.output.find("still runs") != std::string::npos), "I16");
     } else if (has_any(command, "upgrade")) {
@@ -207,7 +209,8 @@ void Scenario::check_end(const Words& command, int changes) {
   }
   CHECK_MESSAGE((versions.size() <= 1 && !versions.contains("down")), "I14");
   for (const auto& stream : world().jetstream.streams)
-    CHECK_MESSAGE(stream.replicas == replicas_.at(stream.name), "I16: ", stream.name);
+    CHECK_MESSAGE(
+        (stream.replicas == replicas_.at(stream.name) || names_leftovers), "I16: ", stream.name);
 }
 
 // Replaces what differs between two processes.
