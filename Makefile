@@ -11,10 +11,10 @@ all: build-release/build.ninja ## Build both programs with optimization, in buil
 
 help: ## List the targets
 	@awk -F ':.* ## ' '/^[a-z-]+:/ && NF == 2 { printf "  %-16s %s\n", $$1, $$2 }' Makefile
-	@echo "ONLY='a|b' selects tests by name. The demo and the tests use build/."
+	@echo "ONLY='a|b' selects tests by name, except in test-long. CI runs .ci/run."
 
 demo: ## Upgrade two local servers under traffic
-	@[ -x build/natsctl ] || echo "The demo first compiles natsctl: about $$((6 / $$(nproc) + 1)) min on $$(nproc) cores, only this once."
+	@[ -x build/natsctl ] || echo "The demo first compiles natsctl: about $$((10 / $$(nproc) + 1)) min on $$(nproc) cores, only this once."
 	@$(MAKE) -s build/build.ninja
 	@$(BUILD)
 	@examples/two-nodes-local/demo
@@ -57,7 +57,7 @@ test-kubernetes: build/build.ninja ## ... against Kubernetes (root, micromamba)
 	@$(if $(NATSCTL_TEST_CONTEXT),,tests/system/kubernetes/cluster sweep)
 	@$(CTEST) -L kubernetes -j $(if $(NATSCTL_TEST_CONTEXT),1,$$(nproc))
 
-test-long: ## Run a long suite; lists them without SUITE=name
+test-long: ## Run a long suite; SUITE=list names them
 	@tests/system/long-suite $(SUITE)
 
 sanitize: ## Run the tests with ASan, UBSan and TSan

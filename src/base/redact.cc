@@ -67,7 +67,9 @@ void redact_quoted_value(std::string& line, const QuotedValue& value) {
   begin += value.after.size();
   auto end = value.before.empty() ? line.size() : line.rfind(value.before);
   if (end == std::string::npos || end < begin) end = line.size();
-  if (value.after.starts_with("variable") && is_variable_name(line.substr(begin, end - begin)))
+  const bool is_defined = line.find("could not be parsed", end) != std::string::npos;
+  if (value.after.starts_with("variable") &&
+      (is_defined || is_variable_name(line.substr(begin, end - begin))))
     return;
   line.replace(begin, end - begin, kRedacted);
 }

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
+#include "cluster/raft_groups.h"
 #include "config/access.h"
 #include "config/config_files.h"
 #include "platform/platform.h"
@@ -106,6 +107,13 @@ const findings::Kind kJetStreamNeedsReload(
      .explanation =
          "An upgrade or a restart waits for each server to become healthy. `natsctl reload` "
          "recognizes this change, and checks JetStream only after the last server has it."});
+
+const findings::Kind kJetStreamInUse(
+    {.id = "jetstream-in-use",
+     .severity = findings::Severity::error,
+     .why = "Its streams would become unavailable, or lose replicas.",
+     .explanation = "`natsctl reload` disables JetStream only if there are no streams. To take one "
+                    "server out of a JetStream cluster, use `natsctl replace`."});
 
 const findings::Kind kFileNotUsed(
     {.id = "file-not-used",
@@ -269,16 +277,28 @@ findings::Findings check_edited_configs(const Input& input) {
   return check_running_nodes(input, check_edited_config);
 }
 
-findings::Findings check_enabling_jetstream(const Input& input) {
-  const auto has_jetstream = [](const auto& node) { return cluster::has_jetstream(node.second); };
-  if (input.steps.toggles_jetstream || input.plan.nodes.size() < 2 ||
-      std::ranges::any_of(input.now.nodes, has_jetstream))
-    return {};
-  return check_running_nodes(input, [](const RunningNode& running) -> findings::Findings {
-    if (!running.config.jetstream().enabled || !cluster::is_clustered(running.sample)) return {};
-    return {kJetStreamNeedsReload.at({},
-                                     "The edited configs enable JetStream.",
-                                     "Apply that change with `natsctl reload` first.")};
+findings::Findings check_jetstream_toggle(const Input& input) {
+  if (input.steps.toggles_jetstream) return {};
+  const bool is_enabled = std::ranges::any_of(
+      input.now.nodes, [](const auto& node) { return cluster::has_jetstream(node.second); });
+  return check_running_nodes(input, [&](const RunningNode& running) -> findings::Findings {
+    if (running.config.jetstream().enabled) {
+      if (is_enabled || input.plan.nodes.size() < 2 || !cluster::is_clustered(running.sample))
+        return {};
+      return {kJetStreamNeedsReload.at({},
+                                       "The edited configs enable JetStream.",
+                                       "Apply that change with `natsctl reload` first.")};
+    }
+    if (!cluster::has_jetstream(running.sample)) return {};
+    std::vector<std::string> streams;
+    for (const auto& [key, group] : cluster::raft_groups(input.now)) {
+      if (group.consumer.empty()) streams.push_back(group.path());
+    }
+    if (streams.empty()) return {};
+    return {kJetStreamInUse.at(
+        running.node.name,
+        "The config disables JetStream, but the cluster has " + base::first_few(streams, 3) + ".",
+        "Keep JetStream enabled, or back up and delete the streams first.")};
   });
 }
 

@@ -69,7 +69,7 @@ const std::vector<Check>& check_table() {
        live_cluster,
        {before_run, before_reload, before_node, before_rollback}},
       {check_permissions, live_cluster, {before_run, before_reload, before_node, before_rollback}},
-      {check_enabling_jetstream, live_cluster, {before_run}},
+      {check_jetstream_toggle, live_cluster, {before_run, before_reload}},
       {check_certificates, live_cluster, {before_run, before_reload, before_node, before_rollback}},
       {check_route_logins, live_cluster, {before_run, before_reload, before_node, before_rollback}},
       {check_stored_streams,

@@ -49,8 +49,8 @@ findings::Finding clients_not_listed(const std::string& node, const base::Error&
 // Reports the live subscriptions and the active streams that an edited config denies to connected users.
 findings::Findings check_permissions(const Input& input);
 
-// Checks that a run does not enable JetStream by accident, since one server cannot elect a meta leader.
-findings::Findings check_enabling_jetstream(const Input& input);
+// Checks that a run neither enables JetStream by accident, nor disables it while there are streams.
+findings::Findings check_jetstream_toggle(const Input& input);
 
 // Reports certificates and authorities on disk with which new connections would fail, and notes
 // changed ones for which that is unknown. Starts TLS handshakes with each server: on its client port, and

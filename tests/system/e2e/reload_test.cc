@@ -567,7 +567,14 @@ TEST_CASE("JetStream is enabled on a running cluster, even if the first run is k
   check_refused(testbed.natsctl({"restart", "--yes", testbed.before()}), "jetstream-needs-reload");
   e2e::run_until(testbed, {"reload", "--yes", testbed.before()}, "after step_started B/wait");
   check_succeeded(servers.reload());
-  e2e::JetStreamClient(base::split(testbed.urls(), ',')).make_stream("ORDERS", 3);
+  e2e::JetStreamClient client(base::split(testbed.urls(), ','));
+  client.make_stream("ORDERS", 3);
+
+  servers.edit("", "jetstream {", "# jetstream {");
+  check_refused(servers.reload({"--accept", "config-change"}), "jetstream-in-use");
+  client.api("STREAM.DELETE.ORDERS");
+  check_succeeded(servers.reload({"--accept", "config-change"}));
+  CHECK(testbed.varz("A")["jetstream"].fields().empty());
 }
 
 TEST_CASE("a certificate outside the config directory is found by its name") {

@@ -13,8 +13,11 @@ TEST_SUITE("checks: table") {
   TEST_CASE("a healthy cluster has only notes, and is not changed") {
     CheckFixture before;
     before.cluster.serve();
-    for (const auto& node : before.plan.nodes)
+    for (const auto& node : before.plan.nodes) {
+      const auto config = CheckFixture::config_of(node);  // these servers report no JetStream
+      before.dir.file(node.name + ".conf", config.substr(0, config.find("jetstream")));
       before.poller.add(node);
+    }
     support::eventually("both answer", [&] {
       const auto now = before.poller.poll_now();
       return now.find("A")->varz && now.find("B")->varz;
