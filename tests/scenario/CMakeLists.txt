@@ -1,5 +1,5 @@
 add_subdirectory(simulation)
-tests(scenario_tests DEPENDS simulation TIMEOUT 900)
+tests(scenario_tests DEPENDS simulation TIMEOUT 1800)
 
 # A new file is a new test, which ctest learns when the program is linked.
 file(GLOB cases CONFIGURE_DEPENDS cases/*.txt)

@@ -78,8 +78,10 @@ class Trial {
 
   // Removes the fault, and does what natsctl has suggested.
   void follow(const std::string& command) {
-    play(server_ + " recovers\nwait 1m\nanswer y\n$ " + command +
-         "\nexpect exit 0\nexpect T down\nexpect B,C unlocked");
+    play(server_ + " recovers\nwait 1m\nanswer y\n$ " + command + "\nexpect exit 0\nexpect T down");
+    // What a run names as left over stays on record for the next one (I16).
+    if (last().output.find("Additional replicas remain") == std::string::npos)
+      play("expect B,C unlocked");
     if (!command.starts_with("natsctl abort") && !command.starts_with("natsctl rollback"))
       play(job_.goal);
   }
