@@ -200,7 +200,8 @@ void Scenario::check_end(const Words& command, int changes) {
   std::set<std::string> versions;
   for (const auto& [name, host] : world().hosts) {
     INFO(host.name);
-    CHECK_MESSAGE(host.record.text.empty() != names_leftovers, "I16: leases and records");
+    CHECK_MESSAGE(host.record.text.empty() == (host.is_temporary || !names_leftovers),
+                  "I16: leases and records");
     if (host.is_temporary) {
       CHECK_MESSAGE((!host.server || last_.output.find("still runs") != std::string::npos), "I16");
     } else if (has_any(command, "upgrade")) {
