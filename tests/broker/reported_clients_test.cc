@@ -33,36 +33,28 @@ ServerProcess monitored(const Release& release, const std::string& config) {
   return ServerProcess(std::move(settings));
 }
 
+// The server may still list the connection of its readiness probe, so the client is found by name.
+std::string reported_user(const ServerProcess& server, const std::string& credentials) {
+  Wire client =
+      Wire::client(server.port(), R"({"verbose":false,"name":"app",)" + credentials + "}");
+  client.sync();
+  const base::Json connz = page(server, "/connz?auth=1");
+  for (const base::Json& connection : connz["connections"].items()) {
+    if (connection["name"].text() == "app") return connection["authorized_user"].text();
+  }
+  return "not connected";
+}
+
 }  // namespace
 
 TEST_SUITE("broker: monitoring") {
   TEST_CASE("a client is reported with the user that it sent, for any authentication") {
     for (const Release& release : both()) {
       CAPTURE(release.version);
-      const ServerProcess server = monitored(release, "authorization { token: tok }\n");
-      const auto called = [&](const std::string& credentials) {
-        const Wire client = Wire::client(server.port(), R"({"verbose":false,)" + credentials + "}");
-        std::string name;
-        support::eventually("it is there", [&] {
-          const base::Json connections = page(server, "/connz?auth=1")["connections"];
-          if (connections.items().size() != 1) return false;
-          name = connections.items().front()["authorized_user"].text();
-          return !name.empty();
-        });
-        return name;
-      };
       // Real servers up to 2.10 report the token itself, later ones do not.
-      const std::string token = called(R"("auth_token":"tok")");
-      CHECK(token == (release.bundled ? "[REDACTED]" : "tok"));
-    }
-    for (const Release& release : both()) {
-      CAPTURE(release.version);
-      const ServerProcess server = monitored(release, "");
-      Wire client = Wire::client(server.port(), R"({"verbose":false,"user":"ann","pass":"x"})");
-      client.sync();
-      const base::Json connections = page(server, "/connz?auth=1")["connections"];
-      REQUIRE(connections.items().size() == 1);
-      CHECK(connections.items().front()["authorized_user"].text() == "ann");
+      CHECK(reported_user(monitored(release, "authorization { token: tok }\n"),
+                          R"("auth_token":"tok")") == (release.bundled ? "[REDACTED]" : "tok"));
+      CHECK(reported_user(monitored(release, ""), R"("user":"ann","pass":"x")") == "ann");
     }
   }
 
