@@ -10,7 +10,6 @@
 #include "config/read_config.h"
 #include "config/server_args.h"
 #include "net/dialer.h"
-#include "net/listeners.h"
 #include "net/nats_connection.h"
 #include "net/port_check.h"
 #include "platform/platform.h"
@@ -163,16 +162,10 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
 Result<DiscoveredServer> find_local_server(const plan::Address& address,
                                            const plan::Auth& system,
                                            Trust trust) {
-  const auto pid = net::is_own_host(address.host) ? net::listener_on(address) : std::nullopt;
-  if (!pid) return Error(ErrorCode::not_found, "no such process on this host");
   const auto installation = TRY(platform::inspect_local_server(address));
-  const auto sockets = net::read_sockets(*pid);
-  std::vector<plan::Address> addresses;
-  for (const auto& listener : net::all_listeners()) {
-    if (sockets.contains(listener.inode))
-      addresses.push_back({listener.is_wildcard() ? address.host : listener.host, listener.port});
-  }
-  auto server = TRY(find_server_at(addresses, installation, system, trust));
+  if (installation.listeners.empty())
+    return Error(ErrorCode::not_found, "no such process on this host");
+  auto server = TRY(find_server_at(installation.listeners, installation, system, trust));
   server.installation = installation;
   return server;
 }

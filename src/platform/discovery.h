@@ -37,6 +37,7 @@ struct Installation {
   std::vector<std::string> command = {};  // complete command line; empty if the process is unknown
   plan::fs::path binary = {};             // symbolic links are resolved
   plan::fs::path working_directory = {};
+  std::vector<plan::Address> listeners = {};  // only from inspect_local_server()
   // Who runs the process, as the kernel says. Empty for root, natsctl's own user, a container and a Pod.
   std::string user = {};
   bool is_service = false;  // an administrator's unit starts it as a NATS server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/http_client.h"
+#include "platform/discovery.h"
 #include "platform/executor.h"
 
 namespace platform {
@@ -13,6 +14,8 @@ class Hosts {
 
   // Replaces platform::make_executor().
   virtual std::unique_ptr<Executor> make_executor(const plan::Node& node) = 0;
+  // Replaces platform::inspect_local_server().
+  virtual Installation inspect_local_server(const plan::Address& listens) = 0;
   // Responds as the Kubernetes API server.
   virtual net::HttpResponse kubernetes_request(const net::HttpRequest& request) = 0;
 };

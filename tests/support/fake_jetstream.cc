@@ -49,10 +49,11 @@ nats::StreamDetail stream_of(const FakeStream& stream, const std::string& node) 
   nats::StreamDetail detail;
   detail.name = stream.name;
   detail.created = stream.created;
+  detail.sources = stream.sources;
+  detail.config = stream.settings;
   detail.config.retention = stream.retention;
   detail.config.storage = stream.storage;
   detail.config.num_replicas = stream.replicas;
-  detail.config.max_msgs = detail.config.max_bytes = detail.config.max_msgs_per_subject = -1;
   const auto behind = stream.ends_at.find(node);
   const auto missing = behind == stream.ends_at.end() ? 0 : stream.last - behind->second;
   detail.state = {.messages = stream.messages - missing,

@@ -35,6 +35,10 @@ struct FakeStream {
   std::map<std::string, std::uint64_t> ends_at = {};
   std::vector<FakeConsumer> consumers = {};
   std::string created = {};
+  // The settings other than those above.
+  nats::StreamSettings settings = {.max_msgs = -1, .max_bytes = -1, .max_msgs_per_subject = -1};
+  std::vector<nats::SourceInfo> sources = {};
+  base::WallTime last_write{};
 };
 
 // JetStream of a FakeCluster, with all streams in account APP. The test sets the fields; show()

@@ -2,6 +2,7 @@
 #include "platform/host/host_discovery.h"
 
 #include "base/contains.h"
+#include "base/injected.h"
 #include "base/proc.h"
 #include "base/text.h"
 #include "net/listeners.h"
@@ -9,6 +10,7 @@
 #include "platform/host/host_executor.h"
 #include "platform/host/host_response.h"
 #include "platform/host/systemd_unit.h"
+#include "platform/hosts.h"
 #include "platform/machine.h"
 
 #include <regex>
@@ -113,11 +115,18 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
 }
 
 Result<Installation> inspect_local_server(const plan::Address& listens) {
+  if (auto* hosts = base::Injected<Hosts>::get()) return hosts->inspect_local_server(listens);
   const auto pid = net::is_own_host(listens.host) ? net::listener_on(listens) : std::nullopt;
   if (!pid) return Installation();
   Installation installation{.command = base::read_command_line(*pid),
                             .binary = base::read_binary_path(*pid),
                             .working_directory = base::read_working_directory(*pid)};
+  const auto sockets = net::read_sockets(*pid);
+  for (const auto& listener : net::all_listeners()) {
+    if (sockets.contains(listener.inode))
+      installation.listeners.push_back(
+          {listener.is_wildcard() ? listens.host : listener.host, listener.port});
+  }
   const auto text = std::to_string(*pid);
   const auto response =
       run_host_script(*net::local_transport(), {}, {"unit-of", text, installation.binary.string()});

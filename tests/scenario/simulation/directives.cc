@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/scenario.h"
+#include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
 
@@ -16,34 +17,49 @@ Words tail(const Words& words, std::ptrdiff_t from) {
   return {words.begin() + from, words.end()};
 }
 
-// Returns the value of the word KEY=VALUE.
-std::string option(const Words& words, const std::string& key, const std::string& otherwise = {}) {
+fs::path binary_of(const std::string& version) {
+  return fs::absolute("bin") / version / "nats-server";
+}
+
+void publish_release(const std::string& version) {
+  for (const std::string cpu : {"amd64", "arm64"}) {
+    const auto name = fmt::format("nats-server-v{}-linux-{}", version, cpu);
+    Binary{version}.write(fmt::format("mirror/v{}/{}/nats-server", version, name));
+    const auto script = fmt::format(
+        "cd mirror/v{0} && tar --mtime @0 -czf {1}.tar.gz {1} && sha256sum *.tar.gz >SHA256SUMS",
+        version,
+        name);
+    REQUIRE(std::system(script.c_str()) == 0);  // base::run_command() is simulated
+  }
+}
+
+std::string config_of(const Words& names, std::size_t index, const Words& options) {
+  Words routes;
+  for (std::size_t i = 0; i < names.size(); ++i)
+    routes.push_back(fmt::format("\"nats://127.0.0.1:{}\"", 6222 + i));
+  return fmt::format(
+      "server_name: {}\nlisten: 127.0.0.1:{}\n{}"
+      "cluster {{ name: demo, listen: 127.0.0.1:{}, routes: [{}]{} }}\n{}include common.conf\n",
+      names[index],
+      4222 + index,
+      base::contains(options, "unmonitored") ? ""
+                                             : fmt::format("http: 127.0.0.1:{}\n", 8222 + index),
+      6222 + index,
+      base::join(routes, ", "),
+      base::contains(options, "no-advertise") ? ", no_advertise: true" : "",
+      base::contains(options, "jetstream")
+          ? "jetstream { store_dir: /var/lib/nats/" + names[index] + " }\n"
+          : "");
+}
+
+}  // namespace
+
+std::string option(const Words& words, const std::string& key, const std::string& otherwise) {
   for (const auto& word : words) {
     if (word.starts_with(key + "=")) return word.substr(key.size() + 1);
   }
   return otherwise;
 }
-
-fs::path binary_of(const std::string& version) {
-  return fs::absolute("bin") / version / "nats-server";
-}
-
-std::string config_of(const Words& names, std::size_t index, bool has_jetstream) {
-  Words routes;
-  for (std::size_t i = 0; i < names.size(); ++i)
-    routes.push_back(fmt::format("\"nats://127.0.0.1:{}\"", 6222 + i));
-  return fmt::format(
-      "server_name: {}\nlisten: 127.0.0.1:{}\nhttp: 127.0.0.1:{}\n"
-      "cluster {{ name: demo, listen: 127.0.0.1:{}, routes: [{}] }}\n{}include common.conf\n",
-      names[index],
-      4222 + index,
-      8222 + index,
-      6222 + index,
-      base::join(routes, ", "),
-      has_jetstream ? "jetstream { store_dir: /var/lib/nats/" + names[index] + " }\n" : "");
-}
-
-}  // namespace
 
 void Scenario::create_cluster(const Words& words) {
   const auto names = base::split(words.at(1), ',');
@@ -65,15 +81,15 @@ void Scenario::create_cluster(const Words& words) {
 
   for (std::size_t i = 0; i < names.size(); ++i) {
     world().write_file(names[i] + "/common.conf", base::read_or_empty("common.conf"));
-    world().write_file(names[i] + "/nats.conf", config_of(names, i, has_jetstream));
+    world().write_file(names[i] + "/nats.conf", config_of(names, i, words));
     plan += fmt::format(
         "  - {{ name: {0}, config: {0}/nats.conf, client: 127.0.0.1:{1}, route: 127.0.0.1:{2}, "
-        "monitor: "
-        "127.0.0.1:{3}, executor: {{ dir: hosts/{0} }} }}\n",
+        "{3}executor: {{ dir: hosts/{0} }} }}\n",
         names[i],
         4222 + i,
         6222 + i,
-        8222 + i);
+        base::contains(words, "unmonitored") ? ""
+                                             : fmt::format("monitor: 127.0.0.1:{}, ", 8222 + i));
   }
   world().write_file("plan.yaml", plan);
   world().clock.wait(1min, {});
@@ -88,37 +104,14 @@ void Scenario::create_cluster(const Words& words) {
   world().clock.wait(9min, {});
 }
 
-bool Scenario::add_workload(const Words& words) {
-  if (words[0] == "client") {
-    auto& client = world().clients.emplace_back();
-    client.connection = {.kind = "Client",
-                         .type = "nats",
-                         .ip = "127.0.0.1",
-                         .name = words.at(1),
-                         .lang = "go",
-                         .version = "1.47.0",
-                         .authorized_user = option(words, "user")};
-    client.reconnects = !base::contains(words, "never-reconnects");
-    world().connect(client, world().hosts.at(option(words, "on")));
-    client.connection.start -= 5min;
-  } else if (words[0] == "stream") {
-    support::FakeStream stream{.name = words.at(1),
-                               .copies = base::split(option(words, "on"), ','),
-                               .storage = option(words, "storage", "file"),
-                               .created = "2026-12-01T00:00:00Z"};
-    stream.leader = stream.copies.front();
-    replicas_[stream.name] = stream.replicas = static_cast<int>(stream.copies.size());
-    if (const auto server = option(words, "truncated"); !server.empty())
-      stream.ends_at[server] = stream.last / 2;
-    world().jetstream.streams.push_back(stream);
-  } else {
-    return false;
-  }
-  return true;
-}
-
 bool Scenario::change_file(const Words& words) {
-  if (words[0] == "write") {
+  if (words.at(1).starts_with("*/")) {
+    for (const auto& [name, host] : world().hosts) {
+      auto line = words;
+      line[1].replace(0, 1, name);
+      if (!host.is_temporary) change_file(line);
+    }
+  } else if (words[0] == "write") {
     world().write_file(words.at(1), words.at(2) + "\n");
   } else if (words[0] == "append") {
     world().write_file(words.at(1), base::read_or_empty(words[1]) + words.at(2) + "\n");
@@ -130,6 +123,9 @@ bool Scenario::change_file(const Words& words) {
     change_file({"edit", "plan.yaml", "policy: {", "policy: { " + words.at(1) + ","});
   } else if (words[0] == "remove") {
     CHECK(fs::remove_all(words.at(1)) > 0);
+  } else if (words[0] == "release") {
+    publish_release(words[1]);
+    variables_.emplace_back("NATSCTL_RELEASE_MIRROR", "https://mirror.example");
   } else if (words[0] == "binary") {
     Binary{words.at(2), option(words, "defect")}.write(words[1]);
   } else {
@@ -150,6 +146,14 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.stalled_until = world().clock.now() + *base::parse_duration(words.at(2));
   } else if (event == "is-slow") {
     host.delay = *base::parse_duration(words.at(2));
+  } else if (event == "limits-open-files") {
+    host.max_open_files = std::stoul(words.at(2));
+  } else if (event == "reloads") {
+    world().signal(host, platform::Signal::reload);
+    world().clock.wait(1s, {});
+  } else if (event == "leaves-plan") {
+    host.is_in_plan = false;
+    change_file({"edit", "plan.yaml", "  - { name: " + host.name, "#"});
   } else if (event == "rejects") {
     host.rejects_requests = true;
   } else if (event == "is-unreachable") {
@@ -176,6 +180,8 @@ bool Scenario::holds(const Words& words) {
   if (words[0] == "exit") return last_.exit_code == std::stoi(words.at(1));
   if (words[0] == "output")
     return base::replace_all(last_.output, "'", "`").find(words.at(1)) != std::string::npos;
+  if (words[0] == "finding")
+    return support::finds(last_.output, words.at(1), words.size() > 2 ? words[2] : "");
   if (words[0] == "file")
     return fs::exists(words.at(1)) &&
            (words.size() == 2 || base::read_or_empty(words[1]).find(words[2]) != std::string::npos);
@@ -193,6 +199,10 @@ bool Scenario::holds(const Words& words) {
   if (words[0] == "stream") {
     const auto& stream =
         *std::ranges::find(world().jetstream.streams, words.at(1), &support::FakeStream::name);
+    if (const auto count = option(words, "replicas"); !count.empty())
+      return stream.replicas == std::stoi(count);
+    if (const auto leader = option(words, "leader"); !leader.empty())
+      return stream.leader == leader;
     return stream.ends_at.empty() &&
            std::ranges::is_permutation(stream.copies, base::split(option(words, "on"), ','));
   }
@@ -202,6 +212,11 @@ bool Scenario::holds(const Words& words) {
     if (words[1] == "runs") return host.is_in_cluster() && host.server->varz.version == words.at(2);
     if (words[1] == "started") return host.starts == tail(words, 2);
     if (words[1] == "unrestarted") return host.is_up() && host.starts.empty();
+    if (words[1] == "reloaded") return host.reloads > 0;
+    if (words[1] == "serves") {
+      const auto count = std::ranges::count(world().clients, name, &Client::host);
+      return count >= std::stoi(words.at(2)) && count <= std::stoi(words.back());
+    }
     if (words[1] == "unlocked") return host.record.text.empty();
     if (words[1] == "loaded")
       return host.is_up() && host.server->config.text().find(words.at(2)) != std::string::npos;
@@ -213,6 +228,10 @@ void Scenario::execute(const Words& words) {
   const auto& verb = words.at(0);
   if (verb == "$") {
     run_command(tail(words, 1));
+  } else if (verb == "copy") {
+    run_suggestion(words.at(1));
+  } else if (verb == "listen") {
+    world().foreign_ports.push_back(std::stoi(words.at(1)));
   } else if (verb == "expect") {
     CHECK_MESSAGE(holds(tail(words, 1)), last_.output);
   } else if (verb == "cluster") {
@@ -232,7 +251,7 @@ void Scenario::execute(const Words& words) {
     interrupt_->request_stop();
   } else if (verb == "kill") {
     kill_natsctl();
-  } else if (!add_workload(words) && !change_file(words)) {
+  } else if (!change_workload(words) && !change_file(words)) {
     REQUIRE_MESSAGE(world().hosts.contains(verb), "this is neither a directive nor a server");
     affect_server(world().hosts.at(verb), words);
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/contains.h"
 #include "base/digest.h"
 #include "base/files.h"
 #include "base/wait.h"
@@ -122,7 +123,7 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
                                         const fs::path&,
                                         const fs::path&) override {
     TRY(reach());
-    return platform::Resources{kFreeBytes, false, false, 20, 1'000'000, {}};
+    return platform::Resources{kFreeBytes, false, false, 20, host_.max_open_files, {}};
   }
 
   Result<std::string> read_file(const fs::path& file) override {
@@ -227,6 +228,21 @@ std::unique_ptr<platform::Executor> Simulation::make_executor(const plan::Node& 
                        Host{.name = node.name, .config = node.config, .is_temporary = true})
           .first->second;
   return std::make_unique<HostExecutor>(world, host, node);
+}
+
+platform::Installation Simulation::inspect_local_server(const plan::Address& listens) {
+  for (const auto& [name, host] : world.hosts) {
+    if (!host.server || !base::contains(host.server->process.listens, listens.port)) continue;
+    std::vector<plan::Address> listeners;
+    for (const int port : host.server->process.listens)
+      listeners.push_back({listens.host, port});
+    return {.command = {"nats-server", "-c", host.config},
+            .binary = host.server->process.binary,
+            .working_directory = fs::current_path(),
+            .listeners = listeners,
+            .temp_node_config = host.is_temporary ? host.config : fs::path()};
+  }
+  return {};
 }
 
 }  // namespace simulation

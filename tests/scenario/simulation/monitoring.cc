@@ -36,9 +36,12 @@ Json varz_of(const World& world, const Host& host) {
     *varz.routes += routes_between(*host.server, *peer);
   servers.push_back(&*host.server);
   for (const auto* server : servers) {
-    if (!server->is_in_lame_duck_mode &&
-        !base::contains(server->varz.tags, cluster::kAccessOnlyTag))
-      varz.connect_urls.push_back(server->varz.host + ":" + std::to_string(server->varz.port));
+    if (server->is_in_lame_duck_mode ||
+        server->config.text().find("no_advertise") != std::string::npos)
+      continue;
+    const auto address = server->config.advertised(config::Listener::clients)
+                             .value_or(server->config.address(config::Listener::clients));
+    varz.connect_urls.push_back(address.host + ":" + std::to_string(address.port));
   }
   if (world.has_jetstream(host.name)) {
     auto jsz = jsz_of(world, host);
@@ -74,7 +77,11 @@ Json routez_of(const World& world, const Host& host) {
 Json connz_of(const World& world, const Host& host, const Json& options) {
   nats::Connz connz{.server_id = host.server->id, .now = world.clock.wall()};
   for (const auto& client : world.clients) {
-    if (client.host == host.name) connz.connections.push_back(client.connection);
+    if (client.host != host.name) continue;
+    auto& connection = connz.connections.emplace_back(client.connection);
+    for (const auto& subject : connection.subscriptions_list)
+      connection.subscriptions_list_detail.push_back(
+          {.subject = subject, .sid = subject, .cid = connection.cid});
   }
   if (options.find("state") != nullptr) connz.connections = host.server->closed;
   connz.total = connz.num_connections = std::ssize(connz.connections);
@@ -111,7 +118,7 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
   jsz.server_id = host.server->id;
   jsz.now = world.clock.wall();
   jsz.config = {.max_memory = 1U << 30U,
-                .max_storage = 1U << 30U,
+                .max_storage = host.server->config.jetstream().limits.file.value_or(1U << 30U),
                 .store_dir = host.server->config.jetstream().store_dir + "/jetstream"};
   jsz.meta_cluster->peer = "id" + jsz.meta_cluster->leader;
   describe_peers(world, jsz.meta_cluster->replicas);
@@ -124,8 +131,18 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
     stream.config.subjects = {stream.name};
     stream.state.bytes = 100 * stream.state.messages;
     stream.state.first_ts = stream.created;
+    const auto& model =
+        *std::ranges::find(world.jetstream.streams, stream.name, &support::FakeStream::name);
     stream.state.last_ts =
-        base::format_time(base::WallTime(1796083200s + stream.state.last_seq * 1s));
+        base::format_time(model.last_write - (model.last - stream.state.last_seq) * 1s);
+    stream.state.consumer_count = model.consumers.size();
+    if (const auto origin = stream.config.mirror["name"].text(); !origin.empty())
+      stream.mirror = {.name = origin, .active = 1ms};
+    for (auto& consumer : stream.consumer_detail) {
+      ++jsz.consumers;
+      consumer.config.ack_policy = "explicit";
+      describe_peers(world, consumer.cluster->replicas);
+    }
     jsz.bytes += stream.state.bytes;
     jsz.messages += stream.state.messages;
     describe_peers(world, stream.cluster->replicas);
@@ -152,6 +169,13 @@ Json monitor(const World& world,
     response.set("accounts", accounts);
   } else if (endpoint == "subsz") {
     response.set("num_subscriptions", 0);
+    auto matches = Json::array();
+    for (const auto& client : world.clients) {
+      if (client.host == host.name &&
+          base::contains(client.connection.subscriptions_list, options["test"].text()))
+        matches.push(Json::object({{"subject", options["test"]}, {"cid", client.connection.cid}}));
+    }
+    response.set("subscriptions_list", matches);
   } else if (endpoint != "leafz" && endpoint != "gatewayz") {
     return {};
   }

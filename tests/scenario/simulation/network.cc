@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
+#include "base/files.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/socket.h"
@@ -38,6 +39,16 @@ bool responds_within(World& world, const Host& host, base::nanoseconds timeout) 
     world.clock.wait(std::min(timeout, host.stalled_until - world.clock.now()),
                      base::wait_context().stop);
   return host.is_up() && !is_stalled(world, host);
+}
+
+// Responds like a web server with directory listings.
+net::HttpResponse serve_file(const fs::path& path) {
+  if (!fs::exists(path)) return {.status = 404};
+  if (!fs::is_directory(path)) return {.status = 200, .body = base::read_or_empty(path)};
+  std::string index;
+  for (const auto& entry : fs::directory_iterator(path))
+    index += "<a href=\"" + entry.path().filename().string() + "/\">\n";
+  return {.status = 200, .body = index};
 }
 
 // Supports requests only. Whatever depends on the delivery of messages is a system test.
@@ -172,6 +183,7 @@ Result<base::Descriptor> Simulation::dial(const plan::Address& address, base::na
 net::HttpResponse Simulation::request(const plan::Address& server,
                                       const net::HttpRequest& request) {
   using Failure = net::HttpResponse::Failure;
+  if (server.host == "mirror.example") return serve_file("mirror" + request.path);
   const auto host = listener_of(world, server.port);
   if (!host)
     return {host.error().code == ErrorCode::refused ? Failure::refused : Failure::unreachable,
@@ -179,7 +191,8 @@ net::HttpResponse Simulation::request(const plan::Address& server,
             host.error().what};
   if (!responds_within(world, **host, request.timeout)) return {Failure::lost};
   auto options = Json::object();
-  if (request.path.find("state=closed") != std::string::npos) options.set("state", 1);
+  for (const auto& pair : base::split(request.path.substr(request.path.find('?') + 1), '&'))
+    options.set(pair.substr(0, pair.find('=')), pair.substr(pair.find('=') + 1));
   const auto response =
       monitor(world, **host, request.path.substr(1, request.path.find('?') - 1), options);
   return {.status = response.is_null() ? 404 : 200, .body = response.dump()};
@@ -190,9 +203,9 @@ Result<std::unique_ptr<net::NatsConnection>> Simulation::connect(
   for (const auto& url : settings.servers) {
     const auto host = listener_of(world, std::stoi(url.substr(url.rfind(':') + 1)));
     if (!host || is_stalled(world, **host)) continue;
-    const auto logins = (*host)->server->config.logins();
-    if (logins && logins->needed && !logins->accounts.contains(settings.auth.user) &&
-        !(settings.auth.user.empty() && logins->anonymous))
+    const auto password = settings.generated.password +
+                          std::string(base::trim(base::read_or_empty(settings.auth.password.file)));
+    if (!accepts_login(*(*host)->server, settings.auth.user, password))
       return Error(ErrorCode::refused, url + ": Authorization Violation");
     return std::unique_ptr<net::NatsConnection>(
         std::make_unique<Connection>(world, **host, settings.events));
@@ -202,6 +215,8 @@ Result<std::unique_ptr<net::NatsConnection>> Simulation::connect(
 
 std::vector<net::Listener> Simulation::listeners() {
   std::vector<net::Listener> all;
+  for (const int port : world.foreign_ports)
+    all.push_back({"127.0.0.1", port});
   for (const auto& [name, host] : world.hosts) {
     for (const int port : host.server ? host.server->process.listens : std::vector<int>())
       all.push_back({"127.0.0.1", port});

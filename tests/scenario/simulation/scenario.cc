@@ -61,6 +61,7 @@ Scenario::Scenario() : variables_(prefer_memory()) {
     variables_.emplace_back(name, directory_ / "home");
   for (const auto* name : {"NATSCTL_ACCEPT", "NATSCTL_NOTIFY", "NATSCTL_RELEASE_MIRROR", "COLUMNS"})
     variables_.emplace_back(name, "");
+  variables_.emplace_back("no_proxy", "*");
   variables_.emplace_back("TZ", "UTC");
   ::tzset();
   world().before_request = [this] {
@@ -89,7 +90,7 @@ std::string Scenario::play(const std::string& text) {
     if (line.empty() || line.starts_with('#')) continue;
     INFO(line);
     execute(split_words(line));
-    if (!line.starts_with('$')) continue;
+    if (!line.starts_with('$') && !line.starts_with("copy ")) continue;
     for (const auto& printed :
          base::split(fmt::format("{}exit {}", normalized(last_.output), last_.exit_code), '\n'))
       transcript += std::string(base::trim("| " + printed)) + "\n";
@@ -127,6 +128,18 @@ void Scenario::run_command(const Words& words) {
         base::replace_all(host.record.text, fmt::format("\"{}.", ::getpid()), "\"4999999.");
   interrupt_.reset();
   check_end(words, world().changes - changes);
+}
+
+// Runs the last command in the output that contains `part`.
+void Scenario::run_suggestion(const std::string& part) {
+  std::string command;
+  for (const auto& line : base::split(last_.output, '\n')) {
+    const auto at = line.rfind(" natsctl ");
+    if (at != std::string::npos && line.find(part, at) != std::string::npos)
+      command = line.substr(at + 1);
+  }
+  REQUIRE_MESSAGE(!command.empty(), last_.output);
+  run_command(split_words(command));
 }
 
 // The command cannot be killed in this process. It is canceled instead, and whatever it does from now on has no effect.
@@ -167,12 +180,16 @@ void Scenario::follow_journals() {
 
 void Scenario::check_stop(const Host& host) {
   follow_journals();
-  if (open_steps_ == 0)
+  // A temporary node that only observes servers without monitoring is not part of a run.
+  const bool only_observes =
+      host.is_temporary && base::read_or_empty("plan.yaml").find("monitor:") == std::string::npos;
+  if (open_steps_ == 0 && !only_observes)
     world().violations.push_back("I13: " + host.name + " is stopped outside of a journaled step");
   if (host.is_temporary || !host.accepts_clients() || !host.is_in_cluster()) return;
   const auto& peers = world().jetstream.peers;
   for (const auto& [name, other] : world().hosts) {
-    const bool is_member = !other.is_temporary && (peers.empty() || base::contains(peers, name));
+    const bool is_member =
+        !other.is_temporary && other.is_in_plan && (peers.empty() || base::contains(peers, name));
     if (is_member && !other.accepts_clients())
       world().violations.push_back(
           fmt::format("I1: {} is stopped while {} is down", host.name, name));
@@ -204,7 +221,7 @@ void Scenario::check_end(const Words& command, int changes) {
                   "I16: leases and records");
     if (host.is_temporary) {
       CHECK_MESSAGE((!host.server || last_.output.find("still runs") != std::string::npos), "I16");
-    } else if (has_any(command, "upgrade")) {
+    } else if (host.is_in_plan && has_any(command, "upgrade")) {
       versions.insert(host.is_in_cluster() ? host.server->varz.version : "down");
     }
   }

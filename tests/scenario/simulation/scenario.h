@@ -39,13 +39,18 @@ class Scenario {
   // directives.cc
   void execute(const Words& words);
   void create_cluster(const Words& words);
-  bool add_workload(const Words& words);
   bool change_file(const Words& words);
   void affect_server(Host& host, const Words& words);
   bool holds(const Words& words);
 
+  // workload.cc
+  bool change_workload(const Words& words);
+  void add_client(const Words& words);
+  void add_stream(const Words& words);
+
   // scenario.cc
   void run_command(const Words& words);
+  void run_suggestion(const std::string& part);
   void kill_natsctl();
   void follow_journals();
   void check_stop(const Host& host);
@@ -67,5 +72,10 @@ class Scenario {
 
 // Splits at spaces outside of single quotes. Within those, \n is a line feed.
 std::vector<std::string> split_words(const std::string& line);
+
+// Returns the value of the word KEY=VALUE.
+std::string option(const std::vector<std::string>& words,
+                   const std::string& key,
+                   const std::string& otherwise = {});
 
 }  // namespace simulation

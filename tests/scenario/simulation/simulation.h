@@ -34,6 +34,8 @@ class Simulation final : base::Commands, net::Network, platform::Hosts, output::
 
   std::unique_ptr<platform::Executor> make_executor(const plan::Node& node) override;
 
+  platform::Installation inspect_local_server(const plan::Address& listens) override;
+
   net::HttpResponse kubernetes_request(const net::HttpRequest& request) override {
     return kubernetes(request);
   }

@@ -6,6 +6,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "cluster/temp_node_access.h"
+#include "config/permissions.h"
 #include "config/server_settings.h"
 #include "nats/config_parser.h"
 #include "nats/version.h"
@@ -49,6 +50,14 @@ Result<config::ServerConfig> load_config(const Binary& binary,
 std::optional<std::string> digest_of(const Binary& binary, const config::ServerConfig& config) {
   if (nats::Version::parse(binary.version)->minor < 11) return std::nullopt;
   return "sha256:" + base::sha256(config.text());
+}
+
+bool accepts_login(const Server& server, const std::string& user, const std::string& password) {
+  const auto logins = server.config.logins();
+  if (!logins || !logins->needed || (user.empty() && logins->anonymous)) return true;
+  const auto expected = logins->passwords.find(user);
+  return logins->accounts.contains(user) &&
+         (expected == logins->passwords.end() || expected->second == password);
 }
 
 bool World::reaches(const Host* host) {
@@ -152,6 +161,9 @@ void World::reload(Host& host) {
   }
   ++host.reloads;
   load(*host.server, *std::move(next));
+  for (auto& client : clients) {
+    if (client.host == host.name) authorize(client);
+  }
 }
 
 void World::enter_lame_duck_mode(Host& host) {
@@ -180,6 +192,21 @@ void World::connect(Client& client, const Host& host) {
   client.connection.cid = ++last_cid_;
   client.connection.port = 40'000 + static_cast<int>(last_cid_);
   client.connection.start = client.connection.last_activity = clock.wall();
+  if (std::ranges::count(clients, host.name, &Client::host) > host.server->varz.max_connections)
+    return disconnect(client, "Maximum Connections Exceeded");
+  authorize(client);
+}
+
+void World::authorize(Client& client) {
+  const auto& server = *hosts.at(client.host).server;
+  auto& connection = client.connection;
+  if (!accepts_login(server, connection.authorized_user, client.password))
+    return disconnect(client, "Authentication Failure");
+  const auto permission =
+      config::permissions_by_user(server.config)[connection.authorized_user].subscribe;
+  std::erase_if(connection.subscriptions_list,
+                [&](const auto& subject) { return !permission.allows(subject); });
+  connection.subscriptions = std::ssize(connection.subscriptions_list);
 }
 
 void World::disconnect(Client& client, const std::string& reason) {
@@ -192,10 +219,10 @@ void World::disconnect(Client& client, const std::string& reason) {
 
 // Libraries choose at random. Here the connection ID decides.
 void World::reconnect(Client& client) {
-  clock.after(200ms, [this, &client] {
+  clock.after(client.reconnect_wait, [this, &client] {
     std::vector<const Host*> candidates;
     for (const auto& [name, host] : hosts) {
-      if (host.accepts_clients() &&
+      if (host.accepts_clients() && (client.only_server.empty() || client.only_server == name) &&
           !base::contains(host.server->varz.tags, cluster::kAccessOnlyTag))
         candidates.push_back(&host);
     }

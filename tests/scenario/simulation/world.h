@@ -48,6 +48,8 @@ struct Host {
   std::string active_release = {};
   bool is_restarting = false;
   bool is_temporary = false;
+  bool is_in_plan = true;
+  std::uint64_t max_open_files = 1'000'000;
   platform::StoredRecord record = {};
 
   // Faults.
@@ -69,6 +71,9 @@ struct Client {
   nats::ConnInfo connection;
   std::string host;  // empty while it is disconnected
   bool reconnects = true;
+  base::nanoseconds reconnect_wait = 200ms;
+  std::string only_server;  // empty: it knows all
+  std::string password;
 };
 
 class World {
@@ -76,6 +81,7 @@ class World {
   VirtualClock clock;
   std::map<std::string, Host> hosts;
   std::deque<Client> clients;
+  std::vector<int> foreign_ports;  // on which other programs listen
   support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
 
   bool is_natsctl_dead = false;         // its requests no longer arrive
@@ -92,6 +98,7 @@ class World {
   void signal(Host& host, platform::Signal signal);
   void end_process(Host& host);
 
+  // The server closes the connection at once if it is full or rejects the login.
   void connect(Client& client, const Host& host);
   void disconnect(Client& client, const std::string& reason);
 
@@ -108,6 +115,7 @@ class World {
   void reload(Host& host);
   void enter_lame_duck_mode(Host& host);
   void reconnect(Client& client);
+  void authorize(Client& client);
   void while_running(Host& host, base::nanoseconds delay, std::function<void()> event);
 
   std::map<fs::path, base::WallTime> change_times_;
@@ -119,6 +127,8 @@ class World {
 base::Result<config::ServerConfig> load_config(const Binary& binary,
                                                const fs::path& file,
                                                const platform::Files& overlay = {});
+bool accepts_login(const Server& server, const std::string& user, const std::string& password);
+
 // Returns "sha256:…", or nothing before 2.11.
 std::optional<std::string> digest_of(const Binary& binary, const config::ServerConfig& config);
 

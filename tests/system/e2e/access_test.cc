@@ -121,40 +121,6 @@ TEST_SUITE("e2e: access") {
     site.check_upgraded_and_balanced(site.testbed.natsctl({"resume"}));
   }
 
-  TEST_CASE(
-      "slow: servers without monitoring are watched through the temporary node, if the operator "
-      "agrees") {
-    Tutorial site(false);
-    const auto id = site.info("A").server_id;
-    CHECK(site.testbed.natsctl({"status", site.testbed.plan()}).has("no monitoring port"));
-    const auto checked = site.testbed.natsctl({"check", site.testbed.plan()});
-    CHECK_MESSAGE((checked.exit_code == 0 && checked.has("preflight incomplete")), checked.text);
-    {
-      auto terminal = site.testbed.natsctl_on_terminal({"upgrade", site.testbed.plan()});
-      terminal.expect("join to look?");
-      CHECK_FALSE(site.has_temp_node());
-      terminal.type("y\n");
-      terminal.expect("Upgrade demo to");
-      CHECK(terminal.output().find("20 clients") != std::string::npos);
-      CHECK(site.has_temp_node());
-      terminal.type("n\n");
-      CHECK(terminal.wait() != 0);
-    }
-    CHECK_FALSE(site.has_temp_node());
-    CHECK(site.info("A").server_id == id);
-
-    e2e::run_until(site.testbed,
-                   {"upgrade", "--yes", site.testbed.plan()},
-                   "after step_finished B/restart-node");
-    e2e::kill_server(site.testbed, "C");
-    site.check_upgraded_and_balanced(site.testbed.natsctl({"resume"}));
-
-    const auto back = site.testbed.natsctl({"rollback", "--yes"});
-    CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
-    CHECK(site.info("A").version == support::Release::real("2.10").version);
-    CHECK_FALSE(site.has_temp_node());
-  }
-
   TEST_CASE("a client URL suffices to find servers without monitoring") {
     Tutorial site(false);
     const auto found = site.testbed.natsctl({"discover", site.url("A")});
@@ -162,22 +128,6 @@ TEST_SUITE("e2e: access") {
     CHECK(found.exit_code == 0);
     CHECK(found.has(fmt::format("127.0.0.1:{}", site.testbed.route_port("B"))));
     CHECK(found.has("temp_node:"));
-  }
-
-  TEST_CASE("a temporary node that cannot run is left out, unless the plan insists") {
-    Tutorial site(true);
-    site.testbed.file("C.conf", fmt::format("listen: 127.0.0.1:{}", site.testbed.client_port("C")));
-    const support::TerminalProcess stranger(
-        {support::Release::real("2.10").binary, "-c", site.testbed.path("C.conf")});
-    support::eventually("its port is taken", [&] { return site.has_temp_node(); });
-    const auto without = site.testbed.natsctl({"check", site.testbed.plan()});
-    CHECK_MESSAGE((without.exit_code == 0 && support::finds(without.text, "no-temp-node")),
-                  without.text);
-    CHECK_FALSE(without.has("a temporary server joins"));
-    site.testbed.change_plan("use: auto", "use: always");
-    const auto refused = site.testbed.natsctl({"check", site.testbed.plan()});
-    CHECK_MESSAGE((refused.exit_code != 0 && support::finds(refused.text, "port-in-use")),
-                  refused.text);
   }
 
   TEST_CASE("a node that only gives access admits nobody else, also with an old release") {

@@ -144,32 +144,6 @@ TEST_SUITE("e2e: approvals, holds and notifications") {
     e2e::check_each_upgraded(testbed, options);
   }
 
-  TEST_CASE("an alert holds the run, also after Ctrl-C and resume, until it is resolved") {
-    const auto options = e2e::quick();
-    e2e::Testbed testbed(options);
-    testbed.up();
-    const auto ids = testbed.server_ids();
-    support::ScriptedServer alertmanager;
-    alertmanager.respond({200}, kFiringAlerts);
-    auto first = testbed.start_natsctl({"upgrade",
-                                        "--yes",
-                                        testbed.plan(),
-                                        "--hold-while",
-                                        alertmanager_example() + " " + alertmanager.url()});
-    wait_until_journaled<run::HoldStarted>(testbed, 1, *first);
-    CHECK(testbed.natsctl({"runs"}).has("on hold"));
-    CHECK(testbed.natsctl({"status", testbed.plan()}).has("DiskFull"));
-    CHECK(support::ended_with(testbed.natsctl({"resume"}), run::Reason::locked));
-    first->signal(SIGINT);
-    CHECK(support::ended_with(first->wait(), run::Reason::interrupted));
-    auto second = testbed.start_natsctl({"resume"});
-    wait_until_journaled<run::HoldStarted>(testbed, 2, *second);
-    CHECK(testbed.server_ids() == ids);
-    alertmanager.respond({200}, "[]");
-    CHECK(second->wait().exit_code == 0);
-    e2e::check_each_upgraded(testbed, options);
-  }
-
   TEST_CASE("the Alertmanager example exits with 1 only for an empty list of alerts") {
     support::ScriptedServer alertmanager;
     const auto exit_code_for = [&](int status, const std::string& body) {

@@ -96,19 +96,4 @@ TEST_SUITE("e2e: drill") {
     CHECK_FALSE(test.cluster.answers("C"));
     CHECK(test.cluster.kept().find("C/") == std::string::npos);
   }
-
-  TEST_CASE("a drill disconnects one instance, no excluded application, and nothing unconfirmed") {
-    DrillCluster test;
-    for (const auto* name : {"orders-1", "orders-2", "orders-3", "billing"})
-      test.connect(name);
-    CHECK(test.drill({"--dry-run"}).has("orders-*"));
-    CHECK(test.drill({}).exit_code == 2);
-    CHECK(test.drill({"--yes", "--exclude", "biling"}).exit_code == 2);
-    CHECK(test.clients_of("A") == 4);
-    const auto result = test.drill({"--yes", "--exclude", "bill*"});
-    CAPTURE(result.text);
-    CHECK(result.exit_code == 0);
-    CHECK(test.clients_of("A") == 3);
-    CHECK(test.clients_of("B") == 1);
-  }
 }

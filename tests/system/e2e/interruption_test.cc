@@ -180,23 +180,6 @@ TEST_CASE("lame duck mode is cut short if none of its clients finds another serv
   CHECK_MESSAGE(journal.has("stopped before lame duck mode was complete"), journal.text);
 }
 
-TEST_CASE("after one client has come back to the server, lame duck mode moves the others") {
-  auto options = e2e::quick();
-  options.users = e2e::two_accounts();
-  options.plan = "system_auth: { user: sys, password_file: sys.password }\n";
-  Testbed testbed(options);
-  testbed.file("sys.password", "sesame\n");
-  testbed.up();
-  Clients clients;
-  for (int i = 0; i < 2; ++i)
-    clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port("A")}));
-  wait_until_served(clients);
-  const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
-  CHECK_MESSAGE(result.exit_code == 0, result.text);
-  const auto journal = testbed.natsctl({"journal"});
-  CHECK_MESSAGE(journal.has("by lame duck mode: that is gentler"), journal.text);
-}
-
 TEST_CASE("clients that try the same server first do not wait for the grace period") {
   if (!e2e::has_node_js()) return support::skip("Node.js is not installed");
   auto options = e2e::quick();
@@ -218,23 +201,6 @@ TEST_CASE("clients that try the same server first do not wait for the grace peri
   CHECK(base::read_or_empty(testbed.path("state/A/server.log")).find("Closing existing clients") ==
         std::string::npos);
   CHECK(clients.count("closed") == 0);
-}
-
-TEST_CASE("a server whose advertised address is blocked is reported") {
-  auto options = e2e::quick();
-  options.from = Release::real("2.10");
-  options.to = Release::real("newest");
-  const Testbed testbed(options);
-  const auto blocked = fmt::format("127.0.0.2:{}", testbed.client_port("B"));
-  testbed.file("B.conf", testbed.config_of("B") + "client_advertise: '" + blocked + "'\n");
-  testbed.up();
-  Clients clients;
-  clients.push_back(std::make_unique<PinnedClient>(std::vector{testbed.client_port("A")}));
-  wait_until_served(clients);
-  const auto checked = testbed.natsctl({"check", testbed.plan()});
-  CAPTURE(checked.text);
-  CHECK(support::finds(checked.text, "unreachable-advertised-address", "B"));
-  CHECK(checked.has(blocked));
 }
 
 TEST_CASE("a single server is restarted only if the plan accepts the brief downtime") {
@@ -287,16 +253,6 @@ TEST_CASE("a drain closes clients no faster than they subscribe again") {
   const auto drain = drain_six({.subscribe = 600ms});
   CHECK(drain.exit_code == 0);
   CHECK(drain.max_unserved <= 2);
-}
-
-TEST_CASE("a drain waits for clients that pause before they reconnect") {
-  const auto drain = drain_six({.reconnect = 600ms});
-  CHECK(drain.exit_code == 0);
-  CHECK(drain.max_unserved <= 4);  // batches grow, since the servers are not busy
-}
-
-TEST_CASE("a drain stops and fails when the other server is full") {
-  CHECK(drain_six({}, "max_connections: 2\n").exit_code == run::kFailed);
 }
 
 TEST_CASE("resume starts a stopped single server although the probe cannot connect") {

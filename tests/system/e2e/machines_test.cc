@@ -165,59 +165,6 @@ TEST_SUITE("e2e: machines") {
     support::eventually("LOGS accepts messages", [&] { return client.publish("LOGS.new"); });
   }
 
-  TEST_CASE("a successor needs the tags, the room and the accounts") {
-    FourServers site("2.10");
-    site.add_to_config("A", "server_tags: [ssd]");
-    auto small = site.testbed.config_of("E");
-    site.testbed.file("E.conf", small.replace(small.find("store_dir"), 0, "max_file: 1MB, "));
-    site.testbed.up();
-    const auto check = [&] { return site.testbed.natsctl(site.replace_a("--dry-run")); };
-    const auto healthy = check();
-    CHECK_MESSAGE(support::problem_ids(healthy.text).empty(), healthy.text);
-
-    e2e::JetStreamClient client(site.urls());
-    client.make_stream("FAST", 1, R"({"placement":{"tags":["ssd"]}})");
-    client.make_stream("LARGE", 3, R"({"max_bytes":5000000})");
-    const auto refused = check();
-    CAPTURE(refused.text);
-    CHECK(refused.exit_code == run::kRefused);
-    CHECK(support::finds(refused.text, "cannot-replace"));
-    CHECK(refused.has("E lacks its placement tags"));
-    CHECK(refused.has("can reserve its max_bytes"));
-
-    client.make_stream("EVERYWHERE", 4);
-    const auto too_few = check();
-    CHECK_MESSAGE((too_few.has("fewer than 4 JetStream servers") && !too_few.has("Pass a login")),
-                  too_few.text);
-
-    auto other = site.testbed.config_of("E");
-    site.testbed.file("E.conf", other.replace(other.find("password: app"), 13, "password: new"));
-    CHECK(check().has("Compared with A"));
-    for (const auto* option : {"--yes", "--dry-run"}) {
-      const auto unknown = site.testbed.natsctl({"replace", "X", option, site.testbed.before()});
-      CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("no server X")),
-                    unknown.text);
-    }
-  }
-
-  TEST_CASE("the repair of a stream in memory or with sources is a risk, and of others none") {
-    FourServers site("2.10");
-    site.testbed.up();
-    e2e::JetStreamClient client(site.urls());
-    client.make_stream("ORDERS", 4);
-    client.make_stream("CACHE", 4, R"({"storage":"memory"})");
-    client.make_stream("COPY", 4, R"({"sources":[{"name":"ORDERS"}]})");
-    const auto problems_of = [&](const std::string& stream) {
-      return support::problem_ids(
-          site.testbed
-              .natsctl({"repair", "--dry-run", "--good", stream + "=A", site.testbed.before()})
-              .text);
-    };
-    CHECK(problems_of("ORDERS").empty());
-    CHECK(problems_of("CACHE") == support::Ids{"repair-without-backup"});
-    CHECK(problems_of("COPY") == support::Ids{"source-may-skip"});
-  }
-
   TEST_CASE("status shows a JetStream peer that is down, also with a port for leaf nodes") {
     FourServers site("2.10");
     for (const auto* node : {"A", "B", "D", "E"})

@@ -93,21 +93,6 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   CHECK(run({"runs"}).has(" restart "));
 }
 
-TEST_CASE_FIXTURE(MirroredCluster, "a binary comes over plain HTTP only after the acceptance") {
-  publish_broker("2.10.30");
-  const support::ScopedVariable unencrypted("NATSCTL_RELEASE_MIRROR", mirror.unencrypted_url());
-  CHECK(
-      run(with_url({"upgrade", "--to", "2.10.30", "--yes"}), 3).has("--accept mirror-unencrypted"));
-  auto terminal = testbed.natsctl_on_terminal(with_url({"upgrade", "--to", "2.10.30"}));
-  terminal.expect("and accept 1 risk?");
-  CHECK(mirror.downloads() == 0);
-  terminal.type("y\n");
-  terminal.expect("to 2.10.30?");  // after the checks with the binary
-  terminal.type("y\n");
-  CHECK_MESSAGE(terminal.wait() == 0, terminal.output());
-  CHECK(runs("2.10.30"));
-}
-
 TEST_CASE_FIXTURE(MirroredCluster, "a binary that differs from release.sha256 is never run") {
   const auto next = support::Release::broker_next();
   const auto wrong =
@@ -122,18 +107,6 @@ TEST_CASE_FIXTURE(MirroredCluster, "a binary that differs from release.sha256 is
   CHECK(run({"check", saved, "--binary", wrong, "--to", next.version}, 3).has("release.sha256"));
   CHECK_FALSE(std::filesystem::exists(testbed.path("ran")));
   run({"check", saved, "--binary", next.binary});
-}
-
-TEST_CASE_FIXTURE(MirroredCluster, "--save writes a plan that works, and overwrites nothing") {
-  const auto next = support::Release::broker_next();
-  const auto saved = testbed.path("saved.yaml").string();
-  const auto check = with_url({"check", "--binary", next.binary, "--save", saved});
-  run(check);
-  CHECK(run({"check", saved}).has(next.version));
-  run(check, 2);
-
-  publish_broker("2.11.17");
-  CHECK(run({"check", saved, "--to", "2.11"}).has("2.11.17"));
 }
 
 TEST_CASE_FIXTURE(MirroredCluster, "the temporary node is added and removed without a plan") {
@@ -164,21 +137,6 @@ TEST_CASE("the temporary node of a paused run is recognized, although it adverti
   CHECK_MESSAGE(checked.has("3 servers"), checked.text);
   CHECK_FALSE(support::finds(checked.text, "cluster-not-found"));
   cluster.run({"abort"});
-}
-
-TEST_CASE_FIXTURE(MirroredCluster, "an unknown release or cluster is one finding") {
-  publish_broker("2.11.17");
-  const auto ids = testbed.server_ids();
-  for (const auto* version : {"2.99.1", "2.99"})
-    CHECK(support::finds(run(with_url({"upgrade", "--to", version, "--yes"}), 3).text,
-                         "release-unavailable"));
-  run(with_url({"upgrade", "--to", "newest"}), 2);
-  CHECK(run(with_url({"upgrade"}), 2).has("--to"));
-  CHECK(run({"upgrade", "2.14.5"}, 2).has("--to 2.14.5"));
-  CHECK(run({"upgrade", "--to", "2.11.17"}, 2).has("--ssh"));
-  const auto nowhere = "http://127.0.0.1:" + std::to_string(testbed.monitor_port("C"));
-  CHECK(support::finds(run({"upgrade", "--to", "2.11.17", nowhere}, 3).text, "cluster-not-found"));
-  CHECK(testbed.server_ids() == ids);
 }
 
 TEST_CASE("slow: a path runs hop by hop, and resume continues it within a hop and between two") {

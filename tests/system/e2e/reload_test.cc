@@ -222,24 +222,6 @@ TEST_CASE("slow: a server that fails with its new config gets the old one back")
   CHECK(servers.all_have("max_pending", 64 << 20));
 }
 
-TEST_CASE(
-    "slow: a killed reload is finished by the same command, and then rolled back as a whole") {
-  Servers servers{options_for(Release::real("2.10"))};
-  auto& testbed = servers.testbed;
-  testbed.up();
-  servers.edit("new/", "", "max_payload: 2000000");
-  e2e::run_until(testbed,
-                 {"reload", "--yes", testbed.before(), "--config", servers.new_configs()},
-                 "after step_started B/reload-config");
-  const auto repeated = servers.reload_new();
-  check_succeeded(repeated);
-  CHECK_FALSE(repeated.has("  restarts "));
-  CHECK(servers.all_have("max_payload", 2000000));
-  check_refused(testbed.natsctl({"rollback", "--yes"}), "config-change");
-  check_succeeded(testbed.natsctl({"rollback", "--yes", "--accept", "config-change"}));
-  CHECK(servers.all_have("max_payload", 1 << 20));
-}
-
 TEST_CASE("a client that would be locked out is named, or stops the run after its server") {
   const Servers servers{options_for(Release::real("2.10"), kUsers)};
   servers.testbed.up();
@@ -509,31 +491,6 @@ TEST_CASE("a rollback fails if the hosts have pruned its backup") {
   CHECK_MESSAGE((failed.exit_code != 0 && failed.has("no backup")), failed.text);
   check_succeeded(testbed.natsctl({"rollback", "--yes"}));
   CHECK(testbed.natsctl({"runs"}).has("rollback"));
-}
-
-TEST_CASE("revoking a permission that is in use is a risk, and widening one is not") {
-  const Servers servers{
-      single_server("no_auth_user: app\nauthorization { users: [ { user: app, password: x, "
-                    "permissions: { sub: [news, '_INBOX.>'], pub: { deny: none } } } ] }\n",
-                    true)};
-  servers.edit("", "cluster {", "# cluster {");
-  servers.testbed.up();
-  const auto client = servers.connect("app:x", "A");
-  e2e::JetStreamClient jetstream({servers.testbed.urls()});
-  jetstream.api("STREAM.CREATE.ORDERS", base::Json::object({{"name", "ORDERS"}}));
-  REQUIRE(client->subscribe("news", "", [](const auto&) {}));
-  REQUIRE(client->flush(std::chrono::minutes(1)));
-  servers.edit("new/", "news,", "news, sports,");
-  check_succeeded(servers.reload_new());
-  servers.edit("new/", "deny: none", "deny: ORDERS");
-  CHECK_FALSE(
-      servers.reload({"--config", servers.new_configs(), "--dry-run"}).has("permission-revoked"));
-  REQUIRE(jetstream.publish("ORDERS"));
-  check_refused(servers.reload_new(), "permission-revoked");
-  servers.edit("", "news,", "new,");
-  const auto refused = servers.reload();
-  check_refused(refused, "permission-revoked");
-  CHECK(refused.has("till"));
 }
 
 TEST_CASE("a subscription that a server removes unexpectedly stops the run after that server") {

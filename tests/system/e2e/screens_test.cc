@@ -50,24 +50,6 @@ void check_width(const std::string& screen) {
   }
 }
 
-// Gives a shell the last command in `printed` that contains `part`.
-int execute_printed(const e2e::CommandOutput& printed, const std::string& part) {
-  std::string command;
-  for (const auto& line : base::split(printed.text, '\n')) {
-    const auto begin = line.find("  natsctl ");
-    const auto at = begin == std::string::npos ? line.find(": natsctl ") : begin;
-    if (at != std::string::npos && line.find(part) != std::string::npos)
-      command = line.substr(at + 2);
-  }
-  REQUIRE_MESSAGE(!command.empty(), printed.text);
-  const auto result = base::run_command(
-      {{"/bin/sh", "-c", "natsctl() { \"$0\" \"$@\"; }; " + command, support::in_build("natsctl")},
-       std::chrono::minutes(3)});
-  REQUIRE(result);
-  WARN_MESSAGE(result->status == 0, command, "\n", result->output);
-  return result->status;
-}
-
 }  // namespace
 
 TEST_SUITE("e2e: screens") {
@@ -110,29 +92,6 @@ TEST_SUITE("e2e: screens") {
         after[1].starts_with("demo runs " + options.to.version + " (was " + options.from.version));
     CHECK(after[2].ends_with("2 streams are complete"));
     CHECK(after[3].ends_with("report.html"));
-  }
-
-  TEST_CASE("the commands that a pause prints work as printed") {
-    const auto options = e2e::quick();
-    Testbed testbed(options);
-    testbed.up();
-    const auto paused = testbed.natsctl({"upgrade", "--yes", "--deadline", "1ms", testbed.plan()});
-    REQUIRE(support::ended_with(paused, run::Reason::deadline_exceeded));
-    CHECK(paused.has("Nothing was changed."));
-    CHECK(execute_printed(paused, "natsctl resume") == 0);
-    e2e::check_each_upgraded(testbed, options);
-  }
-
-  TEST_CASE("the command that a refusal prints accepts the risk") {
-    auto options = e2e::quick();
-    options.members = {"A"};
-    const Testbed testbed(options);
-    testbed.change_plan("use: always", "use: never");
-    testbed.up();
-    const auto refused = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
-    REQUIRE(refused.exit_code == run::kRefused);
-    CHECK(execute_printed(refused, "--accept single-server") == 0);
-    CHECK(testbed.version("A") == options.to.version);
   }
 
   TEST_CASE("the demo ends with balanced clients, and its last lines show them") {

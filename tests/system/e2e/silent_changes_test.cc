@@ -222,36 +222,6 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a password that is edited just after a reload is found") {
-  const RunningPair pair(
-      "no_auth_user: app\nauthorization { users: [ { user: app, password: old } ] }");
-  pair.testbed.up();
-  const auto loaded = [&] { return pair.testbed.varz("A")["config_load_time"].text(); };
-  const auto before = loaded();
-  ::kill(pair.testbed.pid_of("A"), SIGHUP);
-  support::eventually("the server has reloaded", [&] { return loaded() != before; });
-  const auto time = *base::parse_time(loaded());
-  // File times advance with the kernel's timer.
-  support::eventually("its next tick", [&] {
-    return std::chrono::system_clock::now() > time + std::chrono::milliseconds(20);
-  });
-  for (const auto* file : {"A.conf", "B.conf"})
-    pair.edit("password: old", "password: new", file);
-  CHECK(pair.notes_edit().has("A.conf"));
-}
-
-TEST_CASE("a changed password is refused if a login of the plan shows the present one") {
-  auto options = RunningPair::options(e2e::two_accounts(), "2.9");
-  options.plan = "system_auth: { user: sys, password_command: 'echo sesame' }\n";
-  const RunningPair pair(options);
-  pair.testbed.up();
-  pair.edit("sesame", "sesame");
-  pair.notes_edit();
-  for (const auto* file : {"A.conf", "B.conf"})
-    pair.edit("sesame", "typo", file);
-  CHECK(mentions(pair.refuses("config-change", {"authorization"}), "password of user sys"));
-}
-
 TEST_CASE("a config that is written again with the same content is no edit for 2.11 and later") {
   const RunningPair pair("include limits.conf\n", "newest");
   pair.testbed.file("limits.conf", "TOKENS: 20\nmax_sub_tokens: $TOKENS\n");

@@ -318,47 +318,6 @@ TEST_SUITE("e2e: streams") {
       CHECK(shop.info(consumer)["ack_floor"]["stream_seq"].integer() == 10);
   }
 
-  TEST_CASE("an abort restores the replica counts and keeps the changes of others") {
-    Shop shop("2.10", "newest");
-    for (const auto* stream : {"EDITED", "SCALED", "REPLACED", "DELETED"})
-      shop.add_stream(stream, 1);
-    shop.kill("after step_finished cluster/add-replicas", shop.upgrade());
-    CHECK(shop.replicas("EDITED") == 3);
-    shop.edit("EDITED", "max_msgs", 1000);
-    shop.edit("SCALED", "num_replicas", 2);
-    shop.client->api("STREAM.DELETE.DELETED");
-    shop.client->api("STREAM.DELETE.REPLACED");
-    shop.add_stream("REPLACED", 3);
-    const auto result = shop.expect(run::Reason::aborted, {"abort"});
-    CAPTURE(result.text);
-    CHECK_FALSE(result.has("Additional replicas remain"));
-    CHECK(shop.replicas("EDITED") == 1);
-    CHECK(shop.info("EDITED")["config"]["max_msgs"].integer() == 1000);
-    CHECK(shop.replicas("SCALED") == 2);
-    CHECK(shop.replicas("REPLACED") == 3);
-    CHECK_FALSE(shop.testbed.answers("C"));
-  }
-
-  TEST_CASE("slow: a refusal of more replicas becomes a risk, whose acceptance leads on") {
-    Shop shop("2.10", "2.10", "limits { max_ha_assets: 1 }, ");  // which natsctl does not predict
-    shop.add_stream("SINGLE", 1);
-    int count = 0;
-    support::eventually("the servers refuse another replicated stream", [&] {
-      const auto name = fmt::format("FULL{}", ++count);
-      const auto config = Json::object({{"name", name}, {"num_replicas", 3}});
-      return shop.client->api("STREAM.CREATE." + name, config)["error"].is_object();
-    });
-    const auto ids = shop.testbed.server_ids();
-    const auto paused = shop.expect(run::Reason::step_failed, shop.restart());
-    CAPTURE(paused.text);
-    CHECK(paused.has("--accept stream-offline:SHOP/SINGLE"));
-    CHECK(shop.testbed.server_ids() == ids);
-    shop.expect(0, {"resume", "--accept", "stream-offline:SINGLE"});
-    CHECK(shop.testbed.natsctl({"report"}).has("not kept online: SHOP > SINGLE"));
-    CHECK(shop.testbed.server_ids() != ids);
-    CHECK(shop.replicas("SINGLE") == 1);
-  }
-
   TEST_CASE("a mirror goes on receiving with more replicas, and a stream with a source gets none") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORIGIN", 3);
@@ -380,74 +339,12 @@ TEST_SUITE("e2e: streams") {
     support::eventually("the copies have all messages", are_complete, std::chrono::seconds(60));
   }
 
-  TEST_CASE("slow: a rollback names the keys that can return, and compares the data") {
-    Shop shop("2.10", "newest");
-    shop.add_stream("KEYS", 3, R"({"max_msgs_per_subject":1})");
-    shop.expect(0, shop.upgrade());
-    CHECK(shop.expect(run::kRefused, {"rollback", "--yes"}).has("--accept removed-messages"));
-    shop.expect(0, {"rollback", "--yes", "--accept", "removed-messages"});
-    const auto journal = base::read_or_empty(shop.testbed.newest_run() / "journal.jsonl");
-    CHECK(journal.find("streams-caught-up", journal.find("recovery_started")) != std::string::npos);
-    CHECK(shop.testbed.version("A") == Release::real("2.10").version);
-  }
-
-  TEST_CASE(
-      "slow: additional replicas stay while they differ, and the last lines name their stream") {
-    Shop shop("2.10", "2.10");
-    shop.add_stream("GOOD", 1);
-    shop.add_stream("DAMAGED", 1);
-    REQUIRE(shop.client->publish_many("DAMAGED.large", 600, 32'000) == 600);
-    const auto original = shop.client->leader("DAMAGED");
-    shop.kill("after step_finished cluster/add-replicas", shop.restart());
-    shop.lose_block("DAMAGED", original);
-    const auto result = shop.expect(run::Reason::aborted, {"abort"});
-    CHECK_MESSAGE(result.has("Additional replicas remain for SHOP > DAMAGED."), result.text);
-    CHECK(shop.replicas("DAMAGED") == 3);
-    CHECK(shop.replicas("GOOD") == 1);
-  }
-
   TEST_CASE("a damaged leader is found under load, and a repair that was killed mends it") {
     check_repair("2.10", "D", "after replicas_recorded");
   }
 
   TEST_CASE("slow: a stream and its consumer can be restored from the backup") {
     check_backup_and_restore("2.10", "newest");
-  }
-
-  TEST_CASE("check names what cannot be kept online, and the plan must accept it") {
-    Shop shop("2.10", "newest");
-    shop.add_stream("SMALL", 1);
-    shop.add_stream("LARGE", 1);
-    shop.client->publish_many("LARGE.more", 100, 1000);
-    shop.set_policy("keep_online: all, keep_online_max_size: 64KiB, verify_content: [SMALL, TYPO]");
-    const std::vector<std::string> check = {"check", shop.testbed.plan()};
-    const auto result = shop.expect(run::kRefused, check);
-    CHECK(support::finds(result.text, "stream-offline", "SHOP/LARGE"));
-    CHECK(support::finds(result.text, "stream-copied", "SHOP/SMALL"));
-    CHECK(support::finds(result.text, "unused-stream-policy"));
-    shop.testbed.accept({"stream-offline:LARGE"});
-    shop.expect(0, check);
-    shop.testbed.change_plan("use: auto", "use: never");
-    const auto without_access = shop.expect(run::kRefused, check);
-    CHECK(support::finds(without_access.text, "stream-offline", "SHOP/SMALL"));
-    CHECK(support::finds(without_access.text, "stream-unreadable", "SHOP/SMALL"));
-  }
-
-  TEST_CASE("slow: without the journal, the same command restores the replica counts") {
-    Shop shop("2.10", "newest");
-    shop.add_stream("LOGS", 1);
-    for (const auto* place : {"before step_finished cluster/add-replicas",
-                              "before step_finished B/restart-node",
-                              "after step_started cluster/restore-replicas"}) {
-      shop.kill(place, shop.upgrade());
-      lose_journals(shop.testbed, three_servers("2.10", "newest"));
-      REQUIRE(shop.replicas("LOGS") == 3);
-    }
-    kill_server(shop.testbed, "C");
-    CHECK(shop.expect(0, shop.upgrade()).has("SHOP/LOGS returns to 1 replica"));
-    CHECK(shop.replicas("LOGS") == 1);
-    CHECK(shop.info("LOGS")["state"]["messages"].integer() == kFirstMessages);
-    CHECK_FALSE(shop.expect(0, {"status", shop.testbed.plan()}).has("unfinished"));
   }
 
   TEST_CASE("a new replica that lacks messages is built again before the first restart") {
@@ -470,29 +367,6 @@ TEST_SUITE("e2e: streams") {
     shop.expect(0, {"resume"});
     CHECK(shop.replicas("ORDERS") == 1);
     CHECK(shop.info("ORDERS")["state"]["messages"].integer() == kFirstMessages + 600);
-  }
-
-  TEST_CASE(
-      "slow: a repair runs while a restart is paused for the damage, which goes on afterwards") {
-    Shop shop("2.10", "2.10");
-    shop.add_stream("ORDERS", 3);
-    REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
-    shop.testbed.change_plan("timeout: 60s", "timeout: 30s");
-    shop.kill("after step_finished A/restart-node", shop.restart());
-    const auto run = shop.testbed.newest_run().filename().string();
-    shop.lose_block("ORDERS", "D");
-    const auto paused = shop.expect(run::Reason::step_failed, {"resume"});
-    CHECK_MESSAGE(paused.has("natsctl repair"), paused.text);
-
-    const std::vector<std::string> repair = {"repair", "--yes", shop.testbed.plan()};
-    shop.kill("after replicas_recorded", repair);
-    shop.expect(run::Reason::locked, {"resume", run});
-    CHECK(support::finds(shop.expect(run::kRefused, shop.restart()).text, "other-run-first"));
-    const auto repaired = shop.expect(0, repair);
-    CHECK_MESSAGE(repaired.has("resume " + run), repaired.text);
-    CHECK(shop.lacking() == "0 0 0");
-    const auto resumed = shop.expect(0, {"resume"});
-    CHECK_MESSAGE((resumed.has(run) && resumed.has("1 of 1 stream is complete")), resumed.text);
   }
 }
 
@@ -688,22 +562,6 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     CHECK(shop.lacking() == "0 0 0");
   }
 
-  TEST_CASE("a restart with accepted damage takes the leadership from the damaged replica") {
-    Shop shop("2.10", "2.10");
-    shop.add_stream("ORDERS", 3);
-    REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
-    shop.lose_block("ORDERS", "D");
-    shop.make_leader("ORDERS", "D");
-    shop.expect(run::kRefused, shop.restart());
-    shop.testbed.accept({"stream-damaged:ORDERS"});
-    const auto replaced =
-        shop.expect(run::kRefused, {"replace", "A", "--yes", shop.testbed.plan()});
-    CHECK_MESSAGE(replaced.has("A new replica could inherit that"), replaced.text);
-    shop.expect(0, shop.restart());
-    CHECK(shop.client->leader("ORDERS") != "D");
-    CHECK(shop.lacking().starts_with("0 0 "));
-  }
-
   TEST_CASE("a peer is removed only if it is gone, and the operator learns what is lost with it") {
     Shop shop("2.10", "2.10");
     shop.add_stream("FILE", 1);
@@ -719,17 +577,5 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     CHECK_MESSAGE(removed.has("lost with it: SHOP/FILE"), removed.text);
     CHECK_MESSAGE(removed.has("has come back empty"), removed.text);
     CHECK(shop.expect(run::kUsageError, repair).has("has no peer " + gone));
-  }
-
-  TEST_CASE("an abort between 2.10 and 2.15 scales nothing and names what remains") {
-    Shop shop("2.10", "newest");
-    shop.add_stream("FILE", 1);
-    shop.testbed.change_plan("policy: {", "policy: { canary: { nodes: 1, soak: 1m },");
-    shop.kill("after step_started cluster/soak", shop.upgrade());
-    const auto result = shop.expect(run::Reason::aborted, {"abort"});
-    CHECK(shop.testbed.is_reported(result, "`nats stream edit FILE --replicas 1` in account SHOP"));
-    CHECK(shop.replicas("FILE") == 3);
-    shop.expect(run::Reason::rolled_back, {"rollback", "--yes"});
-    CHECK(shop.replicas("FILE") == 1);
   }
 }

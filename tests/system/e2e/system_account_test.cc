@@ -49,20 +49,4 @@ TEST_CASE("slow: a cluster without any HTTP port is upgraded end to end, without
   }
 }
 
-TEST_CASE("check reports a wrong system account password") {
-  const auto options = without_http("2.10", "newest");
-  const Testbed testbed(options);
-  testbed.file("sys.password", "sesame\n");
-  testbed.up();
-  testbed.file("sys.password", "guess-me\n");
-  const auto result = testbed.natsctl({"check", testbed.plan()});
-  CAPTURE(result.text);
-  CHECK(result.exit_code == 3);
-  CHECK(support::problem_ids(result.text) == support::Ids{"login-failed", "server-unreachable"});
-  CHECK_FALSE(result.has("the system account: the system account"));
-  CHECK_FALSE(result.has("No server available"));
-  CHECK_FALSE(result.has("guess-me"));
-  testbed.file("sys.password", "sesame\n");
-}
-
 TEST_SUITE_END();

@@ -131,12 +131,4 @@ TEST_CASE(
   browse({"large", dir.file("report.html", report), web_test::kHostileName});
 }
 
-TEST_CASE("--web takes no plan for its address, and is checked before the cluster") {
-  const e2e::Testbed testbed;
-  CHECK(testbed.natsctl({"upgrade", "--web", "missing.yaml"}).has("missing.yaml: "));
-  const auto exposed = testbed.natsctl({"upgrade", "--web", "0.0.0.0:8080", testbed.plan()});
-  CHECK(exposed.exit_code == run::kUsageError);
-  CHECK(exposed.has("--web-insecure"));
-}
-
 TEST_SUITE_END();
