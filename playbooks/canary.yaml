@@ -18,12 +18,14 @@ steps:
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
       - move-clients                                               # in batches, while the server still runs
+      - analyze-canary                                             # the clients and leaders that have just moved still work
       - activate-release
       - restart-node: { gate: node-healthy }                       # through lame duck mode; the platform completes it
       - wait-for-reconnects                                        # reports missing clients
       - lead-work-queues: { when: jetstream }                      # only in upgrades across 2.11
       - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
       - compare-interest                                           # messages reach the subscribers of every server
+      - analyze-canary                                             # applications work as well as on the old servers
   - verify-content
   - restore-replicas
   - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access

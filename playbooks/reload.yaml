@@ -20,12 +20,14 @@ steps:
       - wait: { when: restart, gate: safe-to-stop }
       - step-down: { when: restart }
       - move-clients: { when: restart }
+      - analyze-canary: { when: restart }
       - install-config: { when: restart }                          # with --config
       - restart-node: { when: restart, gate: node-healthy }
       - verify-config: { when: restart }
       - wait-for-reconnects: { when: restart }
       - wait: { when: restart, gate: jetstream-healthy }
       - compare-interest                                           # messages reach the subscribers of every server
+      - analyze-canary                                             # applications work as well as on the old servers
   - restore-replicas: { when: restart }
   - remove-temp-node: { when: restart, only_for: system-account, gate: access-removed }
   - compare-interest

@@ -24,6 +24,10 @@
 // The action of a step: a row of action_table.h, implemented in its own file. `probe` returns
 // whether the action is already done; `apply` performs it. The step's gate verifies the effect; the
 // playbook's `recover` list undoes it with the same actions.
+namespace canary {
+class Observer;
+}
+
 namespace actions {
 
 enum class ActionStatus { no, partly, yes };
@@ -70,6 +74,7 @@ struct Context {
 
   // Of a step that is help (help.h), even within the turn of a node.
   std::optional<base::Time> deadline = {};
+  canary::Observer* canary = nullptr;  // unless the run changes neither the release nor the config
 
   // base::wait_until() with the clock and the stop token of this step. The deadline cancels it, too.
   // After each pause, hosts are asked anew (platform/one_look.h).

@@ -43,6 +43,7 @@ Action lead_work_queues();
 Action compare_interest();
 Action rebalance_clients();
 Action test_reconnect();
+Action analyze_canary();
 Action verify();
 
 }  // namespace actions

@@ -35,6 +35,7 @@ const std::vector<Action>& action_table() {
                                             restore_config(),
                                             verify_config(),
                                             wait_for_reconnects_action(),
+                                            analyze_canary(),
                                             remove_temp_node(),
                                             run_command(),
                                             soak(),

@@ -69,7 +69,7 @@ const findings::Kind kMissingRoutes(
 
 const findings::Kind kClientCapacity(
     {.id = "client-capacity",
-     .severity = findings::Severity::note,
+     .severity = findings::Severity::risk,
      .why = "The run waits before this server until there is room for its clients.",
      .explanation = "max_connections of the other servers is too low for the clients of this "
                     "one. This is only a note, since the number of clients changes and the "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/first_few.h"
 #include "base/text.h"
+#include "base/wait.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "cluster/damage.h"
@@ -88,6 +89,17 @@ bool is_followed_as_meta_leader(const cluster::Snapshot& now, const std::string&
   });
 }
 
+// A new meta leader counts its election as a contact with every peer.
+bool falls_silent(const Input& input, const std::string& name) {
+  const auto is_silent = base::wait_until(
+      {"waiting to confirm that " + name + " is down", std::chrono::seconds(15)}, [&] {
+        return std::ranges::any_of(
+            cluster::peers_outside_of(input.poller->poll_now()),
+            [&](const auto& peer) { return peer.label() == name && peer.is_silent(); });
+      });
+  return is_silent && *is_silent;
+}
+
 findings::Findings check_peers(const Input& input, const playbook::RepairOptions& options) {
   findings::Findings found;
   // Only the meta leader lists the peers, and a server that is to be removed is not polled.
@@ -104,7 +116,7 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
                            "It is a peer of the meta group, and no running server of the plan.",
                            platform::how_to_bring_back(input.plan) +
                                " If it is gone for good, add --remove-peer " + name + "."));
-    } else if (!gone.is_silent()) {
+    } else if (!gone.is_silent() && !falls_silent(input, name)) {
       found.push_back(kCannotRepair.at(
           name, "The meta leader has just had contact with it.", "Stop it, and check again."));
     } else {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
+#include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "playbook/forecast.h"
 
@@ -27,6 +28,25 @@ const findings::Kind kReplicasNotRestored(
      .why = "Streams would keep three replicas after the run.",
      .explanation = "A playbook with the step add-replicas also needs the step restore-replicas, "
                     "after its steps for each node."});
+
+const findings::Kind kDuplicateWindowReset(
+    {.id = "duplicate-window-reset",
+     .severity = findings::Severity::risk,
+     .why = "A finished job is accepted again if a publisher repeats it.",
+     .explanation =
+         "At its start, a server rebuilds the duplicate window from the stored messages. A work "
+         "queue or interest stream has removed the acknowledged ones, so their IDs are forgotten. "
+         "natsctl reports windows of more than ten minutes, since a short one only covers retries.",
+     .source = "https://github.com/nats-io/nats-server/issues/3272"});
+
+bool forgets_message_ids(const cluster::GroupReplica& replica) {
+  const auto& config = replica.stream->config;
+  const auto& state = replica.stream->state;
+  return !replica.consumer && config.retention != "limits" &&
+         config.duplicate_window > std::chrono::minutes(10) && state.last_seq > state.messages &&
+         replica.sample->jsz.now - cluster::time_of_message(state.last_ts) <
+             config.duplicate_window;
+}
 
 std::string describe_replicas(const cluster::RaftGroupView& group) {
   switch (group.storage()) {
@@ -67,17 +87,29 @@ findings::Findings check_streams(const Input& input) {
             cluster::queue_with_old_leader(group, denied, "Set `auth` to a user of its account."));
       }
     }
+    if (input.occasion == Occasion::before_run && forgets_message_ids(group.replicas.front()) &&
+        has_restarted_replica(input, group))
+      found.push_back(kDuplicateWindowReset.at(
+          group.path(),
+          "A restart forgets the IDs of the acknowledged messages in its duplicate window.",
+          "Make sure that its consumers tolerate duplicates."));
     const auto* risk = cluster::restart_risk(group);
     const auto obstacle = planned.obstacle_of(key, group);
     if (obstacle && obstacle->empty()) {
+      if (cluster::may_get_stale_reads(group))
+        found.push_back(cluster::kStaleReads.at(
+            group.path(), "It gets three replicas, and is read with direct gets."));
       if (planned.obstacles.contains(key))
         found.push_back(
             kStreamCopied.at(group.path(), playbook::describe_replication(planned.total) + "."));
     } else if (risk && has_restarted_replica(input, group)) {
-      found.push_back(risk->at(cluster::restart_risk_subject(group),
-                               describe_replicas(group) +
-                                   (obstacle ? " natsctl cannot add more: " + *obstacle + "." : ""),
-                               "Give it three replicas."));
+      found.push_back(
+          risk->at(cluster::restart_risk_subject(group),
+                   describe_replicas(group) +
+                       (obstacle ? " natsctl cannot add more: " + *obstacle + "." : ""),
+                   obstacle == cluster::kStaleReadsObstacle
+                       ? "If stale reads are better for you, use --accept stale-reads instead."
+                       : "Give it three replicas."));
     }
   }
   return found;

@@ -35,7 +35,7 @@ const findings::Kind kStorageLimit(
 
 const findings::Kind kStorageOvercommitted(
     {.id = "storage-overcommitted",
-     .severity = findings::Severity::note,
+     .severity = findings::Severity::risk,
      .why = "After the next start, streams cannot be created or updated on this server.",
      .explanation = "The streams reserve more with max_bytes than the server's next limit allows. "
                     "Releases since 2.12.5 still recover them. See `storage-limit`."});

@@ -93,6 +93,7 @@ void InboxHistory::add(const Census& census) {
     inbox.subject = place.second;
     const Connection connection(*one.node, one.client->cid);
     const auto* last = inbox.at(number);
+    inbox.pulls_after_reconnect = cluster::pulls_after_reconnect(*one.client);
     if (!last || last->connection != connection) inbox.client = cluster::instance_name(*one.client);
     const auto& subscription = *one.subscription;
     if (!last || last->connection != connection || last->sid != subscription.sid ||
@@ -207,6 +208,7 @@ std::vector<StalledClient> InboxHistory::identify(
     });
     if (std::ssize(connections) > consumers) continue;
     for (const auto* inbox : fitting[i].empty() ? find_sharing(lost[i], fitting) : fitting[i]) {
+      if (!inbox->pulls_after_reconnect) continue;
       const auto& connection = inbox->counts.back().connection;
       stalled.push_back({connection.first,
                          connection.second,

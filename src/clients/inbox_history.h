@@ -50,6 +50,7 @@ class InboxHistory {
   void add(const Census& census);
 
   // Returns the clients that are identified beyond doubt, and have not asked for ReaderWatch::kTimeToAsk.
+  // Omits those that a reconnect is not known to help.
   std::vector<StalledClient> identify(const std::vector<cluster::LostPull>& lost) const;
 
  private:
@@ -65,6 +66,7 @@ class InboxHistory {
   struct Inbox {
     std::string subject;
     std::string client;
+    bool pulls_after_reconnect = false;
     std::deque<Count> counts;
 
     const Count* at(std::size_t census) const;  // nullptr without a connection

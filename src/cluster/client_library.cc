@@ -44,6 +44,14 @@ bool follows_gossip(const nats::ConnInfo& client) {
   return client.type != "mqtt" && std::ranges::find(kLibraries, client.lang) != kLibraries.end();
 }
 
+bool pulls_after_reconnect(const nats::ConnInfo& client) {
+  return client.lang == "go" || client.lang.starts_with("nats.");  // the transports of nats.js
+}
+
+bool shuffles_servers(const nats::ConnInfo& client) {
+  return client.lang == "python3";
+}
+
 bool is_handover_client(const nats::ConnInfo& client) {
   return client.name == kSystemClientName ||
          (client.name.starts_with(kProbeName) && client.name != kPlainProbeName);

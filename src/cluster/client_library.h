@@ -22,6 +22,13 @@ inline constexpr const char* kSystemClientName = "natsctl system";
 // the application disables it. MQTT has no gossip.
 bool follows_gossip(const nats::ConnInfo& client);
 
+// Returns whether the library is known to repeat its pull requests after a reconnect. nats.go 1.54 and nats.js 3.4 do,
+// while nats-py 2.15 and nats.java 2.26 do not.
+bool pulls_after_reconnect(const nats::ConnInfo& client);
+
+// Returns whether the library shuffles its servers before each reconnect, and so may return to the same one by chance.
+bool shuffles_servers(const nats::ConnInfo& client);
+
 // Returns whether this is a natsctl connection that changes servers by itself: the system account
 // client, or a handover subscriber or publisher of the probe. The probe's plain subscribers behave
 // like ordinary clients.

@@ -48,6 +48,15 @@ bool skips_messages(const RaftGroupView& stream, const GroupReplica& leader) {
   });
 }
 
+bool has_client_exited(const Snapshot& now, base::WallTime time) {
+  const auto is_near = [&](base::WallTime exit) {
+    return std::chrono::abs(exit - time) < std::chrono::milliseconds(1500);
+  };
+  return std::ranges::any_of(now.nodes, [&](const auto& node) {
+    return node.second.logins && std::ranges::any_of(node.second.logins->exits, is_near);
+  });
+}
+
 struct Evidence {
   Stall::Cause cause;
   std::string clause;
@@ -69,9 +78,46 @@ std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consu
 
 }  // namespace
 
+bool FlowWatch::Flow::has_missed(int count, base::Time since) const {
+  return advances > 1 && (seen - since) * (advances - 1) >= (last_advance - first_advance) * count;
+}
+
 bool FlowWatch::Flow::is_steady() const {
-  return advances >= kMinAdvances && (seen - last_advance) * (advances - 1) >=
-                                         (last_advance - first_advance) * kMinMissedAdvances;
+  return advances >= kMinAdvances && has_missed(kMinMissedAdvances, last_advance);
+}
+
+// This is only reported, and so needs less evidence than a stall.
+base::nanoseconds FlowWatch::Flow::delay() const {
+  constexpr auto kMinDelay = std::chrono::seconds(3);
+  constexpr int kMinSamples = 3;
+  const bool is_unusual = backlog_since && seen - *backlog_since >= kMinDelay &&
+                          advances >= kMinSamples && has_missed(kMinSamples, *backlog_since);
+  return is_unusual ? seen - *backlog_since : base::nanoseconds();
+}
+
+void FlowWatch::update_delays(const Snapshot& now) {
+  delays_.stalled.clear();
+  for (auto& [key, flow] : flows_) {
+    const auto delay = flow.delay();
+    if (delay == base::nanoseconds()) continue;
+    flow.has_exited |= flow.is_unasked && has_client_exited(now, flow.last_delivery);
+    if (flow.has_exited) continue;
+    if (!flow.is_unasked || delay > std::min(2 * flow.longest_break, kMinStall))
+      delays_.stalled.push_back(path_of(key));
+    if (delay <= delays_.longest || flow.step.value_or("").empty()) continue;
+    delays_.longest = delay;
+    delays_.longest_of = path_of(key);
+  }
+}
+
+ConsumerDelays FlowWatch::consumer_delays() const {
+  const std::lock_guard lock(mutex_);
+  auto delays = delays_;
+  // The leader of such a consumer sees no backlog.
+  for (const auto& stall : stalls_) {
+    if (stall.may_skip_messages) delays.stalled.push_back(path_of(stall.key));
+  }
+  return delays;
 }
 
 void FlowWatch::begin_step(const std::string& id) {
@@ -95,6 +141,8 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   const auto* leader = group.leader();
   const auto time = (leader ? *leader : group.replicas.front()).sample->requested;
   if (time <= flow.seen) return;
+  flow.leaderless_since =
+      leader ? std::nullopt : std::optional(flow.leaderless_since.value_or(flow.seen));
   if (!leader) return note_silence(flow, time);
   const auto counter =
       leader->consumer ? leader->consumer->delivered.consumer_seq : leader->stream->state.last_seq;
@@ -103,22 +151,36 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   // What a new leader reports at first may be the work of the previous one.
   if (previous.empty() || (has_advanced && previous == leader->node))
     flow.flowing_leader = leader->node;
+  if (has_advanced && flow.is_unasked)
+    flow.longest_break = std::max(flow.longest_break, flow.delay());
+  const auto* consumer = leader->consumer;
+  flow.is_unasked = consumer && consumer->num_waiting == 0 && !consumer->push_bound &&
+                    consumer->num_ack_pending == 0;
+  const bool has_backlog = !has_advanced && leader->consumer && leader->consumer->num_pending > 0 &&
+                           !leader->consumer->paused;
+  flow.backlog_since =
+      has_backlog ? std::optional(flow.backlog_since.value_or(flow.seen)) : std::nullopt;
   if (!has_advanced) return note_silence(flow, time);
   if (flow.advances++ == 0) flow.first_advance = time;
   flow.last_advance = flow.seen = time;
   flow.step.reset();
+  flow.last_delivery = leader->sample->jsz.now;
+  flow.has_exited = false;
 }
 
 std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGroups& groups) const {
   const auto& flow = flows_.at(key);
   const auto silence = flow.seen - flow.last_advance;
-  if (flow.advances == 0 || silence < kMinStall || flow.step.value_or("").empty())
+  if (flow.advances == 0 || flow.has_exited || silence < kMinStall ||
+      flow.step.value_or("").empty())
     return std::nullopt;
   const auto group = groups.find(key);
   const auto* leader = group == groups.end() ? nullptr : group->second.leader();
   std::optional<Evidence> evidence;
   bool may_skip = false;
   if (!leader) {
+    // An idle group may be in an ordinary election.
+    if (flow.seen - flow.leaderless_since.value_or(flow.seen) < kMinStall) return std::nullopt;
     evidence = {Stall::Cause::no_leader, ", because it has no leader"};
   } else if (flow.is_steady() && !leader->consumer) {
     evidence = {Stall::Cause::no_messages, ", which is fine if its publishers have ended"};
@@ -138,7 +200,8 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
                .step = *flow.step,
                .cause = evidence->cause,
                .previous_leader = has_moved ? flow.flowing_leader : "",
-               .may_skip_messages = may_skip};
+               .may_skip_messages = may_skip,
+               .flowing_leader = flow.flowing_leader};
 }
 
 std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {
@@ -155,19 +218,28 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
   // A group that no server reports is offline with its only server, or out of sight, or deleted.
   for (auto at = flows_.begin(); at != flows_.end();) {
     const auto* server = groups->contains(at->first) ? nullptr : now.find(at->second.leader);
-    if (server && server->refused) note_silence(at->second, time);
+    if (server && server->refused) {
+      at->second.leaderless_since = at->second.leaderless_since.value_or(at->second.seen);
+      note_silence(at->second, time);
+    }
     const bool is_deleted = server && server->jetstream && server->healthz && server->healthz->ok();
     at = is_deleted ? flows_.erase(at) : std::next(at);
   }
+  update_delays(now);
   std::set<std::string> known;
-  for (const auto& stall : std::exchange(stalls_, {}))
-    known.insert(stall.key);
+  for (const auto& stall : std::exchange(stalls_, {})) {
+    if (stall.cause != Stall::Cause::no_messages) known.insert(stall.key);
+  }
   std::vector<std::string> news;
   std::string stalled_prefix;  // a stream precedes its consumers
   for (const auto& [key, flow] : flows_) {
     if (!stalled_prefix.empty() && key.starts_with(stalled_prefix)) continue;
     if (auto stall = find_stall(key, *groups)) {
-      if (!known.contains(key)) news.push_back(stall->what + "; that began with " + stall->step);
+      // A cron job also stops publishing or pulling, so a step is not blamed for that.
+      if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)
+        news.push_back(stall->what + (stall->cause == Stall::Cause::no_requests
+                                          ? ""
+                                          : "; that began with " + stall->step));
       if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
       if (stall->cause == Stall::Cause::no_leader) stalled_prefix = key + " > ";
       stalls_.push_back(*std::move(stall));

@@ -49,6 +49,15 @@ struct Stall {
   std::string previous_leader = {};
   // Another replica of its interest stream keeps messages that its own server lacks.
   bool may_skip_messages = false;
+  std::string flowing_leader = {};  // the last one under which it advanced
+};
+
+// How long the messages of active consumers have waited, whatever the cause: an election, a lost pull request or a lost
+// acknowledgment. Consumers are given as RaftGroupView::path().
+struct ConsumerDelays {
+  std::vector<std::string> stalled = {};  // they still wait
+  base::nanoseconds longest{};            // of those that began with a step
+  std::string longest_of = {};
 };
 
 // Thread-safe.
@@ -63,6 +72,8 @@ class FlowWatch {
 
   // Returns those of the last observation. It omits the consumers of a stream without a leader.
   std::vector<Stall> stalls() const;
+
+  ConsumerDelays consumer_delays() const;
 
   // Returns the consumers that have had a stall with `may_skip_messages`, as RaftGroupView::path().
   std::set<std::string> consumers_in_doubt() const;
@@ -79,11 +90,23 @@ class FlowWatch {
     base::Time seen{};                     // the time of its newest sample
     std::optional<std::string> step = {};  // of the first sample without an advance; empty: none
 
+    std::optional<base::Time> backlog_since = {};  // without a delivery
+    std::optional<base::Time> leaderless_since = {};
+    base::WallTime last_delivery{};
+    bool is_unasked = false;  // it has neither a pull request nor an unacknowledged message
+    bool has_exited =
+        false;  // a client has closed its connection just as the deliveries ended, as a cron job does
+    base::nanoseconds longest_break{};  // after which its client has asked again
+
+    // Returns whether it would usually have advanced so often since then.
+    bool has_missed(int count, base::Time since) const;
     bool is_steady() const;
+    base::nanoseconds delay() const;  // of its backlog; zero if that is usual
   };
 
   void update(Flow& flow, const RaftGroupView& group) const;
   void note_silence(Flow& flow, base::Time time) const;
+  void update_delays(const Snapshot& now);
   std::optional<Stall> find_stall(const std::string& key, const RaftGroups& groups) const;
 
   mutable std::mutex mutex_;
@@ -94,6 +117,7 @@ class FlowWatch {
   std::map<std::string, Flow> flows_;  // by key
   std::vector<Stall> stalls_;
   std::set<std::string> in_doubt_;
+  ConsumerDelays delays_;
 };
 
 }  // namespace cluster

@@ -136,10 +136,13 @@ class KeptMessages {
     return std::ranges::any_of(groups_, [&](const auto& entry) {
       const auto* leader = entry.second.leader();
       if (!leader) return false;
+      // Only an external origin can be in another account.
+      const auto is_this = [&](const nats::SourceInfo& origin) {
+        return origin.name == stream_.stream &&
+               (entry.second.account == stream_.account || !origin.external.is_null());
+      };
       const auto& mirror = leader->stream->mirror;
-      return (mirror && mirror->name == stream_.stream) ||
-             std::ranges::count(leader->stream->sources, stream_.stream, &nats::SourceInfo::name) >
-                 0;
+      return (mirror && is_this(*mirror)) || std::ranges::any_of(leader->stream->sources, is_this);
     });
   }
 

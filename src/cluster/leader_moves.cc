@@ -32,7 +32,8 @@ std::string best_follower(const RaftGroupView& group, const Rank& rank) {
 // A client that has lost its pull request in an earlier move has none pending, but messages wait for it.
 bool is_in_use(const RaftGroupView& group) {
   const auto* consumer = group.leader()->consumer;
-  return !consumer || consumer->num_waiting > 0 || consumer->num_pending > 0;
+  return !consumer || consumer->num_waiting > 0 ||
+         (consumer->num_pending > 0 && consumer->delivered.consumer_seq > 0);
 }
 
 LeaderMoves moves_before_stop(const Snapshot& now,
@@ -54,6 +55,7 @@ LeaderMoves moves_before_stop(const Snapshot& now,
   LeaderMoves moves;
   for (const auto* group : led) {
     if (supports_placement(now, node)) {
+      if (!is_in_use(*group) && !group->leader()->consumer->push_bound) continue;
       ++received[moves[group->key()] = best_follower(*group, rank)];
     } else if (group->consumer.empty() ? led.size() > kMaxQuickTransfers : is_in_use(*group)) {
       moves[group->key()] = "";

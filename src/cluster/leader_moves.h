@@ -21,7 +21,7 @@ bool is_in_use(const RaftGroupView& group);
 // Returns the leaders that should leave `node` before its lame duck mode, which moves all others at
 // once and to any server. `later`: the nodes that restart after it, in their order.
 //
-// From 2.11 on, a request can name the next leader. Each group then goes to a server that does not
+// From 2.11 on, a request can name the next leader. Each group in use then goes to a server that does not
 // restart anymore, or else to the one that restarts last.
 //
 // Older servers move the consumers that are in use. They reject publishes for 250 ms in each step-down

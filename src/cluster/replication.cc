@@ -11,6 +11,19 @@
 
 namespace cluster {
 
+const findings::Kind kStaleReads(
+    {.id = "stale-reads",
+     .severity = findings::Severity::risk,
+     .why = "During the run, a read can return an old value or miss a new key.",
+     .explanation =
+         "A stream with one replica always returns the last write. With more replicas, followers "
+         "also answer direct gets, which most libraries use for key-value buckets, and a follower "
+         "can lag. So natsctl adds no replicas to a stream that was written in the last hour and "
+         "has answered direct gets, unless you choose that.\n\n"
+         "Accept stream-offline to keep reads consistent. Requests then fail for a few seconds "
+         "while the stream's server restarts, and locks in a bucket may expire. Accept stale-reads "
+         "to keep the stream online instead."});
+
 namespace {
 
 // Other durable consumers follow their stream.
@@ -62,6 +75,11 @@ std::string find_drawback(const plan::Plan& plan,
 
 }  // namespace
 
+bool may_get_stale_reads(const RaftGroupView& group) {
+  return group.expected_replicas() == 1 &&
+         group.replicas.front().sample->directly_read.contains(group.path());
+}
+
 std::uint64_t ReplicationCandidate::bytes_to_copy() const {
   if (!group.consumer.empty()) return 0;
   return group.replicas.front().stream->state.bytes *
@@ -83,6 +101,9 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
       if (obstacle.empty() && !replica.consumer) obstacle = find_drawback(plan, now, replica);
     }
     if (obstacle.empty()) obstacle = placement.find_defect(group, group.expected_replicas());
+    if (obstacle.empty() && may_get_stale_reads(group) &&
+        !plan.policy.accept.covers(kStaleReads.id, group.path()))
+      obstacle = kStaleReadsObstacle;
     return obstacle.empty() ? placement.reserve(group, {kOnlineReplicas}) : obstacle;
   };
   std::set<std::string> kept_online;

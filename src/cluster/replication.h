@@ -3,6 +3,7 @@
 
 #include "cluster/placement.h"
 #include "cluster/raft_groups.h"
+#include "findings/finding.h"
 #include "plan/cluster_view.h"
 #include "plan/plan.h"
 
@@ -14,6 +15,14 @@
 // are streams. Pure.
 // Source: observed on 2.9.10, 2.10.27 and 2.15.1; see "Streams stay online" in playbooks/README.md.
 namespace cluster {
+
+extern const findings::Kind kStaleReads;
+
+// The obstacle of a stream for which the operator has to choose between stale reads and an outage (I29).
+inline constexpr const char* kStaleReadsObstacle = "its direct gets could then return stale values";
+
+// Returns whether more replicas would end the read-after-write consistency that the readers of this stream have now.
+bool may_get_stale_reads(const RaftGroupView& group);
 
 // The smallest group that keeps its quorum without one server.
 inline constexpr int kOnlineReplicas = 3;

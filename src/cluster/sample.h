@@ -24,6 +24,8 @@ struct JetStreamSample {
   base::Time taken;                           // time of the last page's arrival
   nats::Jsz jsz;                              // see sort_by_name()
   std::optional<nats::Healthz> healthz = {};  // directly before the request
+  // The streams with one replica that are being written and have answered direct gets, as "ACCOUNT/STREAM".
+  std::set<std::string> directly_read = {};
 };
 
 // Values of an earlier poll of the same process, for conditions that evaluate changes.
@@ -46,6 +48,8 @@ struct Clients {
 struct Logins {
   std::set<std::string> accepted{};               // applications
   std::map<std::string, std::string> rejected{};  // the application of each instance
+  std::vector<base::WallTime>
+      exits{};  // of clients that had received messages for some seconds, and closed the connection
 };
 
 struct Sample {
@@ -184,6 +188,7 @@ struct NodeBaseline {
   // The paths of the streams and consumers for whose loss the run has stopped. They follow from the
   // ending of the run, and are not part of the journaled baseline.
   std::set<std::string> lost = {};
+  base::WallTime config_loaded{};  // changes with each start and reload
 
   bool operator==(const NodeBaseline&) const = default;
 };

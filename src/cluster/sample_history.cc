@@ -46,7 +46,10 @@ bool SampleHistory::needs_logins(const nats::Varz& varz, base::Time now) {
   if (std::exchange(total_connections_, varz.total_connections) != varz.total_connections ||
       !total_connections_)
     last_connection_ = now;
-  return !logins_ || now - last_connection_ <= kMaxLoginDuration;
+  if (std::exchange(connections_, varz.connections) != varz.connections) last_connection_ = now;
+  // It does not count leaf nodes.
+  return !logins_ || varz.leaf["port"].integer() != 0 ||
+         now - last_connection_ <= kMaxLoginDuration;
 }
 
 void SampleHistory::prune(base::Time now) {

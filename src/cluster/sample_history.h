@@ -51,6 +51,9 @@ class SampleHistory {
     base::nanoseconds jsz_timeout{};
   };
 
+  std::set<std::string>
+      directly_read;  // see JetStreamSample; it outlasts restarts, which reset the counters
+  std::optional<base::Time> direct_gets_counted;
   Outline outline;
   std::optional<base::nanoseconds> round_trip;  // the fastest /varz of any of its processes
 
@@ -68,6 +71,7 @@ class SampleHistory {
   std::string logins_of_;  // server ID
   std::optional<Logins> logins_;
   std::optional<std::int64_t> total_connections_;  // at the previous poll
+  std::optional<std::int64_t> connections_;        // likewise
   base::Time last_connection_;
 };
 

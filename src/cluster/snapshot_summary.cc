@@ -147,6 +147,7 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
       .server_id = view.server_id, .version = view.version, .clients = view.clients};
   if (!sample || !sample->varz) return baseline;
   baseline.system_account = sample->varz->system_account;
+  baseline.config_loaded = sample->varz->config_load_time;
   baseline.up = sample->varz->now - sample->varz->start;
   baseline.accepted_applications = accepted_applications(*sample);
   if (sample->logins) {

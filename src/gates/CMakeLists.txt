@@ -1,1 +1,1 @@
-module(gates DEPENDS base nats findings plan playbook cluster config)
+module(gates DEPENDS base nats findings plan playbook cluster config canary)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gates/auth_failures.h"
-
 #include "base/first_few.h"
 #include "base/text.h"
+#include "canary/logins.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
@@ -19,15 +18,6 @@ namespace gates {
 namespace {
 
 constexpr std::size_t kMaxNamedClients = 3;
-// One of ten clients may be rejected for reasons of its own, such as expired credentials.
-constexpr int kToleratedDivisor = 10;
-
-bool serves_leaf_node(const cluster::Sample& sample, const std::string& application) {
-  return sample.leafz && std::ranges::any_of(sample.leafz->leafs, [&](const nats::LeafInfo& leaf) {
-           return !leaf.name.empty() &&
-                  cluster::application_name({.name = leaf.name}) == application;
-         });
-}
 
 std::string describe_failures(const std::vector<std::string>& clients) {
   if (clients.empty()) return "no new authentication failures";
@@ -44,7 +34,7 @@ void check_auth_failures(ConditionResults& results,
     results.unknown(node.name, "the logins before the change are unknown", "the same logins");
     return;
   }
-  const auto locked_out = find_locked_out(context.before, context.now, node.name);
+  const auto locked_out = canary::find_locked_out(context.before, context.now, node.name);
   const auto expected = fmt::format("at most {}", locked_out.tolerated);
   const auto now = fresh_sample(context, node.name);
   if (!now || !now.sample->logins) {
@@ -66,44 +56,6 @@ std::vector<ConditionResult> no_new_auth_failures(const GateContext& context) {
 }
 
 }  // namespace
-
-LockedOut find_locked_out(const cluster::Baseline& before,
-                          const cluster::Snapshot& now,
-                          const std::string& node) {
-  LockedOut locked_out;
-  if (const auto own = before.find(node); own != before.end())
-    locked_out.tolerated =
-        static_cast<std::size_t>(std::max(1, own->second.clients / kToleratedDivisor));
-  const auto* sample = now.find(node);
-  if (!sample || !sample->varz || !sample->logins) return locked_out;
-  const auto on_other_release = [&](const auto& predicate) {
-    return std::ranges::any_of(now.nodes, [&](const auto& other) {
-      const auto& varz = other.second.varz;
-      return varz && varz->version != sample->varz->version && predicate(other.second);
-    });
-  };
-  const auto accepted_now = cluster::accepted_applications(*sample);
-  for (const auto& rejected : sample->logins->rejected) {
-    const auto& instance = rejected.first;
-    const auto& application = rejected.second;
-    const bool was_accepted = std::ranges::any_of(before, [&](const auto& one) {
-      return one.second.accepted_applications.contains(application);
-    });
-    const bool was_rejected = std::ranges::any_of(
-        before, [&](const auto& one) { return one.second.rejected_instances.contains(instance); });
-    const auto rejects = [&](const cluster::Sample& other) {
-      return other.logins && other.logins->rejected.contains(instance);
-    };
-    // A server that has just started rejects logins until it reaches the auth callout service.
-    if (!was_accepted || was_rejected || on_other_release(rejects) ||
-        accepted_now.contains(application))
-      continue;
-    locked_out.instances.push_back(instance);
-    if (on_other_release([&](const auto& other) { return serves_leaf_node(other, application); }))
-      locked_out.has_served_leaf_node = true;
-  }
-  return locked_out;
-}
 
 std::vector<Condition> auth_failure_conditions() {
   return {{"no-new-auth-failures",

@@ -109,6 +109,8 @@ void describe_fields(V& v, T& x) {
   v.omit_empty("deny_delete", x.deny_delete);
   v.omit_empty("deny_purge", x.deny_purge);
   v.omit_empty("allow_msg_schedules", x.allow_msg_schedules);
+  v.omit_empty("allow_direct", x.allow_direct);
+  v.omit_empty("duplicate_window", x.duplicate_window);
   v.reported(x.reported);
 }
 

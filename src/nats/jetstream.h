@@ -130,6 +130,8 @@ struct StreamSettings {
   bool deny_delete = false;
   bool deny_purge = false;
   bool allow_msg_schedules = false;  // 2.12+
+  bool allow_direct = false;         // any replica answers get requests
+  base::nanoseconds duplicate_window{};
   // Every key of the response whose value is not false, 0 or empty. It is read, and never written.
   base::Json reported = {};
 };

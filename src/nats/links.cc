@@ -48,7 +48,9 @@ Result<Gatewayz> Gatewayz::from_json(const Json& json) {
 Result<Leafz> Leafz::from_json(const Json& json) {
   Leafz leafz{.server_id = TRY(server_id_in(json, "/leafz"))};
   for (const auto& item : json["leafs"].items()) {
-    LeafInfo leaf{.name = item["name"].text(), .account = item["account"].text()};
+    LeafInfo leaf{.name = item["name"].text(),
+                  .account = item["account"].text(),
+                  .id = item["id"].unsigned_integer()};
     if (const auto* spoke = item.find("is_spoke")) leaf.is_spoke = spoke->boolean();
     leafz.leafs.push_back(std::move(leaf));
   }

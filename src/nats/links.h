@@ -48,6 +48,7 @@ struct LeafInfo {
   std::string name = {};              // remote server name (2.10+)
   std::optional<bool> is_spoke = {};  // true if this server dialed the connection (2.10+)
   std::string account = {};           // the local account
+  std::uint64_t id = 0;               // of the connection; 0 in older releases
 };
 
 struct Leafz {

@@ -110,8 +110,8 @@ std::string what_readers_noticed(const run::ReaderReport& readers) {
   constexpr std::size_t kMaxStalled = 2;
   std::vector<std::string> parts;
   if (!readers.stalled.empty())
-    parts.push_back(fmt::format("still stalled, which a reconnect may end: {}",
-                                base::first_few(readers.stalled, kMaxStalled)));
+    parts.push_back(
+        fmt::format("stalled with a backlog: {}", base::first_few(readers.stalled, kMaxStalled)));
   if (readers.longest_pause >= std::chrono::seconds(1))
     parts.push_back(fmt::format("longest pause of a reader: {} ({})",
                                 rounded(readers.longest_pause),
@@ -137,12 +137,15 @@ std::string summary_text(const ProgressState& progress,
     add(what_was_verified(state, ending));
     add(what_readers_noticed(ending.readers));
     add(state.balance);
+    for (const auto& note : findings::with_id(state.findings, "not-exercised"))
+      add(note.what);
   } else {
     text += cause_of_stop(state, ending.reason, terminal);
     if (!playbook::members_of(state.steps).empty() ||
         playbook::describe_progress(state.steps, state.done, state.undo))
       add(run::describe_servers(state));
-    if (ending.harm.empty()) add(what_readers_noticed(ending.readers));
+    if (ending.harm.empty() || !ending.readers.stalled.empty())
+      add(what_readers_noticed(ending.readers));
   }
   for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
     // An indented line is a command. It stays whole, so that it can be copied.

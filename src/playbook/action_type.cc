@@ -168,6 +168,11 @@ const std::vector<ActionType>& action_types() {
        .meaning = "waits up to 30 s for the disconnected clients and leaf nodes; fails if the "
                   "servers reject their login, or if most instances of an application stay away",
        .scope = each_node},
+      {.name = "analyze-canary",
+       .meaning = "compares logins, JetStream API errors, subscriptions and message flow on the "
+                  "changed servers with the old ones, and fails at a regression; moves a few "
+                  "leaders and leaf nodes to a changed server for that",
+       .scope = each_node},
       {.name = "remove-temp-node",
        .meaning = "drains the temporary node, stops it and deletes its configuration",
        .effect = removes_server,

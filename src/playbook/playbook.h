@@ -13,6 +13,7 @@ namespace playbook {
 // The actions that every playbook has: before its first change, and after its last one.
 inline constexpr const char* kPreflight = "preflight";
 inline constexpr const char* kVerify = "verify";
+inline constexpr const char* kAnalyzeCanary = "analyze-canary";
 
 // Values of a step's `when`: only in a cluster with JetStream; only for the Pods of a StatefulSet.
 inline constexpr const char* kWhenJetStream = "jetstream";

@@ -376,23 +376,8 @@ incompatibilities:
         when: { jetstream: clustered }
         what: "{to} does not complete the moves and the scaling that {from} has started."
 
-  - id: strict-api
-    severity: note
-    why: Requests of old or careless clients begin to fail.
-    remedy: "Upgrade the client libraries first, or set jetstream { strict: false } afterwards."
-    explanation: >-
-      Since 2.12, the JetStream API answers a request with an unknown field with status 400 and code
-      10025. Earlier releases ignore the field.
-    source: nats-server PR 5858; seen with 2.10.27 and 2.15.1
-    rules:
-      - kind: upgrade
-        from: "<2.12"
-        to: ">=2.12"
-        when: { jetstream: on }
-        what: The JetStream API of {to} rejects requests with unknown fields, which {from} accepts.
-
   - id: thousand-consumers
-    severity: note
+    severity: risk
     why: Existing consumers are kept, but new ones are rejected.
     remedy: Set max_consumers of the stream or the account.
     explanation: >-
@@ -407,7 +392,7 @@ incompatibilities:
         what: "{to} limits a stream to 1000 consumers by default: {matches}."
 
   - id: consumer-replicas
-    severity: note
+    severity: risk
     why: They are kept, but an application that creates its consumer at startup is rejected.
     remedy: Set num_replicas to 0 in the application, which means the replica count of the stream.
     explanation: >-

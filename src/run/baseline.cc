@@ -108,6 +108,7 @@ Json to_json(const cluster::NodeBaseline& baseline) {
                             {"clients", baseline.clients},
                             {"server_pid", baseline.server_pid},
                             {"up", std::int64_t{baseline.up.count()}},
+                            {"config_loaded", to_json(baseline.config_loaded)},
                             {"has_jetstream", baseline.has_jetstream}});
   const auto set_names = [&](const char* key, const std::set<std::string>& names) {
     if (!names.empty()) json.set(key, Json(std::vector(names.begin(), names.end())));
@@ -136,7 +137,8 @@ cluster::NodeBaseline node_baseline_from_json(const Json& json) {
                                  .gateways = names("gateways"),
                                  .is_leaf_of_member = json["is_leaf_of_member"].boolean(),
                                  .accepted_applications = names("accepted_applications"),
-                                 .rejected_instances = names("rejected_instances")};
+                                 .rejected_instances = names("rejected_instances"),
+                                 .config_loaded = time_from_json(json["config_loaded"])};
   if (const auto* jetstream = json.find("jetstream"); jetstream != nullptr)
     baseline.jetstream = jetstream_from_json(*jetstream);
   if (const auto* at_stop = json.find("at_stop"); at_stop != nullptr)

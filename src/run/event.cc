@@ -164,6 +164,8 @@ void map_fields(Ending& data, auto&& field) {
   field("left", data.left);
   field("harm", data.harm);
   field("readers", data.readers);
+  field("rollback_blocked", data.is_rollback_blocked);
+  field("rollback_risks", data.rollback_risks);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

@@ -207,7 +207,7 @@ struct ReaderReport {
   std::vector<std::string> disconnected =
       {};  // the client of each stall that natsctl has tried to end
   std::vector<std::string> stalled =
-      {};  // the consumers that still get no request or deliver nothing
+      {};  // the active consumers that have a backlog and make no progress
 };
 
 // Why a natsctl process stopped executing the run, and what it had measured by then.
@@ -220,6 +220,8 @@ struct Ending {
   std::vector<std::string> left = {};   // what the run leaves to the operator, one sentence each
   std::vector<std::string> harm = {};   // see describe_harm()
   ReaderReport readers = {};
+  bool is_rollback_blocked = false;
+  std::vector<std::string> rollback_risks = {};  // entries that a rollback would have to accept
 };
 
 // `natsctl resume` continues the run.

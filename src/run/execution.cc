@@ -6,13 +6,17 @@
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/wait.h"
+#include "checks/rollback_blocker.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "net/dialer.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/one_look.h"
+#include "platform/platform.h"
 #include "playbook/playbook.h"
+#include "run/next_steps.h"
 #include "run/reader_help.h"
+#include "run/rollback_checks.h"
 
 #include <algorithm>
 #include <mutex>
@@ -171,6 +175,22 @@ actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
   return streams;
 }
 
+// The baseline begins with the first step of a member, when the temporary node has joined.
+void Execution::observe_canary(const Step& step) {
+  const auto& run = state();
+  const bool has_template =
+      platform::traits_of(context.plan.nodes.front().executor).starts_from_template;
+  const bool is_change = !keeps_release(run.steps) || has_template ||
+                         actions::may_apply_config_edits(run.steps, run.findings);
+  const bool is_needed =
+      is_change && !step.is_undo() && (context.canary != nullptr || step.is_of_member()) &&
+      std::ranges::count(run.remaining_steps(), playbook::kAnalyzeCanary, &Step::action) > 0;
+  context.canary = is_needed ? &canary_ : nullptr;
+  if (!is_needed) return canary_.unsubscribe();
+  canary_.subscribe(step.node);
+  canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
+}
+
 Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop) {
   if (const auto stalls = find_stalls_to_undo(step); !stalls.empty()) {
     for (const auto& stall : stalls)
@@ -256,6 +276,7 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
       if (is_restarting) add.gate.reset();
       done = steps.execute(add, stop);
     }
+    observe_canary(step);
     if (done) done = end_stalls(step, stop);
     const bool may_repeat = done && attempt < kMaxDisturbances;
     std::stop_source source;
@@ -317,6 +338,24 @@ bool Execution::is_stop_requested() const {
   const bool is_late = options.deadline && context.clock.now() >= *options.deadline;
   return is_late || options.graceful.stop_requested() ||
          (options.pending_request && options.pending_request());
+}
+
+bool Execution::is_rollback_blocked() const {
+  if (keeps_release(state().steps)) return false;
+  const auto now = context.poller.latest();
+  return !findings::with_id(state().findings, "no-rollback").empty() ||
+         std::ranges::any_of(nodes_to_roll_back(state(), now), [&](const auto& node) {
+           return state().before.contains(node) &&
+                  !checks::rollback_blocker(context.plan, now, node, state().before.at(node))
+                       .empty();
+         });
+}
+
+findings::Findings Execution::find_rollback_obstacles() const {
+  if (keeps_release(state().steps) || !silent_members().empty()) return {};
+  return findings::blocking(
+      check_rollback(context.plan, state(), {context.executors, context.poller}),
+      context.plan.policy.accept);
 }
 
 std::vector<std::string> Execution::silent_members() const {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "canary/observer.h"
 #include "run/exit_code.h"
 #include "run/leases.h"
 #include "run/recorder.h"
@@ -87,6 +88,11 @@ struct Execution {
   // Returns whether a signal, the deadline or a control request tells the run to stop.
   bool is_stop_requested() const;
 
+  // Returns whether the releases and the stores rule out a rollback, by the latest poll.
+  bool is_rollback_blocked() const;
+  // Asks the hosts why `natsctl rollback` would be refused. Returns nothing while a member is silent.
+  findings::Findings find_rollback_obstacles() const;
+
   std::vector<std::string> silent_members() const;  // by the latest poll
 
   // Fails unless the snapshot shows every stream and consumer with its leader.
@@ -116,6 +122,7 @@ struct Execution {
  private:
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
+  void observe_canary(const playbook::Step& step);
   std::string find_outage();
   bool may_move_leaders(const playbook::Step& step) const;
   std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;
@@ -124,6 +131,7 @@ struct Execution {
   const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
+  canary::Observer canary_{context.plan, context.poller, *context.flows};
   bool has_begun_change_ = false;  // see platform::Deployment
   std::mutex watch_mutex_;
   std::stop_source disturbance_{std::nostopstate};  // of the current work

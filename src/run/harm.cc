@@ -4,6 +4,7 @@
 #include "actions/common/reconnects.h"
 #include "base/first_few.h"
 #include "base/text.h"
+#include "canary/analysis.h"
 #include "clients/expected_clients.h"
 #include "cluster/data_loss.h"
 #include "cluster/restart_risks.h"
@@ -56,18 +57,25 @@ std::string subjects_of(const HarmEvidence& evidence, const findings::Kind& kind
   return base::first_few(subjects, kMaxHarmed);
 }
 
+std::string rollback_advice(const HarmEvidence& evidence) {
+  return evidence.is_rollback_blocked ? "These releases do not allow a safe rollback."
+                                      : "A rollback should fix this.";
+}
+
 std::string way_out_of_stall(const RunState& state, const HarmEvidence& evidence) {
   const auto& stall = evidence.stalls.front();
   if (stall.cause == cluster::Stall::Cause::no_requests)
-    return "Neither going on nor going back ends it. A reconnect of its clients does.";
+    return "Check its application, and restart it if it does not resume pulling.";
   if (stall.cause == cluster::Stall::Cause::no_leader && !evidence.silent_members.empty())
     return "It ends when " + base::first_few(evidence.silent_members, kMaxHarmed) + " runs again.";
   if (stall.cause == cluster::Stall::Cause::no_leader && !find_accepted_split(state).empty())
     return "Going on ends it.";
   const auto* step = state.find(stall.step);
   if (step != nullptr && step->type().restarts_member() && !keeps_release(state.steps))
-    return fmt::format(
-        "Going back should end it, since it began when {} got {}.", step->node, state.release);
+    return fmt::format("It began when {} was upgraded to {}. {}",
+                       step->node,
+                       state.release,
+                       rollback_advice(evidence));
   return fmt::format(
       "Going back will not end it, since it began with {}, which changes no release. {} may.",
       stall.step,
@@ -82,24 +90,28 @@ Lines describe_stalls(const RunState& state, const HarmEvidence& evidence) {
           way_out_of_stall(state, evidence)};
 }
 
-Lines describe_lag(const RunState& state, const gates::Lag& lag) {
+Lines describe_lag(const RunState& state, const HarmEvidence& evidence) {
+  const auto& lag = evidence.lag;
   const auto what = fmt::format(
       "Applications are served without the replicas on {}, so they cannot bear another outage.",
       lag.node);
   if (!lag.is_stuck()) return {what, "Going on ends it, since " + lag.node + " is catching up."};
   if (keeps_release(state.steps))
     return {what, "Going on does not end it, since " + lag.node + " makes no progress."};
-  const bool can_go_back = findings::with_id(state.findings, "no-rollback").empty();
-  return {what,
-          can_go_back ? "Going back should end it. Going on would take these streams offline."
-                      : "Going on does not end it, and these releases have no way back."};
+  return {what, "Resuming would take these streams offline. " + rollback_advice(evidence)};
 }
 
 // Returns the harm for which the run has stopped, if that is certain.
-Lines describe_loss(const HarmEvidence& evidence) {
-  if (const auto nodes = subjects_of(evidence, actions::kLoginRejected); !nodes.empty())
+Lines describe_loss(const RunState& state, const HarmEvidence& evidence) {
+  const auto remedy =
+      keeps_release(state.steps) || actions::may_apply_config_edits(state.steps, state.findings)
+          ? "Check the recent changes to the config."
+          : rollback_advice(evidence);
+  if (const auto subjects = subjects_of(evidence, canary::kRegression); !subjects.empty())
+    return {"Worked before, and fails on the changed servers: " + subjects + ".", remedy};
+  if (const auto nodes = subjects_of(evidence, canary::kLoginRejected); !nodes.empty())
     return {"Applications that could log in before are rejected by " + nodes + ".",
-            "Going back ends it. Going on would lock them out of every server."};
+            remedy + " Resuming would lock them out of every server."};
   if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
     return {"Applications have lost data of " + lost + ".",
             "Neither going on nor going back restores it. A backup does."};
@@ -117,7 +129,7 @@ Lines describe_danger(const RunState& state, const HarmEvidence& evidence) {
   if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
     return {"Subscribers may miss the messages of other servers.",
             "Going on does not end it. A reconnect of these subscribers does."};
-  if (!evidence.lag.names.empty()) return describe_lag(state, evidence.lag);
+  if (!evidence.lag.names.empty()) return describe_lag(state, evidence);
   return {};
 }
 
@@ -128,7 +140,7 @@ std::vector<std::string> describe_harm(const RunState& state, const HarmEvidence
   const bool has_failed = changed_the_cluster(state) &&
                           (reason == Reason::step_failed || reason == Reason::recovery_failed ||
                            reason == Reason::clients_missing);
-  if (auto lines = describe_loss(evidence); has_failed && !lines.empty()) return lines;
+  if (auto lines = describe_loss(state, evidence); has_failed && !lines.empty()) return lines;
   // A stream without new messages is the weakest evidence, since its publishers may have ended.
   auto certain = evidence;
   std::erase_if(certain.stalls, [](const auto& stall) {
@@ -136,7 +148,7 @@ std::vector<std::string> describe_harm(const RunState& state, const HarmEvidence
   });
   if (!certain.stalls.empty()) return describe_stalls(state, certain);
   if (reason == Reason::failed_and_rolled_back && evidence.silent_members.empty() &&
-      (evidence.risks.empty() || !subjects_of(evidence, actions::kLoginRejected).empty()))
+      (evidence.risks.empty() || canary::is_regression(evidence.risks.front())))
     return {"natsctl has gone back to the old release, and sees no harm to applications now."};
   if (!has_failed) return {};
   if (auto lines = describe_danger(state, evidence); !lines.empty()) return lines;

@@ -18,6 +18,7 @@ struct HarmEvidence {
   std::vector<cluster::Stall> stalls = {};
   gates::Lag lag = {};  // at the last gate
   std::vector<std::string> silent_members = {};
+  bool is_rollback_blocked = false;
 };
 
 // Returns two sentences: what applications suffer now, and whether going on or going back ends it. If a

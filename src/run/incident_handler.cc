@@ -3,6 +3,7 @@
 
 #include "actions/common/reconnects.h"
 #include "base/contains.h"
+#include "canary/analysis.h"
 #include "clients/auth_callout.h"
 #include "clients/expected_clients.h"
 #include "cluster/snapshot_summary.h"
@@ -91,14 +92,28 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure) {
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == clients::kMissingClients.id)
     return Outcome::paused(Reason::clients_missing, cause).unless_accepted(failure.risks);
-  const bool is_harm_of_release = run_.steps.lag().is_stuck() || risk == actions::kLoginRejected.id;
   const bool goes_back = run_.context.plan.policy.on_failure == plan::OnFailure::rollback ||
-                         (is_harm_of_release && can_return_first_server());
+                         (run_.steps.lag().is_stuck() && can_return_first_server()) ||
+                         (canary::is_regression(risk) && can_undo_regression());
   if (!goes_back || keeps_release(state.steps) || risk == clients::kAuthCallout.id) {
     return Outcome::paused(Reason::step_failed, cause).unless_accepted(failure.risks);
   }
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
+}
+
+// A rollback restores the release, and so cannot end what an edited config has caused.
+bool IncidentHandler::can_undo_regression() const {
+  const auto& state = run_.state();
+  run_.context.poller.poll_now();
+  // The cluster had these defects before the run, too.
+  const auto is_known_defect = [](const auto& finding) {
+    return finding.id == "defective-release";
+  };
+  return !keeps_release(state.steps) && !state.predecessor &&
+         !actions::may_apply_config_edits(state.steps, state.findings) &&
+         run_.silent_members().empty() && !run_.is_rollback_blocked() &&
+         std::ranges::all_of(run_.find_rollback_obstacles(), is_known_defect);
 }
 
 // If another server has the new release, that is not what sets this one apart.

@@ -34,6 +34,7 @@ class IncidentHandler {
  private:
   base::Result<Outcome> pause_or_roll_back(const base::Error& failure);
   bool can_return_first_server() const;
+  bool can_undo_regression() const;
   base::Result<Outcome> execute_request(ControlRequest request);
   base::Result<EarlyOutcome> settle_nodes(Intent intent, const std::string& cause);
   base::Result<EarlyOutcome> redo_effects(const std::string& cause);

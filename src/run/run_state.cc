@@ -266,6 +266,8 @@ struct Transition {
     state.reason = ending.reason;
     state.message = event.text;
     state.open_risks = ending.risks;
+    state.is_rollback_blocked = ending.is_rollback_blocked;
+    state.rollback_risks = ending.rollback_risks;
     state.left = ending.left;
     state.harm = ending.harm;
     state.newly_lost_messages = 0;  // the final ledger includes them

@@ -69,6 +69,8 @@ struct RunState {
   std::optional<Reason> reason;  // why natsctl last stopped; nothing: it is running, or was killed
   std::string message;           // of that stop, or of a later failure
   std::vector<std::string> open_risks;  // of that stop; see Ending
+  bool is_rollback_blocked = false;     // at that stop
+  std::vector<std::string> rollback_risks;
   std::vector<std::string> left;
   std::vector<std::string> harm;
   findings::Findings findings;  // of the checks before the run, and of its steps

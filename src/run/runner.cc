@@ -45,24 +45,29 @@ using playbook::Step;
 
 namespace {
 
-// No client asks for the messages of an application that has ended, either. The help knows more.
-std::vector<cluster::Stall> confirmed_stalls(const RunnerContext& context) {
-  auto stalls = context.flows->stalls();
-  if (context.readers == nullptr) return stalls;
-  std::erase_if(stalls, [stalled = context.readers->report().stalled](const cluster::Stall& stall) {
-    return stall.cause == cluster::Stall::Cause::no_requests &&
-           !base::contains(stalled, cluster::path_of(stall.key));
-  });
-  return stalls;
-}
-
 ReaderReport report_readers(const RunnerContext& context) {
   auto report = context.readers != nullptr ? context.readers->report() : ReaderReport();
-  for (const auto& stall : context.flows->stalls()) {
-    if (stall.cause == cluster::Stall::Cause::no_deliveries)
-      report.stalled.push_back(cluster::path_of(stall.key));
+  const auto delays = context.flows->consumer_delays();
+  for (const auto& consumer : delays.stalled) {
+    if (!base::contains(report.stalled, consumer)) report.stalled.push_back(consumer);
+  }
+  if (delays.longest > report.longest_pause) {
+    report.longest_pause = std::chrono::duration_cast<base::milliseconds>(delays.longest);
+    report.paused_consumer = delays.longest_of;
   }
   return report;
+}
+
+// The last lines must not advise a rollback that would be refused. Only a failure is worth the time of all checks.
+void preview_rollback(const Execution& run, Ending& ending) {
+  ending.is_rollback_blocked = run.is_rollback_blocked();
+  if (ending.is_rollback_blocked ||
+      (ending.reason != Reason::step_failed && ending.reason != Reason::clients_missing))
+    return;
+  for (const auto& obstacle : run.find_rollback_obstacles()) {
+    ending.is_rollback_blocked |= obstacle.severity == findings::Severity::error;
+    ending.rollback_risks.push_back(findings::entry_for(obstacle));
+  }
 }
 
 }  // namespace
@@ -453,6 +458,7 @@ Result<Outcome> Runner::final_outcome() {
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
+  preview_rollback(run_, ending);
   findings::Findings doubts;
   for (const auto& consumer : run_.context.flows->consumers_in_doubt())
     doubts.push_back(
@@ -463,9 +469,10 @@ Result<Outcome> Runner::end(Outcome outcome) {
     ending.harm = describe_harm(state(),
                                 {.reason = outcome.reason,
                                  .risks = outcome.risks,
-                                 .stalls = confirmed_stalls(run_.context),
+                                 .stalls = run_.context.flows->stalls(),
                                  .lag = run_.steps.lag(),
-                                 .silent_members = run_.silent_members()});
+                                 .silent_members = run_.silent_members(),
+                                 .is_rollback_blocked = ending.is_rollback_blocked});
     ending.left = tidy_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
   }

@@ -40,7 +40,8 @@ struct RunnerContext {
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
   // A ClusterSampler shows it the samples.
   std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
-  ReaderHelp* readers = nullptr;  // optional
+  ReaderHelp* readers = nullptr;       // optional
+  canary::Observer* canary = nullptr;  // set by the Execution while it observes
 };
 
 // Which messages count as lost: those proven lost so far, or at the end of the traffic also all

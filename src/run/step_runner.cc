@@ -122,7 +122,8 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
         TRY(recorder_.record({.data = ReplicasRecorded{scaled}}));
         return guard_.before_effect(step);
       },
-      .found = &recorder_.state().findings};
+      .found = &recorder_.state().findings,
+      .canary = context_.canary};
 }
 
 void StepRunner::report_progress(const playbook::Step& step,

@@ -49,7 +49,7 @@ bool can_roll_back(const RunState& state) {
   return state.command == "upgrade" && !keeps_release(state.steps) &&
          state.request != ControlRequest::rollback && state.reason != Reason::drift &&
          state.reason != Reason::findings && state.reason != Reason::superseded &&
-         findings::with_id(state.findings, "no-rollback").empty() &&
+         !state.is_rollback_blocked && findings::with_id(state.findings, "no-rollback").empty() &&
          std::ranges::any_of(nodes,
                              [&](const auto& node) { return is_changed(state.phase_of(node)); });
 }
@@ -160,7 +160,15 @@ std::vector<WayOut> ways_out(const RunState& state) {
   if (is_locked) return ways;
   if (!is_finished && state.request != ControlRequest::abort)
     add("To end the run as it is", {"abort", state.run});
-  if (can_roll_back(state)) add("To roll back", roll_back);
+  if (!can_roll_back(state)) return ways;
+  if (state.rollback_risks.empty()) {
+    add("To roll back", roll_back);
+  } else {
+    add("To roll back, at a risk",
+        with(roll_back,
+             {"--accept",
+              findings::value_that_accepts(state.rollback_risks, kMaxSubjectsToAccept)}));
+  }
   return ways;
 }
 

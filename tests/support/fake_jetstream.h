@@ -19,6 +19,7 @@ struct FakeConsumer {
   int replicas = 0;
   bool in_memory = false;
   std::string created = {};
+  bool has_pull_request = false;
 };
 
 struct FakeStream {
@@ -39,6 +40,7 @@ struct FakeStream {
   nats::StreamSettings settings = {.max_msgs = -1, .max_bytes = -1, .max_msgs_per_subject = -1};
   std::vector<nats::SourceInfo> sources = {};
   base::WallTime last_write{};
+  bool has_publisher = false;
 };
 
 // JetStream of a FakeCluster, with all streams in account APP. The test sets the fields; show()

@@ -225,6 +225,10 @@ class ClientDrain {
       base::report_progress(fmt::format(
           "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
       if (if_not_moved_ == IfNotMoved::stop) {
+        result_.needs_closed_port = can_close_port_ && arrivals.returned > 0 &&
+                                    arrivals.missing.empty() &&
+                                    std::ranges::any_of(batch, cluster::shuffles_servers);
+        if (result_.needs_closed_port) return {};
         TRY(check_all_moved(arrivals, returned > 0));
         result_.needs_closed_port =
             can_close_port_ && returned > 0 && std::ssize(clients) > arrivals.moved;

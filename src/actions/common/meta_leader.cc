@@ -2,6 +2,7 @@
 #include "actions/common/meta_leader.h"
 
 #include "actions/common/ask_servers.h"
+#include "cluster/leader_moves.h"
 
 #include <fmt/core.h>
 
@@ -112,6 +113,25 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
                              attempt,
                              requested ? "" : ": " + requested.error().what));
   }
+}
+
+Result<void> move_meta_leader_to(const Context& context, const std::set<std::string>& nodes) {
+  constexpr int kMaxElections = 8;
+  auto* system = context.poller.system();
+  if (nodes.empty()) return {};
+  if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
+  const auto preferred =
+      base::Json::object({{"placement", base::Json::object({{"preferred", *nodes.begin()}})}});
+  for (int election = 0; election < kMaxElections; ++election) {
+    const auto leader = TRY(meta_leader_now(context));
+    if (nodes.contains(leader)) return {};
+    const auto now = context.poller.latest();
+    if (const auto* sample = now.find(leader); sample && sample->varz)
+      static_cast<void>(system->request(
+          kStepDown, cluster::supports_placement(now, leader) ? preferred : base::Json()));
+    TRY(wait_for_new_leader(context, leader));
+  }
+  return Error(ErrorCode::timeout, "no old server has become the meta leader");
 }
 
 }  // namespace actions

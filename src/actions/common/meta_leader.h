@@ -24,4 +24,7 @@ std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses
 // leadership only once, to a node that is already upgraded.
 base::Result<void> transfer_meta_leadership(const Context& context, const plan::Node& node);
 
+// Requests elections until one of these servers is the meta leader. Does nothing if there is none.
+base::Result<void> move_meta_leader_to(const Context& context, const std::set<std::string>& nodes);
+
 }  // namespace actions

@@ -6,8 +6,9 @@
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/log.h"
+#include "canary/analysis.h"
+#include "canary/logins.h"
 #include "cluster/client_library.h"
-#include "gates/auth_failures.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
@@ -18,16 +19,6 @@
 #include <fmt/core.h>
 
 namespace actions {
-
-const findings::Kind kLoginRejected(
-    {.id = "login-rejected",
-     .severity = findings::Severity::risk,
-     .why = "After the last restart, no server would accept them.",
-     .explanation = "A server with the new release rejects clients or leaf nodes that the old "
-                    "release accepts with the same config. If it is the only upgraded server, "
-                    "natsctl returns it to the old release. Otherwise the run pauses.\n\n"
-                    "The log of that server says why it rejects them. Correct their credentials or "
-                    "the config, and upgrade again."});
 
 namespace {
 
@@ -186,15 +177,6 @@ base::Error rejected_logins_error(const Connections& rejected,
   return error;
 }
 
-bool may_have_edited_config(const Context& context) {
-  if (context.steps != nullptr && playbook::operation_of(*context.steps).applies_config_edits)
-    return true;
-  return context.found != nullptr && std::ranges::any_of(*context.found, [](const auto& finding) {
-           return finding.id == "config-edited" || finding.id == "config-maybe-edited" ||
-                  finding.id == "config-change";
-         });
-}
-
 // Otherwise the missing clients may be connected where natsctl does not see them.
 bool sees_all_servers(const Context& context) {
   const auto now = context.poller.latest();
@@ -332,34 +314,33 @@ Result<void> refuse_if_clients_stay_away(const Context& context) {
   return findings::refusal(expected.reasons_to_pause(), context.plan.policy.accept);
 }
 
-Result<void> refuse_if_release_rejects_logins(const Context& context, bool are_missing) {
-  const auto& plan = context.plan;
-  // An edited config explains it as well, and so does an auth callout service that was reconnecting.
-  if (plan.policy.accepts_config_change("authorization") || may_have_edited_config(context) ||
-      !TRY(load_expected_clients(context.run_directory)).auth_callouts().empty())
+bool may_apply_config_edits(const playbook::Steps& steps, const findings::Findings& found) {
+  return playbook::operation_of(steps).applies_config_edits ||
+         std::ranges::any_of(found, [](const auto& finding) {
+           return finding.id == "config-edited" || finding.id == "config-maybe-edited" ||
+                  finding.id == "config-change";
+         });
+}
+
+bool are_rejected_logins_explained(const Context& context) {
+  const auto expected = load_expected_clients(context.run_directory);
+  return context.plan.policy.accepts_config_change("authorization") ||
+         (expected && !expected->auth_callouts().empty());
+}
+
+Result<void> refuse_if_release_rejects_logins(const Context& context) {
+  if (!context.steps || may_apply_config_edits(*context.steps, *context.found) ||
+      are_rejected_logins_explained(context))
     return {};
-  const auto now = are_missing ? context.poller.poll_now() : context.poller.latest();
-  const auto runs_old_release = [&](const auto& node) {
-    const auto* sample = now.find(node.first);
-    return sample && sample->varz && sample->varz->version == node.second.version;
-  };
-  // Without such a server, credentials that have just expired look the same.
-  const bool can_compare = std::ranges::any_of(context.before, runs_old_release);
+  const auto now = context.poller.poll_now();
   findings::Findings found;
   for (const auto& [node, before] : context.before) {
     const auto* sample = now.find(node);
     if (!sample || !sample->varz || sample->varz->version == before.version) continue;
-    const auto locked_out = gates::find_locked_out(context.before, now, node);
-    if (are_missing ? locked_out.instances.empty() : !can_compare || !locked_out.is_significant())
-      continue;
-    found.push_back(
-        kLoginRejected.at(node,
-                          fmt::format("With {}, it rejects the login of {}.",
-                                      sample->varz->version,
-                                      base::first_few(locked_out.instances, kMaxNamedApplications)),
-                          "See its log."));
+    const auto instances = canary::find_locked_out(context.before, now, node).instances;
+    if (!instances.empty()) found.push_back(canary::login_rejected(*sample, instances));
   }
-  return findings::refusal(found, plan.policy.accept);
+  return findings::refusal(found, context.plan.policy.accept);
 }
 
 Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,

@@ -13,8 +13,6 @@
 // directory (expected_clients.h), so that a resumed run still expects them.
 namespace actions {
 
-extern const findings::Kind kLoginRejected;  // subject: the node that rejects them
-
 // Reads the record. It is empty before the first disconnect.
 base::Result<clients::ExpectedClients> load_expected_clients(
     const std::filesystem::path& run_directory);
@@ -85,9 +83,14 @@ base::Result<void> wait_for_reconnects(const Context& context);
 // (ExpectedClients::reasons_to_pause()). Follows wait_for_reconnects(), and does not wait itself.
 base::Result<void> refuse_if_clients_stay_away(const Context& context);
 
-// Fails with kLoginRejected if an upgraded server rejects logins that the old release accepts. Clients may
-// try that server for the first time when a later one restarts. `are_missing`: some have not returned.
-base::Result<void> refuse_if_release_rejects_logins(const Context& context, bool are_missing);
+// For clients that have not returned: fails with canary::kLoginRejected if the new release is the cause.
+base::Result<void> refuse_if_release_rejects_logins(const Context& context);
+
+// Returns whether the operator has changed the users on purpose, or an auth callout service may have been reconnecting.
+bool are_rejected_logins_explained(const Context& context);
+
+// Returns whether the servers of a run with these findings may load another config than they had. Pure.
+bool may_apply_config_edits(const playbook::Steps& steps, const findings::Findings& found);
 
 // Makes a new run expect the applications that an earlier one still missed.
 base::Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,

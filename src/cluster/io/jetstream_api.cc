@@ -190,6 +190,12 @@ Result<std::vector<std::string>> JetStreamApi::stream_names(const std::string& a
   }
 }
 
+Result<void> JetStreamApi::subscribe(const std::string& account,
+                                     const std::string& subject,
+                                     std::function<void(const net::Message&)> handler) {
+  return TRY(connection_to(account))->subscribe(subject, "", std::move(handler));
+}
+
 Result<Json> JetStreamApi::account_info(const std::string& account) {
   return send(account, "$JS.API.INFO", {}, kApiTimeout);
 }

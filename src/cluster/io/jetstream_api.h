@@ -60,6 +60,11 @@ class JetStreamApi {
                                             std::uint64_t first,
                                             const nats::SequencePair& floor);
 
+  // Calls `handler` on another thread for each message in the account, until this object is destroyed.
+  base::Result<void> subscribe(const std::string& account,
+                               const std::string& subject,
+                               std::function<void(const net::Message&)> handler);
+
   // Returns all streams that the meta group has assigned, whether or not a server runs them.
   base::Result<std::vector<std::string>> stream_names(const std::string& account);
 

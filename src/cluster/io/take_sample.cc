@@ -3,6 +3,7 @@
 
 #include "base/wait.h"
 #include "cluster/client_library.h"
+#include "cluster/interest.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 
@@ -34,6 +35,7 @@ constexpr base::nanoseconds kJszTimeoutPerSubscription = std::chrono::microsecon
 // heartbeats. A restart takes about 3 ms. Measured on 2.10.27 and 2.15.1 with 2,000 consumers.
 constexpr base::nanoseconds kJszIntervalPerGroup = std::chrono::milliseconds(1);
 constexpr int kJszIdleFactor = 4;  // times the duration of the request, for slow networks
+constexpr base::nanoseconds kDirectGetInterval = std::chrono::seconds(10);
 constexpr base::nanoseconds kMaxJszInterval = std::chrono::seconds(25);
 
 template <class Part>
@@ -67,6 +69,11 @@ Result<Logins> fetch_logins(MonitoringClient& server) {
       logins.rejected[instance_name(client)] = application_name(client);
     } else if (has_tried_login(client)) {
       logins.accepted.insert(application_name(client));
+      const bool has_worked = client.stop &&
+                              *client.stop - client.start > std::chrono::seconds(2) &&
+                              client.out_msgs > 2;
+      if (has_worked && client.reason == "Client Closed" && !is_natsctl_client(client))
+        logins.exits.push_back(*client.stop);
     }
   }
   return logins;
@@ -91,6 +98,45 @@ Result<nats::Jsz> fetch_jsz(MonitoringClient& server, base::nanoseconds timeout)
       std::move(accounts.begin(), accounts.end(), std::back_inserter(result.account_details));
     }
     if (last) return result;
+  }
+}
+
+// Each stream subscribes to its direct gets, so /subsz counts them. Verified with 2.11.17, 2.12.15 and 2.15.1.
+// Returns the streams whose counters are known to be zero.
+std::set<std::string> find_unread_streams(MonitoringClient& server, const std::string& account) {
+  constexpr std::string_view kPrefix = "$JS.API.DIRECT.GET.";
+  const auto options =
+      Json::object({{"subscriptions", true}, {"account", account}, {"limit", kMaxSubscriptions}});
+  const auto subsz =
+      fetch_endpoint<nats::Subsz>(server, MonitoringEndpoint::subsz, options, kJszTimeout);
+  if (!subsz || !subsz->page) return {};
+  std::map<std::string, std::int64_t> gets;
+  for (const auto& one : subsz->page->subscriptions_list) {
+    if (one.subject.starts_with(kPrefix))
+      gets[one.subject.substr(kPrefix.size(),
+                              one.subject.find('.', kPrefix.size()) - kPrefix.size())] += one.msgs;
+  }
+  std::set<std::string> unread;
+  for (const auto& [stream, count] : gets) {
+    if (count == 0) unread.insert(stream);
+  }
+  return unread;
+}
+
+void add_directly_read(std::set<std::string>& paths,
+                       MonitoringClient& server,
+                       const nats::Jsz& jsz) {
+  for (const auto& account : jsz.account_details) {
+    std::optional<std::set<std::string>> unread;
+    for (const auto& stream : account.stream_detail) {
+      const auto path = account.name + "/" + stream.name;
+      if (stream.config.num_replicas != 1 || !stream.config.allow_direct || stream.mirror ||
+          !nats::was_written_recently(stream, jsz.now) || paths.contains(path))
+        continue;
+      if (!unread)
+        unread = find_unread_streams(server, account.id.empty() ? account.name : account.id);
+      if (!unread->contains(stream.name)) paths.insert(path);
+    }
   }
 }
 
@@ -233,6 +279,15 @@ class Poll {
     const auto groups = static_cast<std::int64_t>(data->jsz.streams + data->jsz.consumers);
     const auto interval = std::max(kJszIntervalPerGroup * groups, effort * kJszIdleFactor);
     sort_by_name(data->jsz);
+    // A server that is still starting has not subscribed yet.
+    const auto last = history_.direct_gets_counted;
+    const bool is_due = !last || (started_ - *last >= kDirectGetInterval && sample_.healthz &&
+                                  sample_.healthz->ok());
+    if (is_due && data->jsz.meta_cluster) {
+      add_directly_read(history_.directly_read, server_, data->jsz);
+      history_.direct_gets_counted = started_;
+    }
+    data->directly_read = history_.directly_read;
     data->healthz = sample_.healthz;
     history_.store_jetstream(*std::move(data),
                              std::min(interval, kMaxJszInterval) * SampleHistory::kHurry);

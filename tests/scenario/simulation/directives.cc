@@ -137,6 +137,7 @@ bool Scenario::change_file(const Words& words) {
 void Scenario::affect_server(Host& host, const Words& words) {
   const auto& event = words.at(1);
   if (event == "crashes") {
+    host.has_crashed = true;
     world().end_process(host);
   } else if (event == "crashes-on-reload") {
     host.crashes_on_reload = true;

@@ -120,6 +120,8 @@ Json call_jetstream(World& world, const std::string& subject, const Json& reques
       names.push(stream.name);
     return Json::object({{"total", std::ssize(jetstream.streams)}, {"streams", names}});
   }
+  // A consumer follows the leader of its stream.
+  if (subject.starts_with("CONSUMER.LEADER.STEPDOWN.")) return Json::object({{"success", true}});
   const auto dot = subject.rfind('.');
   const auto stream =
       std::ranges::find(jetstream.streams, subject.substr(dot + 1), &FakeStream::name);

@@ -30,6 +30,8 @@ Json varz_of(const World& world, const Host& host) {
   varz.total_connections = *varz.connections + std::ssize(host.server->closed);
   varz.routes = varz.leafnodes = varz.in_msgs = varz.out_msgs = varz.slow_consumers =
       varz.subscriptions = 0;
+  if (host.server->config.has(config::Listener::leafnodes))
+    varz.leaf = Json::object({{"auth_timeout", 2}});
   auto servers = peers_of(world, host);
   varz.remotes = std::ssize(servers);
   for (const auto* peer : servers)
@@ -63,6 +65,10 @@ Json routez_of(const World& world, const Host& host) {
                                  {"start", start},
                                  {"ip", "127.0.0.1"}});
       if (host.server->varz.cluster.pool_size) route.set("remote_name", peer->varz.server_name);
+      auto subscriptions = Json::array();
+      for (const auto& [stream, count] : world.direct_gets)
+        subscriptions.push(Json::object({{"subject", "$JS.API.DIRECT.GET." + stream + ".>"}}));
+      if (i == 0) route.set("subscriptions_list_detail", subscriptions);
       if (i == 3) route.set("account", peer->varz.system_account);
       routes.push(std::move(route));
     }
@@ -77,7 +83,7 @@ Json routez_of(const World& world, const Host& host) {
 Json connz_of(const World& world, const Host& host, const Json& options) {
   nats::Connz connz{.server_id = host.server->id, .now = world.clock.wall()};
   for (const auto& client : world.clients) {
-    if (client.host != host.name) continue;
+    if (client.host != host.name || client.connection.kind == "Leafnode") continue;
     auto& connection = connz.connections.emplace_back(client.connection);
     for (const auto& subject : connection.subscriptions_list)
       connection.subscriptions_list_detail.push_back(
@@ -104,8 +110,8 @@ void describe_peers(const World& world, std::vector<nats::RaftPeer>& peers) {
     peer.peer = "id" + peer.name;
     if (world.has_jetstream(peer.name)) continue;
     peer.current = false;
-    peer.offline = true;
     peer.active = world.clock.now() - world.hosts.at(peer.name).down_since;
+    peer.offline = !world.hosts.at(peer.name).has_crashed;
   }
 }
 
@@ -140,6 +146,10 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
       stream.mirror = {.name = origin, .active = 1ms};
     for (auto& consumer : stream.consumer_detail) {
       ++jsz.consumers;
+      const auto& reader =
+          *std::ranges::find(model.consumers, consumer.name, &support::FakeConsumer::name);
+      consumer.num_pending = model.last - reader.delivered;
+      consumer.num_waiting = reader.has_pull_request ? 1 : 0;
       consumer.config.ack_policy = "explicit";
       describe_peers(world, consumer.cluster->replicas);
     }
@@ -175,8 +185,21 @@ Json monitor(const World& world,
           base::contains(client.connection.subscriptions_list, options["test"].text()))
         matches.push(Json::object({{"subject", options["test"]}, {"cid", client.connection.cid}}));
     }
+    for (const auto& [stream, count] : world.direct_gets)
+      matches.push(
+          Json::object({{"subject", "$JS.API.DIRECT.GET." + stream + ".>"}, {"msgs", count}}));
     response.set("subscriptions_list", matches);
-  } else if (endpoint != "leafz" && endpoint != "gatewayz") {
+  } else if (endpoint == "leafz") {
+    auto leafs = Json::array();
+    for (const auto& client : world.clients) {
+      if (client.host == host.name && client.connection.kind == "Leafnode")
+        leafs.push(Json::object({{"id", client.connection.cid},
+                                 {"name", client.connection.name},
+                                 {"account", "$G"},
+                                 {"is_spoke", false}}));
+    }
+    response.set("leafs", leafs);
+  } else if (endpoint != "gatewayz") {
     return {};
   }
   return response;

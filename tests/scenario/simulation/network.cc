@@ -51,11 +51,13 @@ net::HttpResponse serve_file(const fs::path& path) {
   return {.status = 200, .body = index};
 }
 
-// Supports requests only. Whatever depends on the delivery of messages is a system test.
+// Supports requests and advisories. Whatever depends on the delivery of messages is a system test.
 class Connection final : public net::NatsConnection {
  public:
   Connection(World& world, const Host& host, net::ConnectionEvents events)
       : world_(world), host_(host), id_(host.server->id), events_(std::move(events)) {}
+
+  ~Connection() override { world_.advisory_handlers.erase(this); }
 
   Result<std::vector<net::Message>> request_many(const std::string& subject,
                                                  std::string_view data,
@@ -85,8 +87,10 @@ class Connection final : public net::NatsConnection {
 
   Result<void> subscribe(const std::string& subject,
                          const std::string&,
-                         std::function<void(const net::Message&)>) override {
-    return unsupported(subject);
+                         std::function<void(const net::Message&)> handler) override {
+    if (subject != "$JS.EVENT.ADVISORY.API") return unsupported(subject);
+    world_.advisory_handlers[this] = std::move(handler);
+    return {};
   }
 
   Result<void> flush(base::nanoseconds) override { return {}; }

@@ -10,23 +10,98 @@
 
 namespace simulation {
 
+namespace {
+
+// `error`: with which every server responds. Only the leader of the first stream answers STREAM.INFO.
+void publish_advisory(World& world, const Client& client, const std::string& request, int error) {
+  using base::Json;
+  const auto& leader = request.starts_with("STREAM.INFO") ? world.jetstream.streams.front().leader
+                                                          : world.jetstream.meta_leader;
+  if (leader.empty() || client.host.empty()) return;
+  const auto& server = *world.hosts.at(leader).server;
+  if (server.binary.defect == "strict" ||
+      server.config.tags() == std::vector<std::string>{"strict"})
+    error = 10025;
+  auto response = Json::object();
+  if (error != 0)
+    response.set(
+        "error",
+        Json::object({{"code", 400}, {"err_code", error}, {"description", "invalid JSON"}}));
+  const auto advisory = Json::object(
+      {{"timestamp", base::format_time(world.clock.wall())},
+       {"server", leader},
+       {"client", Json::object({{"name", client.connection.name}, {"kind", "Client"}})},
+       {"subject", "$JS.API." + request},
+       {"request", "s3cret"},
+       {"response", response.dump()}});
+  for (const auto& [connection, handler] : world.advisory_handlers)
+    handler({{}, {}, advisory.dump()});
+}
+
+// Stores a message, and delivers it to the consumers that ask and have acknowledged the previous one.
+void publish(World& world, support::FakeStream& stream) {
+  if (stream.leader.empty()) return;
+  const auto& defect = world.hosts.at(stream.leader).server->binary.defect;
+  if (defect == "stores-nothing") return;
+  ++stream.messages;
+  ++stream.last;
+  stream.last_write = world.clock.wall();
+  for (auto& consumer : stream.consumers) {
+    if (consumer.has_pull_request && consumer.ack_floor == consumer.delivered &&
+        defect != "delivers-nothing")
+      consumer.ack_floor = consumer.delivered = stream.last;
+  }
+}
+
+// Returns false if `event` is none of these.
+bool change_traffic(World& world, support::FakeStream& stream, const std::string& event) {
+  if (event == "start-publisher") {
+    stream.has_publisher = true;
+    world.repeat(200ms, [&world, &stream] {
+      publish(world, stream);
+      return stream.has_publisher;
+    });
+  } else if (event == "stop-publisher") {
+    stream.has_publisher = false;
+  } else if (event == "start-worker" || event == "stop-worker") {
+    stream.consumers.at(0).has_pull_request = event == "start-worker";
+  } else if (event == "lose-ack") {
+    auto& consumer = stream.consumers.at(0);
+    --consumer.ack_floor;
+    world.clock.after(30s, [&consumer] { consumer.ack_floor = consumer.delivered; });
+  } else if (event == "get") {
+    ++world.direct_gets[stream.name];
+  } else {
+    return false;
+  }
+  return true;
+}
+
+}  // namespace
+
 void Scenario::add_client(const Words& words) {
   auto& client = world().clients.emplace_back();
-  client.connection = {.kind = "Client",
+  client.connection = {.kind = base::contains(words, "leaf") ? "Leafnode" : "Client",
                        .type = "nats",
                        .ip = "127.0.0.1",
                        .name = words.at(1),
                        .lang = option(words, "lang", "go"),
                        .version = "1.47.0",
                        .authorized_user = option(words, "user")};
-  if (const auto subject = option(words, "sub"); !subject.empty())
-    client.connection.subscriptions_list = {subject};
+  if (const auto subject = option(words, "sub"); !subject.empty()) client.subjects = {subject};
   client.password = option(words, "password");
+  if (base::contains(words, "busy")) client.connection.out_msgs = 100;
   client.reconnects = !base::contains(words, "never-reconnects");
   client.reconnect_wait = *base::parse_duration(option(words, "reconnect-wait", "200ms"));
   if (base::contains(words, "pinned")) client.only_server = option(words, "on");
   world().connect(client, world().hosts.at(option(words, "on")));
   if (!interrupt_) client.connection.start -= 5min;
+  if (const auto request = option(words, "requests"); !request.empty()) {
+    world().repeat(1s, [this, &client, request, error = std::stoi(option(words, "error", "0"))] {
+      publish_advisory(world(), client, request, error);
+      return client.reconnects;
+    });
+  }
 }
 
 void Scenario::add_stream(const Words& words) {
@@ -56,6 +131,10 @@ void Scenario::add_stream(const Words& words) {
                       &stream.settings.max_msgs_per_subject}) {
     if (*limit == 0) *limit = -1;
   }
+  if (stream.settings.allow_direct) world().direct_gets[stream.name] = 0;
+  const auto removed = std::stoul(option(words, "removed", "0"));
+  stream.first += removed;
+  stream.last += removed;
   world().jetstream.streams.push_back(stream);
 }
 
@@ -85,9 +164,7 @@ bool Scenario::change_workload(const Words& words) {
                                  .in_memory = option(words, "storage") == "memory",
                                  .created = stream->created});
   } else if (words[0] == "publish") {
-    ++stream->messages;
-    ++stream->last;
-    stream->last_write = world().clock.wall();
+    publish(world(), *stream);
   } else if (words[0] == "truncate") {
     stream->ends_at[option(words, "on")] = stream->last / 2;
   } else if (words[0] == "scale") {
@@ -96,7 +173,7 @@ bool Scenario::change_workload(const Words& words) {
   } else if (words[0] == "delete") {
     streams.erase(stream);
   } else {
-    return false;
+    return change_traffic(world(), *stream, words[0]);
   }
   return true;
 }

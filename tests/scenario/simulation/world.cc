@@ -110,6 +110,7 @@ Result<void> World::start(Host& host) {
     host.log += "nats-server: " + config.error().what + "\n";
     return Error(ErrorCode::io, "the server exited: " + config.error().what);
   }
+  host.has_crashed = false;
   auto& server = host.server.emplace();
   server.process = {{++last_pid_, 1},
                     host.next_binary,
@@ -200,7 +201,10 @@ void World::connect(Client& client, const Host& host) {
 void World::authorize(Client& client) {
   const auto& server = *hosts.at(client.host).server;
   auto& connection = client.connection;
-  if (!accepts_login(server, connection.authorized_user, client.password))
+  connection.subscriptions_list =
+      server.binary.defect == "drops-subscriptions" ? std::vector<std::string>() : client.subjects;
+  if (!accepts_login(server, connection.authorized_user, client.password) ||
+      server.binary.defect == "rejects-" + connection.name)
     return disconnect(client, "Authentication Failure");
   const auto permission =
       config::permissions_by_user(server.config)[connection.authorized_user].subscribe;
@@ -210,24 +214,28 @@ void World::authorize(Client& client) {
 }
 
 void World::disconnect(Client& client, const std::string& reason) {
-  auto& closed =
-      hosts.at(std::exchange(client.host, {})).server->closed.emplace_back(client.connection);
+  const auto previous = std::exchange(client.host, {});
+  auto& closed = hosts.at(previous).server->closed.emplace_back(client.connection);
   closed.stop = clock.wall();
   closed.reason = reason;
-  if (client.reconnects) reconnect(client);
+  if (client.reconnects) reconnect(client, previous);
 }
 
-// Libraries choose at random. Here the connection ID decides.
-void World::reconnect(Client& client) {
-  clock.after(client.reconnect_wait, [this, &client] {
+// Libraries choose at random. Here the connection ID decides. A leaf node tries its servers in turn.
+void World::reconnect(Client& client, const std::string& previous) {
+  clock.after(client.reconnect_wait, [this, &client, previous] {
     std::vector<const Host*> candidates;
     for (const auto& [name, host] : hosts) {
       if (host.accepts_clients() && (client.only_server.empty() || client.only_server == name) &&
           !base::contains(host.server->varz.tags, cluster::kAccessOnlyTag))
         candidates.push_back(&host);
     }
-    if (candidates.empty()) return reconnect(client);
-    connect(client, *candidates[last_cid_ % candidates.size()]);
+    if (candidates.empty()) return reconnect(client, previous);
+    const auto next =
+        std::ranges::upper_bound(candidates, previous, {}, &Host::name) - candidates.begin();
+    const auto choice =
+        client.connection.kind == "Leafnode" ? static_cast<std::uint64_t>(next) : last_cid_;
+    connect(client, *candidates[choice % candidates.size()]);
   });
 }
 
@@ -255,6 +263,12 @@ void World::elect_leaders() {
   elect(jetstream.peers, jetstream.meta_leader);
   for (auto& stream : jetstream.streams)
     elect(stream.copies, stream.leader);
+}
+
+void World::repeat(base::nanoseconds interval, std::function<bool()> tick) {
+  clock.after(interval, [this, interval, run = std::move(tick)] {
+    if (run()) repeat(interval, run);
+  });
 }
 
 void World::write_file(const fs::path& file, const std::string& text) {

@@ -3,6 +3,7 @@
 
 #include "config/server_config.h"
 #include "nats/monitoring.h"
+#include "net/nats_connection.h"
 #include "platform/executor.h"
 #include "tests/scenario/simulation/virtual_clock.h"
 #include "tests/support/fake_jetstream.h"
@@ -19,8 +20,7 @@ using namespace std::chrono_literals;
 
 struct Binary {
   std::string version;
-  std::string defect =
-      {};  // exits, hangs, isolated, rejects-config, or the version that it really runs
+  std::string defect = {};  // see ../README.md
 
   static Binary read(const fs::path& file);
   void write(const fs::path& file) const;
@@ -59,6 +59,7 @@ struct Host {
   bool is_unreachable = false;    // for natsctl only
   bool crashes_on_reload = false;
   base::Time down_since{};
+  bool has_crashed = false;  // so it has not told its peers that it is offline
 
   bool is_up() const { return server && server->is_listening; }
 
@@ -74,6 +75,7 @@ struct Client {
   base::nanoseconds reconnect_wait = 200ms;
   std::string only_server;  // empty: it knows all
   std::string password;
+  std::vector<std::string> subjects;
 };
 
 class World {
@@ -81,7 +83,10 @@ class World {
   VirtualClock clock;
   std::map<std::string, Host> hosts;
   std::deque<Client> clients;
-  std::vector<int> foreign_ports;  // on which other programs listen
+  // natsctl's subscriptions to the API advisories, by connection.
+  std::map<const void*, std::function<void(const net::Message&)>> advisory_handlers;
+  std::map<std::string, int> direct_gets;  // by stream
+  std::vector<int> foreign_ports;          // on which other programs listen
   support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
 
   bool is_natsctl_dead = false;         // its requests no longer arrive
@@ -107,6 +112,9 @@ class World {
   std::string successor(const std::vector<std::string>& peers, const std::string& leader) const;
   void elect_leaders();
 
+  // Calls `tick` at this interval until it returns false.
+  void repeat(base::nanoseconds interval, std::function<bool()> tick);
+
   void write_file(const fs::path& file, const std::string& text);
   base::WallTime change_time(const fs::path& file) const;
 
@@ -114,7 +122,7 @@ class World {
   void load(Server& server, config::ServerConfig config) const;
   void reload(Host& host);
   void enter_lame_duck_mode(Host& host);
-  void reconnect(Client& client);
+  void reconnect(Client& client, const std::string& previous);
   void authorize(Client& client);
   void while_running(Host& host, base::nanoseconds delay, std::function<void()> event);
 

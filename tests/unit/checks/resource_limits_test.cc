@@ -69,12 +69,12 @@ TEST_SUITE("checks: resource limits") {
     NextStartFixture fixture;
     CHECK(fixture.advises("max_file_store: 150000000"));
     fixture.release = {2, 14, 5};  // restores the stream, but accepts no new one
-    CHECK(support::problem_ids(fixture.check()).empty());
+    CHECK(support::problem_ids(fixture.check()).size() == 1);
     CHECK(support::finds(fixture.check(), "storage-overcommitted", "A"));
     fixture.resources.free_bytes = 70 * kMegabyte;
     CHECK(support::problem_ids(fixture.check()) == support::Ids{"storage-limit"});
     fixture.release = {2, 15, 1};  // counts its stored data as free space
-    CHECK(support::problem_ids(fixture.check()).empty());
+    CHECK(support::problem_ids(fixture.check()).size() == 1);
     CHECK(support::finds(fixture.check(), "storage-overcommitted", "A"));
     fixture.resources.free_bytes = 200 * kMegabyte;
     CHECK(fixture.check().empty());

@@ -223,7 +223,7 @@ TEST_SUITE("manual") {
       const bool is_scenario = file.path().parent_path().filename() == "cases";
       if (file.path().extension() != ".cc" && !is_scenario) continue;
       for (const auto& line : base::split(base::read_or_empty(file.path()), '\n')) {
-        if (is_scenario ? line.starts_with("expect output")
+        if (is_scenario ? line.starts_with("expect output") || line.starts_with("expect finding")
                         : line.find("CHECK_FALSE") == std::string::npos)
           tests += line.substr(0, line.find("// "));
       }

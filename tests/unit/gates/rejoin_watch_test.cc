@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/rejoin_watch.h"
 
-#include "gates/auth_failures.h"
+#include "canary/logins.h"
 #include "tests/support/jetstream_fixture.h"
 
 #include <doctest/doctest.h>
@@ -90,13 +90,13 @@ TEST_SUITE("gates: rejoining") {
     auto seen = now();
     seen.nodes.at("A").leafz = nats::Leafz{.leafs = {{.name = "edge"}}};
     before["A"] = cluster::node_baseline("A", seen);
-    CHECK(gates::find_locked_out(before, seen, "D").is_significant());
+    CHECK(canary::find_locked_out(before, seen, "D").is_significant());
     SUBCASE("it has gone away") {
       seen.nodes.at("A").leafz.reset();
     }
     SUBCASE("the old release rejects it, too") {
       seen.nodes.at("B").logins = seen.nodes.at("D").logins;
     }
-    CHECK_FALSE(gates::find_locked_out(before, seen, "D").is_significant());
+    CHECK_FALSE(canary::find_locked_out(before, seen, "D").is_significant());
   }
 }

@@ -193,7 +193,7 @@ TEST_SUITE("playbook: compiler") {
     const auto first = ids(cluster.make_preview("rolling").steps);
     const auto soak = std::ranges::find(first, "cluster/soak");
     REQUIRE(soak != first.end());
-    CHECK(*(soak - 1) == "A/compare-interest");
+    CHECK(*(soak - 1) == "A/analyze-canary-2");
     CHECK(*(soak + 1) == "B/wait");
     cluster.plan.policy.canary.nodes = 2;
     const auto none = ids(cluster.make_preview("rolling").steps);
@@ -339,7 +339,7 @@ TEST_SUITE("playbook: temporary node") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
     CHECK(steps.temp_node ==
           "C is not used: the members can share the clients, which then lose fewer messages");
-    CHECK(ids(steps).size() == 23);
+    CHECK(ids(steps).size() == 29);
   }
 
   TEST_CASE("auto uses a temporary node for two members") {

@@ -67,7 +67,11 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
 TEST_CASE("streams that could not be seen count as if they were mirrors, and full") {
   auto facts = cluster("2.10.27", "2.15.1");
   facts.assets.reset();
-  CHECK(problems(facts) == Ids{"no-rollback", "raft-delete-range", "skip-releases", "stream-full"});
+  CHECK(problems(facts) == Ids{"no-rollback",
+                               "raft-delete-range",
+                               "skip-releases",
+                               "stream-full",
+                               "thousand-consumers"});
   CHECK(names(facts, "raft-delete-range", "unknown"));
 }
 
@@ -105,8 +109,8 @@ TEST_CASE("a config that the running release rejects is a risk of its own") {
 TEST_CASE("all running releases and all rules of an ID yield one finding") {
   auto facts = cluster("2.9.10", "2.15.1");
   facts.servers[2].version = "2.10.27";
-  CHECK(names(facts, "strict-api", "2.9.10"));
-  CHECK(names(facts, "strict-api", "2.10.27"));
+  CHECK(names(facts, "desired-state", "2.9.10"));
+  CHECK(names(facts, "desired-state", "2.10.27"));
   CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "Nats-Expected-Last-Sequence"));
   CHECK(names(cluster("2.10.27", "2.15.1"), "skip-releases", "mirror"));
 }

@@ -90,14 +90,11 @@ TEST_CASE("a downgrade reports the store index, the minor version and unfinished
 }
 
 TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
-  CHECK(verdict(cluster("2.11.9", "2.12.4"), "strict-api") == "note");
-  CHECK(verdict(cluster("2.12.1", "2.12.4"), "strict-api") == "");
-  CHECK(verdict(core("2.10.27", "2.15.1"), "strict-api") == "");
   CHECK(verdict(cluster("2.12.4", "2.15.1"), "desired-state") == "note");
   CHECK(verdict(cluster("2.14.7", "2.15.1"), "desired-state") == "");
   const auto many = stream("APP/KV", R"({"consumer_count":1005})");
   const auto few = stream("APP/KV", R"({"consumer_count":1000})");
-  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "thousand-consumers") == "note");
+  CHECK(verdict(with(cluster("2.14.8", "2.15.1"), many), "thousand-consumers") == "risk");
   CHECK(verdict(with(cluster("2.14.8", "2.15.1"), few), "thousand-consumers") == "");
   CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "thousand-consumers") == "");
 }
@@ -123,7 +120,7 @@ TEST_CASE("a consumer that its application could not create again is named befor
   const auto queue = stream("APP/JOBS", R"({"retention":"workqueue"})");
   const auto fewer = consumer(queue, R"({"other_replica_count":true})");
   CHECK(verdict(with(with(cluster("2.9.10", "2.10.27"), queue), fewer), "consumer-replicas") ==
-        "note");
+        "risk");
   CHECK(verdict(with(with(cluster("2.9.15", "2.10.27"), queue), fewer), "consumer-replicas") == "");
   CHECK(verdict(cluster("2.9.10", "2.10.27"), "consumer-replicas") == "");
 }

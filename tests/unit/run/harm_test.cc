@@ -47,7 +47,7 @@ TEST_SUITE("run: harm") {
     evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/move-clients"}};
     CHECK(says("EV is silent", "Going back will not end it, since it began with A/move-clients"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_requests;
-    CHECK(says("EV is silent", "Neither"));
+    CHECK(says("EV is silent", "Check its application"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_messages;  // a publisher may end
     CHECK(describe_harm(state, evidence).empty());
   }
@@ -61,7 +61,10 @@ TEST_SUITE("run: harm") {
 
   TEST_CASE_FIXTURE(HalfUpgraded, "the risk of a stop says what applications suffer") {
     evidence.risks = {"login-rejected:A"};
-    CHECK(says("rejected by A", "Going back ends it"));
+    evidence.is_rollback_blocked = false;
+    CHECK(says("rejected by A", "A rollback should fix this"));
+    evidence.is_rollback_blocked = true;
+    CHECK(says("rejected by A", "These releases do not allow"));
     evidence.risks = {"data-lost:APP/ORDERS"};
     evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/restart-node"}};
     CHECK(says("lost data of APP/ORDERS", "Neither"));

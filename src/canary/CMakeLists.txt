@@ -1,0 +1,1 @@
+module(canary DEPENDS base nats findings plan cluster clients)

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "canary/api_call.h"
+
+#include "base/contains.h"
+#include "base/json.h"
+#include "base/printable.h"
+#include "base/text.h"
+#include "base/units.h"
+#include "cluster/client_library.h"
+
+#include <array>
+
+namespace canary {
+
+namespace {
+
+constexpr std::string_view kApiPrefix = "$JS.API.";
+
+// Source: nats-server server/errors.json.
+constexpr int kNotFoundStatus = 404;
+constexpr std::array kOrdinaryErrors = {
+    10004, 10005, 10006, 10007, 10008,
+    10009, 10023, 10041, 10118, 10119,  // no leader, or too few peers
+    10013, 10043, 10057, 10058, 10065,
+    10099, 10100, 10105, 10148, 10149,  // it exists already, or no longer
+    10002, 10027, 10028, 10047};        // a limit is reached
+
+std::string sanitized(const std::string& text) {
+  constexpr std::size_t kMaxLength = 120;
+  return base::printable_line(text.substr(0, kMaxLength));
+}
+
+// "CONSUMER.DURABLE.CREATE.ORDERS.WORKER" has an operation of three tokens, and most others have two.
+void parse_subject(RequestKind& kind, const std::string& subject) {
+  auto tokens = base::split(subject, '.');
+  constexpr std::array kQualifiers = {"DURABLE", "LEADER", "MSG", "PEER"};
+  const std::size_t length = tokens.size() > 2 && base::contains(kQualifiers, tokens[1]) ? 3 : 2;
+  if (tokens.size() > length) {
+    kind.stream = tokens[length];
+    tokens.resize(length);
+  }
+  kind.operation = base::join(tokens, ".");
+}
+
+}  // namespace
+
+std::optional<ApiCall> parse_api_advisory(const std::string& account, std::string_view advisory) {
+  const auto parsed = base::Json::parse(advisory);
+  if (!parsed) return std::nullopt;
+  const auto& json = *parsed;
+  const auto time = base::parse_time(json["timestamp"].text());
+  const auto subject = sanitized(json["subject"].text());
+  const auto& client = json["client"];
+  const auto name = client["name"].text();
+  const auto origin = client["kind"].text();
+  if (!time || !subject.starts_with(kApiPrefix) || name == cluster::kRequestClientName ||
+      (origin != "Client" && origin != "Leafnode"))
+    return std::nullopt;
+
+  ApiCall call{
+      .kind = {account,
+               sanitized(cluster::application_name({.ip = client["host"].text(), .name = name})),
+               {},
+               {}},
+      .server = json["server"].text(),
+      .time = *time};
+  parse_subject(call.kind, subject.substr(kApiPrefix.size()));
+  const auto& text = json["response"].text();
+  if (text.find(R"("err_code")") == std::string::npos)
+    return call;  // a successful response can be large
+  const auto response = base::Json::parse(text);
+  if (!response) return std::nullopt;
+  const auto& error = (*response)["error"];
+  call.error_code = static_cast<int>(error["err_code"].integer());
+  call.error = sanitized(error["description"].text());
+  if (error["code"].integer() == kNotFoundStatus ||
+      base::contains(kOrdinaryErrors, call.error_code))
+    return std::nullopt;
+  return call;
+}
+
+}  // namespace canary

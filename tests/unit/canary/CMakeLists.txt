@@ -1,0 +1,1 @@
+tests(canary_tests DEPENDS canary test_support)
