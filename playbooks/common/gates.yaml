@@ -16,6 +16,7 @@ node-healthy:
 jetstream-healthy:
   all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
         replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
+  stable_for: 500ms   # the gate before the next stop holds for longer
 node-recovered:
   all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
         healthz-ok-or-catching-up, jetstream-enabled]

@@ -73,7 +73,7 @@ class CanaryStep {
   }
 
   void update() {
-    context_.poller.poll_now();
+    if (analysis_.has_canary()) context_.poller.poll_now();
     const bool keeps_release =
         playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
     observer_.update(context_.before, keeps_release ? "" : context_.plan.release.version);
@@ -127,7 +127,6 @@ class CanaryStep {
     const auto started = context_.clock.now();
     TRY(wait_while(
         "waiting for a changed server to lead the active streams", std::chrono::seconds(1), [&] {
-          context_.poller.renew_jetstream();
           return std::ranges::any_of(analysis_.untested_streams(),
                                      [&](const auto& key) { return moves.contains(key); });
         }));

@@ -16,6 +16,17 @@ constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 // While all conditions are met, an earlier sample cannot end the wait any sooner.
 constexpr base::nanoseconds kStablePollInterval = std::chrono::milliseconds(500);
 
+// For /healthz, a server checks each of its streams and consumers.
+base::nanoseconds min_poll_interval(const cluster::Snapshot& now) {
+  std::uint64_t groups = 0;
+  for (const auto& [node, sample] : now.nodes) {
+    if (sample.jetstream)
+      groups = std::max(groups, sample.jetstream->jsz.streams + sample.jetstream->jsz.consumers);
+  }
+  return std::chrono::microseconds(750) *
+         std::min<std::int64_t>(static_cast<std::int64_t>(groups), 1000);
+}
+
 }  // namespace
 
 std::string GateResult::sentence(const playbook::Gate& gate) const {
@@ -99,8 +110,8 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     if (!damage.empty()) return true;
 
     result.end = is_met ? End::passed : End::timed_out;
-    wait.interval =
-        is_met ? std::min(kStablePollInterval, gate.stable_for - (time - since)) : kPollInterval;
+    wait.interval = std::max(is_met ? kStablePollInterval : kPollInterval, min_poll_interval(now));
+    if (is_met) wait.interval = std::min(wait.interval, gate.stable_for - (time - since));
     // A stable period may outlast the timeout, so the wait itself has none.
     return is_met ? time - since >= gate.stable_for : result.took >= gate.timeout;
   };

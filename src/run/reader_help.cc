@@ -4,6 +4,7 @@
 #include "actions/common/ask_servers.h"
 #include "base/log.h"
 #include "base/wait.h"
+#include "cluster/sample_history.h"
 
 #include <algorithm>
 
@@ -16,6 +17,17 @@ constexpr base::nanoseconds kCensusInterval = std::chrono::seconds(1);
 constexpr int kCensusIdleFactor =
     10;  // times its duration, for many subscriptions or a slow network
 constexpr int kMaxClientsInCensus = 1024;
+
+// An earlier poll would only load the servers, and show the same consumers.
+bool is_jetstream_due(const cluster::Snapshot& now, base::Time time) {
+  return std::ranges::all_of(now.nodes, [&](const auto& node) {
+    const auto& sample = node.second;
+    return !sample.jetstream ||
+           time - sample.taken >=
+               std::min<base::nanoseconds>(
+                   sample.jetstream_interval / cluster::SampleHistory::kHurry, kCensusInterval / 2);
+  });
+}
 
 bool fits_census(const cluster::Sample& sample) {
   return !sample.varz || (sample.clients && sample.clients->total <= kMaxClientsInCensus &&
@@ -40,7 +52,8 @@ void ReaderHelp::work(const std::stop_token& stop) {
   auto due = clock_.now();
   do {
     const bool is_urgent = watch_.is_unsettled(clock_.now());
-    const auto now = is_urgent ? poller_.poll_now() : poller_.latest();
+    auto now = poller_.latest();
+    if (is_urgent && is_jetstream_due(now, clock_.now())) now = poller_.poll_now();
     const auto time = clock_.now();
     watch_.observe(now, time);
     if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;

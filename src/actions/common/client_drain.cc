@@ -227,7 +227,7 @@ class ClientDrain {
       if (if_not_moved_ == IfNotMoved::stop) {
         result_.needs_closed_port = can_close_port_ && arrivals.returned > 0 &&
                                     arrivals.missing.empty() &&
-                                    std::ranges::any_of(batch, cluster::shuffles_servers);
+                                    has_returned_by_chance(batch, all, returned > 0);
         if (result_.needs_closed_port) return {};
         TRY(check_all_moved(arrivals, returned > 0));
         result_.needs_closed_port =
@@ -251,6 +251,22 @@ class ClientDrain {
     clients = clients::quietest_first(std::move(clients));
     std::ranges::reverse(clients);
     return clients;
+  }
+
+  // Otherwise the clients may know only this server, and would have none for the whole grace period.
+  // nats.js reorders its servers when the cluster changes. Other libraries need evidence that their host reaches another server.
+  bool has_returned_by_chance(const std::vector<nats::ConnInfo>& batch,
+                              const clients::Connections& all,
+                              bool is_second_attempt) const {
+    return std::ranges::any_of(batch, [&](const nats::ConnInfo& client) {
+      const auto is_sibling_elsewhere = [&](const clients::Connection& other) {
+        return other.node != node_ && other.client.lang == client.lang &&
+               other.client.ip == client.ip && must_be_moved(other.client);
+      };
+      return cluster::shuffles_servers(client) ||
+             (is_second_attempt && cluster::follows_gossip(client) &&
+              (client.lang.starts_with("nats.") || std::ranges::any_of(all, is_sibling_elsewhere)));
+    });
   }
 
   static Result<void> check_all_moved(const clients::Arrivals& arrivals, bool is_second_attempt) {

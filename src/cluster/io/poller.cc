@@ -203,10 +203,19 @@ struct Poller::State {
       poller->needs_jetstream = true;
   }
 
+  // /jsz cannot be limited to the groups that are behind, and slows their recovery. /healthz of their server tells when it ends.
+  bool is_any_recovering() const {
+    return std::ranges::any_of(pollers, [](const auto& entry) {
+      const auto& sample = entry.second->latest;
+      return sample && has_jetstream(*sample) && sample->healthz && !sample->healthz->ok();
+    });
+  }
+
   void poll_node(NodePoller& poller, std::unique_lock<std::mutex>& lock) {
     const auto requested = poller.requested;
     poller.is_polling = true;
-    if (requested != poller.completed) poller.history.hurry_jetstream(clock.now());
+    if (requested != poller.completed && !is_any_recovering())
+      poller.history.hurry_jetstream(clock.now());
     if (std::exchange(poller.needs_jetstream, false)) poller.history.expire_jetstream();
     ++busy;
     add_thread_if_needed();

@@ -33,7 +33,7 @@ constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);
 constexpr base::nanoseconds kJszTimeoutPerSubscription = std::chrono::microseconds(50);
 // For each stream or consumer, a server spends 35 µs on a response, and 120 µs per second on its
 // heartbeats. A restart takes about 3 ms. Measured on 2.10.27 and 2.15.1 with 2,000 consumers.
-constexpr base::nanoseconds kJszIntervalPerGroup = std::chrono::milliseconds(1);
+constexpr base::nanoseconds kJszIntervalPerGroup = std::chrono::microseconds(1500);
 constexpr int kJszIdleFactor = 4;  // times the duration of the request, for slow networks
 constexpr base::nanoseconds kDirectGetInterval = std::chrono::seconds(10);
 constexpr base::nanoseconds kMaxJszInterval = std::chrono::seconds(25);
