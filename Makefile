@@ -6,12 +6,13 @@ CTEST = ctest --preset dev --no-tests=error $(if $(ONLY),-R '$(ONLY)')
 # Three tests run per processor, since they often wait for servers.
 PARALLEL = -j $$((3 * $$(nproc)))
 
-all: build-release/build.ninja ## Build both programs with optimization, in build-release/
+all: build-release/build.ninja ## Build optimized natsctl and nats-broker, in build-release/
 	@cmake --build --preset release --target brokers installed_files
 
 help: ## List the targets
 	@awk -F ':.* ## ' '/^[a-z-]+:/ && NF == 2 { printf "  %-16s %s\n", $$1, $$2 }' Makefile
 	@echo "ONLY='a|b' selects tests by name, except in test-long. CI runs .ci/run."
+	@echo "The test targets install missing packages, and download nats-server."
 
 demo: ## Upgrade two local servers under traffic
 	@[ -x build/natsctl ] || echo "The demo first compiles natsctl: about $$((10 / $$(nproc) + 1)) min on $$(nproc) cores, only this once."

@@ -19,6 +19,7 @@ steps:
       - wait-for-reconnects
       - wait: { gate: jetstream-healthy, when: jetstream }
       - compare-interest
+  - soak: { for: 1m }                                              # the next eviction of the drain takes over the temporary node and the replicas
   - restore-replicas
   - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
   - verify

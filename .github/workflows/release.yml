@@ -1,4 +1,5 @@
-# Builds and tests the files of a release. For a tag, it attaches them to a draft release. See docs/building.md.
+# Builds and tests the files of a release. For a tag, it attaches them to a draft release, and publishes the image and the chart.
+# See docs/building.md.
 name: Release
 on:
   push:
@@ -47,3 +48,29 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --title "natsctl ${GITHUB_REF_NAME#v}" --generate-notes
+
+  publish-image-and-chart:
+    if: github.ref_type == 'tag'
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with: { name: dist, path: dist }
+      - name: Push both to the registry
+        env:
+          REGISTRY: ${{ vars.REGISTRY }}
+          TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
+        run: |
+          version=${GITHUB_REF_NAME#v} image=${REGISTRY:?set the repository variable REGISTRY}/${GITHUB_REPOSITORY,,}
+          podman login "${image%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          podman manifest create natsctl
+          for archive in dist/*-image-*.tar; do podman manifest add natsctl "oci-archive:$archive"; done
+          podman manifest push --all natsctl "docker://$image:$version"
+          sed -i "s|repository: \"\"|repository: $image|" packaging/chart/values.yaml
+          helm package packaging/chart --version "$version" --app-version "$version"
+          helm registry login "${image%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          helm push "natsctl-$version.tgz" "oci://${image%/*}/charts"

@@ -236,6 +236,16 @@ class CanaryStep {
     return transfer_leaders(context_, moves, std::chrono::seconds(10));
   }
 
+  // A client may need several attempts to pick an old server.
+  void reconnect_subscribers(const std::vector<canary::Failure>& failures) {
+    constexpr std::size_t kMaxReconnects = 5;
+    for (const auto& failure : failures) {
+      if (failure.client && !failure.is_regression && !analysis_.old_servers().empty() &&
+          reconnected_.size() < kMaxReconnects && reconnected_.insert(failure.client->id()).second)
+        static_cast<void>(disconnect(context_, failure.client->node, {failure.client->client}));
+    }
+  }
+
   Result<void> check_failures() {
     const auto suspects = open_failures();
     if (suspects.empty()) return {};
@@ -245,7 +255,19 @@ class CanaryStep {
     TRY(wait_while("checking whether the old servers have the same problem: " +
                        suspects.front().finding.subject,
                    kMaxWaitAfterError,
-                   [&] { return !open_failures().empty(); }));
+                   [&] {
+                     const auto failures = open_failures();
+                     reconnect_subscribers(failures);
+                     return !failures.empty();
+                   }));
+    for (const auto& failure : open_failures()) {
+      // A stream that stays silent has only lost its publishers.
+      if (!failure.is_regression && failure.finding.subject != failure.stream)
+        context_.record_findings(
+            {kNotExercised.at(failure.finding.subject,
+                              "Not confirmed on an old server: " + failure.finding.subject + ": " +
+                                  failure.finding.what)});
+    }
     analysis_.dismiss_unconfirmed();
     findings::Findings regressions;
     for (const auto& failure : open_failures())
@@ -273,6 +295,7 @@ class CanaryStep {
   Context& context_;
   canary::Observer& observer_;
   canary::Analysis& analysis_;
+  std::set<std::pair<std::string, std::uint64_t>> reconnected_;
 };
 
 }  // namespace

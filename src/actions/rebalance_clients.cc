@@ -9,6 +9,7 @@
 #include "clients/pacing.h"
 #include "cluster/temp_node_access.h"
 #include "playbook/forecast.h"
+#include "playbook/playbook.h"
 
 #include <algorithm>
 #include <utility>
@@ -177,6 +178,10 @@ Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
 }
 
 Result<void> rebalance_all_clusters(Context& context) {
+  const bool is_requested =
+      !context.steps ||
+      std::ranges::count(context.steps->list, playbook::kVerify, &playbook::Step::action) == 0;
+  if (!is_requested && is_behind_service(context, context.plan.nodes.front())) return {};
   for (const auto& cluster : context.plan.clusters()) {
     if (context.plan.nodes_of_cluster(cluster).size() > 1 || context.plan.clusters().size() == 1)
       TRY(rebalance_cluster(context, cluster));

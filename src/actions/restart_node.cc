@@ -3,6 +3,7 @@
 #include "actions/common/lame_duck_mode.h"
 #include "actions/common/lost_raft_responses.h"
 #include "actions/common/manual_commands.h"
+#include "actions/common/reconnects.h"
 #include "actions/common/server.h"
 #include "playbook/maintenance.h"
 
@@ -70,11 +71,13 @@ Result<void> wait_for_eviction(Context& context) {
     return TRY(observe_server(context, *node)) != ServerState::original;
   };
   if (TRY(is_evicted())) return {};
-  TRY(context.wait_until_dispensable());
-  if (TRY(context.wait_until({playbook::kReadyForEviction, context.plan.policy.gates.timeout},
-                             is_evicted)))
-    return {};
-  return base::Error(base::ErrorCode::timeout, node->name + " was not evicted");
+  const auto server = TRY(verified_server(context, *node));
+  TRY(DrainRecorder(context, *node).confirm_stop());
+  // The controller ends the run if the eviction does not come.
+  TRY(context.wait_until({playbook::kReadyForEviction}, is_evicted));
+  const auto facts = TRY(facts_of(context, *node));
+  const bool is_draining = facts.is_restarting && facts.running && facts.running->id == server.id;
+  return is_draining ? stop_by_lame_duck_mode(context, *node, server) : Result<void>();
 }
 
 Lines restart_commands(const Manual& manual, const playbook::Step& step) {

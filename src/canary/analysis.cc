@@ -136,6 +136,7 @@ void Analysis::count(const ApiCall& call, bool is_of_canary) {
     requests.last_error = call;
   } else if (call.error_code == 0) {
     ++requests.old_successes;
+    requests.is_confirmed |= requests.errors >= kMinErrors;
     requests.interval = call.time - std::exchange(requests.last_old_success, call.time);
   } else {
     requests.old_errors.insert(call.error_code);
@@ -188,8 +189,6 @@ void Analysis::observe_clients(const cluster::Snapshot& now) {
 }
 
 void Analysis::add_connections(const clients::Connections& all) {
-  for (auto& [name, subscriber] : subscribers_)
-    subscriber.loss.reset();
   for (const auto& [node, client] : all) {
     if (!cluster::has_tried_login(client) || cluster::is_natsctl_client(client) ||
         cluster::is_leaf_node(client))
@@ -206,16 +205,23 @@ void Analysis::add_connections(const clients::Connections& all) {
     if (is_old) {
       subscriber.instances.insert(cluster::instance_name(client));
       subscriber.is_exempt |= subjects != subscriber.subjects;
+      if (auto& loss = subscriber.loss) {
+        const auto& failed = loss->client->client;
+        loss->is_regression |= client.start > failed.start &&
+                               cluster::instance_name(client) == cluster::instance_name(failed);
+      }
     } else if (is_canary(node) && subscriber.instances.contains(cluster::instance_name(client))) {
       std::vector<std::string> lost;
       std::ranges::set_difference(subscriber.subjects, subjects, std::back_inserter(lost));
       subscriber.is_exempt |= lost.empty() || !std::ranges::includes(subscriber.subjects, subjects);
+      const auto what = fmt::format("On {}, this application no longer subscribes to {}.",
+                                    node,
+                                    base::first_few(lost, kMaxNames));
+      if (subscriber.is_exempt || (subscriber.loss && subscriber.loss->is_regression)) continue;
       subscriber.loss =
-          kRegression.at(name,
-                         fmt::format("It is connected to {}, but no longer subscribes to {}.",
-                                     node,
-                                     base::first_few(lost, kMaxNames)),
-                         "Look for a permissions violation in the log of " + node + ".");
+          Failure{.finding = kRegression.at(name, what, "See the log of " + node + "."),
+                  .is_regression = false,
+                  .client = {{node, client}}};
     }
   }
   std::erase_if(untested_clients_,
@@ -290,6 +296,10 @@ std::vector<Failure> Analysis::failures() const {
   for (const auto& [kind, requests] : requests_) {
     if (!requests.is_failing() || requests.errors < kMinErrors) continue;
     const auto& call = *requests.last_error;
+    // If no old server can take over, it counts that the request used to work, and keeps failing.
+    const bool is_regression =
+        requests.is_confirmed || (requests.old_successes > 0 && time_ - call.time < kFrequent);
+    if (requests.is_dismissed && !is_regression) continue;
     const auto what = fmt::format("{} rejects its {}{} requests: {} (error {}).",
                                   call.server,
                                   kind.operation,
@@ -299,10 +309,10 @@ std::vector<Failure> Analysis::failures() const {
     all.push_back({kRegression.at(kind.account + "/" + kind.application, what),
                    stream_path(kind),
                    goes_to_meta_leader(kind),
-                   requests.old_successes > 0});
+                   is_regression});
   }
   for (const auto& [name, subscriber] : subscribers_) {
-    if (subscriber.loss && !subscriber.is_exempt) all.push_back({*subscriber.loss});
+    if (subscriber.loss && !subscriber.is_exempt) all.push_back(*subscriber.loss);
   }
   for (const auto& [key, failure] : stalls_)
     all.push_back(failure);
@@ -312,9 +322,10 @@ std::vector<Failure> Analysis::failures() const {
 void Analysis::dismiss_unconfirmed() {
   std::erase_if(stalls_, [](const auto& entry) { return !entry.second.is_regression; });
   for (auto& [kind, requests] : requests_) {
-    if (requests.errors >= kMinErrors && requests.old_successes == 0)
-      requests.old_errors.insert(requests.last_error->error_code);
+    requests.is_dismissed = requests.errors >= kMinErrors;
   }
+  for (auto& [name, subscriber] : subscribers_)
+    subscriber.is_exempt |= subscriber.loss && !subscriber.loss->is_regression;
 }
 
 }  // namespace canary

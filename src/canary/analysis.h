@@ -11,7 +11,7 @@
 // | progress | a stream or consumer that stalls under a canary, and resumes under an old leader |
 //
 // Applications also break by themselves, as in a deployment (I23). So actions/analyze_canary.cc first returns the leaders
-// to an old server. A failure that continues there is no regression.
+// or the client to an old server. Only a failure that ends there is a regression.
 #pragma once
 
 #include "canary/api_call.h"
@@ -36,7 +36,8 @@ struct Failure {
   findings::Finding finding;
   std::string stream = {};  // "ACCOUNT/STREAM", if its leaders may be the cause
   bool involves_meta_leader = false;
-  bool is_regression = true;  // it is known to work on an old server
+  bool is_regression = true;                       // an old server has ended it
+  std::optional<clients::Connection> client = {};  // that an old server should serve for comparison
 };
 
 // Returns "leaf node APP/edge-*". The leaf nodes of one kind probably share their config.
@@ -89,6 +90,8 @@ class Analysis {
     bool has_succeeded = false;  // on a canary, as are the next two
     int errors = 0;
     std::optional<ApiCall> last_error = {};
+    bool is_confirmed = false;  // by a success on an old server after these errors
+    bool is_dismissed = false;
 
     bool is_failing() const {
       return last_error && !has_succeeded && !old_errors.contains(last_error->error_code);
@@ -108,7 +111,7 @@ class Analysis {
     std::set<std::string> subjects;  // on old servers
     std::set<std::string> instances = {};
     bool is_exempt = false;  // its subjects vary, or a canary has them all
-    std::optional<findings::Finding> loss = {};
+    std::optional<Failure> loss = {};
   };
 
   void count(const ApiCall& call, bool is_of_canary);

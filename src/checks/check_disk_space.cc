@@ -2,6 +2,7 @@
 #include "base/units.h"
 #include "checks/host_checks.h"
 #include "platform/audit.h"
+#include "platform/platform.h"
 
 #include <cstdint>
 #include <system_error>
@@ -47,6 +48,8 @@ findings::Findings check_disk_space(const Input& input) {
     if (!facts) continue;
     const auto& release = input.plan.release_of(*node);
     if (!facts->may_write) found.push_back(directory_not_writable(*node));
+    if (platform::traits_of(node->executor).starts_from_template)
+      continue;  // a Pod keeps nothing there
     const auto required = required_bytes(release);
     if (facts->free_bytes >= required) continue;
     found.push_back(kDiskFull.at(

@@ -32,6 +32,10 @@ Command controller_command() {
                 app.add_option("--webhook-key", options->key, "Private key of that certificate")
                     ->type_name("FILE")
                     ->needs(certificate));
+            app.add_option("--leader-elect",
+                           options->lease,
+                           "Elect one of several replicas with this Lease; needs $POD_NAME")
+                ->type_name("NAME");
             app.add_option("--eviction-timeout",
                            options->eviction_timeout,
                            "Hold up the eviction of a Pod for this long at most; default 10m")

@@ -66,7 +66,8 @@ bool may_use_environment(const std::string& config) {
   return config.find('$') != std::string::npos || config.find("include") != std::string::npos;
 }
 
-// Returns the digest of the config file as computed by the running binary.
+}  // namespace
+
 base::Result<std::string> digest_of_file(const ServerOnHost& server) {
   const auto facts = TRY(facts_of(server));
   auto binary = facts.running ? facts.running->binary : plan::fs::path();
@@ -76,8 +77,6 @@ base::Result<std::string> digest_of_file(const ServerOnHost& server) {
   const auto result = TRY(server.executor.run(command));
   return result.ok() ? digest_in(result.output) : std::string();
 }
-
-}  // namespace
 
 base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,

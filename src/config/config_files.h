@@ -71,4 +71,7 @@ bool may_have_changed(const ServerOnHost& server,
 // taken. Compares only times of the server's own clock. Pure.
 bool has_loaded_since(const cluster::NodeBaseline& before, const nats::Varz& varz);
 
+// Returns the digest of the config file as computed by the running binary; empty if it has none.
+base::Result<std::string> digest_of_file(const ServerOnHost& server);
+
 }  // namespace config

@@ -3,7 +3,10 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "base/workers.h"
 #include "net/http_client.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -25,23 +28,50 @@ Json denied(int code, const std::string& message) {
       {{"allowed", false}, {"status", Json::object({{"code", code}, {"message", message}})}});
 }
 
-Json review_eviction(const Json& request, const Workload& workload, const Admission& admission) {
-  const bool is_dry_run =
-      request["dryRun"].boolean() || !request["object"]["deleteOptions"]["dryRun"].items().empty();
-  if (is_dry_run || !workload.why_not_served().empty()) return admitted();
-  for (const auto& pod : workload.pods) {
-    // The cluster does without any other Pod already.
-    if (pod.name != request["name"].text() || !pod.ready || pod.terminating) continue;
-    if (admission.evictions.request(pod.uid, admission.now)) break;
-    const auto& status = workload.status;
-    return denied(
-        kTooManyRequests,
-        fmt::format("NATS cannot do without {} yet. {}",
-                    pod.name,
-                    status.state == platform::ControllerState::current ? "natsctl prepares that."
-                                                                       : status.text()));
-  }
-  return admitted();
+bool has_timed_out(const platform::Pod& pod, const Admission& admission) {
+  return admission.evictions.request(pod.uid, admission.is_on_draining_node(pod), admission.now);
+}
+
+Json review_eviction(const std::string& name,
+                     const Workload& workload,
+                     const Admission& admission) {
+  const auto pod = std::ranges::find(workload.pods, name, &platform::Pod::name);
+  if (pod == workload.pods.end() || !workload.why_not_served().empty()) return admitted();
+  // A Pod that is starting may already hold the only replica of a stream. Any other one that is not ready is of no use.
+  const auto& status = workload.status;
+  const bool is_rejoining =
+      !pod->terminating && pod->running && status.state == platform::ControllerState::evicting;
+  if (!pod->is_serving() && !is_rejoining) return admitted();
+  const bool is_prepared =
+      status.prepared == pod->uid && std::ranges::all_of(workload.pods, &platform::Pod::is_serving);
+  if (has_timed_out(*pod, admission) || is_prepared) return admitted();
+  return denied(
+      kTooManyRequests,
+      fmt::format("{} is not safe to evict yet. {}",
+                  name,
+                  status.state == platform::ControllerState::current ? "natsctl is draining it."
+                                                                     : status.text()));
+}
+
+// A PodDisruptionBudget would do the same, but would block the drain of the last node for ever.
+Json review_own_eviction(const std::string& name, const Admission& admission) {
+  const auto replicas = admission.find_replicas(name);
+  const auto own = std::ranges::find(replicas, name, &platform::Pod::name);
+  if (own == replicas.end() || !own->is_serving()) return admitted();
+  // Of the replicas on one node, that with the highest name leaves last.
+  const auto takes_over = [&](const platform::Pod& other) {
+    return other.is_serving() && (other.node_name != own->node_name || other.name > name);
+  };
+  const auto has_member_here = [&](const Workload& workload) {
+    return std::ranges::any_of(workload.pods, [&](const auto& pod) {
+      return pod.is_serving() && pod.node_name == own->node_name;
+    });
+  };
+  if (std::ranges::any_of(replicas, takes_over) ||
+      std::ranges::none_of(admission.workloads, has_member_here) || has_timed_out(*own, admission))
+    return admitted();
+  return denied(kTooManyRequests,
+                "This is the last replica of natsctl, and NATS still runs on its node.");
 }
 
 // A Scale omits a count of zero. With that count, no server goes on without the data of the others.
@@ -52,10 +82,18 @@ Json review_count(const Json& request, const Workload& workload, const Admission
   std::vector<std::string> holders;
   std::vector<std::string> leaving;
   std::vector<std::string> warnings;
-  for (const auto& pod : workload.pods) {
-    if (platform::ordinal_of(pod.name) < count) continue;
+  auto pods = workload.pods;
+  std::erase_if(pods, [&](const auto& pod) { return platform::ordinal_of(pod.name) < count; });
+  const auto counts = base::map_concurrently(pods, pods.size() + 1, admission.count_streams);
+  for (const auto& pod : pods) {
+    const auto& streams = counts[leaving.size()];
     leaving.push_back(pod.name);
-    const auto streams = admission.count_streams(pod);
+    if (!streams && pod.is_serving())
+      return denied(kForbidden,
+                    fmt::format("natsctl cannot read /jsz of {}, which may have streams. Try "
+                                "again, or remove the label {} to skip this check.",
+                                pod.name,
+                                platform::kControllerLabel));
     if (!streams)
       warnings.push_back(fmt::format("natsctl cannot see whether {} has streams", pod.name));
     if (streams && *streams > 0) holders.push_back(pod.name);
@@ -79,12 +117,17 @@ Json answer_review(const Json& review, const Admission& admission) {
   const bool is_eviction = request["subResource"].text() == "eviction";
   const auto name =
       is_eviction ? platform::stateful_set_of(request["name"].text()) : request["name"].text();
-  auto response = admitted();
+  const bool is_dry_run =
+      is_eviction && (request["dryRun"].boolean() ||
+                      !request["object"]["deleteOptions"]["dryRun"].items().empty());
+  auto response = is_eviction && !is_dry_run
+                      ? review_own_eviction(request["name"].text(), admission)
+                      : admitted();
   for (const auto& workload : admission.workloads) {
-    if (workload.set.name != name ||
+    if (is_dry_run || workload.set.name != name ||
         workload.set.object["metadata"]["namespace"] != request["namespace"])
       continue;
-    response = is_eviction ? review_eviction(request, workload, admission)
+    response = is_eviction ? review_eviction(request["name"].text(), workload, admission)
                            : review_count(request, workload, admission);
   }
   response.set("uid", request["uid"]);
@@ -104,9 +147,14 @@ base::Result<std::int64_t> count_streams_of(const platform::Pod& pod) {
     if (port["name"].text().starts_with("monitor"))
       server.port = static_cast<int>(port["containerPort"].integer());
   }
-  const auto limit = std::chrono::seconds(1);
-  const auto response = net::HttpClient(std::move(server))
-                            .request({.path = "/jsz", .timeout = limit, .max_duration = limit});
+  const auto limit = std::chrono::seconds(3);
+  const net::HttpRequest request{.path = "/jsz", .timeout = limit, .max_duration = limit};
+  auto response = net::HttpClient(server).request(request);
+  if (response.status == 400) {  // Go's answer to plain HTTP on a port with TLS
+    server.tls.emplace();
+    server.trusts_any_certificate = true;
+    response = net::HttpClient(server).request(request);
+  }
   return TRY(Json::parse(response.body))["streams"].integer();
 }
 

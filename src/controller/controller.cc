@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/controller.h"
 
+#include "base/clock.h"
 #include "base/contains.h"
+#include "base/environment.h"
+#include "base/files.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
 #include "controller/admission.h"
+#include "controller/leader_election.h"
 #include "controller/reconciler.h"
 #include "output/console.h"
 #include "upgrade/oversight.h"
@@ -23,33 +27,37 @@ constexpr base::nanoseconds kIdleInterval = std::chrono::seconds(3);
 constexpr base::nanoseconds kBusyInterval = std::chrono::milliseconds(500);
 constexpr std::size_t kMaxReviewBytes = 512 * 1024;  // it has a StatefulSet twice
 
-// The latest workloads, for the threads of the servers.
-class SharedWorkloads {
- public:
-  void set(std::vector<Workload> workloads) {
-    auto next = std::make_shared<const std::vector<Workload>>(std::move(workloads));
-    const std::lock_guard lock(mutex_);
-    latest_ = std::move(next);
-  }
+// Requests to an unavailable API server are retried for two minutes.
+constexpr auto kMaxStepDuration = std::chrono::minutes(10);
+constexpr auto kMaxReviewDuration = std::chrono::seconds(5);
+// A Service still sends requests to a terminating Pod for a moment.
+constexpr auto kShutdownDelay = std::chrono::seconds(3);
 
-  std::shared_ptr<const std::vector<Workload>> get() const {
-    const std::lock_guard lock(mutex_);
-    return latest_;
-  }
-
- private:
-  mutable std::mutex mutex_;
-  std::shared_ptr<const std::vector<Workload>> latest_;
+// What the last step has seen, for the threads of the servers.
+struct View {
+  std::vector<Workload> workloads;
+  std::map<std::string, int> unprepared = {};
+  bool is_leader = false;
+  base::Time time = base::current_clock().now();
 };
 
-std::string controller_metrics(const std::vector<Workload>& workloads) {
+std::string controller_metrics(const View& view) {
   std::string states =
       "# HELP natsctl_controller_state 1 for the state of the StatefulSet, and 0 for the others.\n"
       "# TYPE natsctl_controller_state gauge\n";
   std::string outdated =
       "# HELP natsctl_controller_outdated_pods The Pods that lack the present template.\n"
       "# TYPE natsctl_controller_outdated_pods gauge\n";
-  for (const auto& workload : workloads) {
+  std::string unprepared =
+      "# HELP natsctl_controller_unprepared_disruptions_total Members that left without "
+      "preparation.\n"
+      "# TYPE natsctl_controller_unprepared_disruptions_total counter\n";
+  for (const auto& workload : view.workloads) {
+    const auto& name = workload.set.name;
+    unprepared +=
+        fmt::format("natsctl_controller_unprepared_disruptions_total{{statefulset=\"{}\"}} {}\n",
+                    name,
+                    view.unprepared.contains(name) ? view.unprepared.at(name) : 0);
     for (const auto state : platform::kControllerStates) {
       states += fmt::format("natsctl_controller_state{{statefulset=\"{}\",state=\"{}\"}} {:d}\n",
                             workload.set.name,
@@ -60,42 +68,142 @@ std::string controller_metrics(const std::vector<Workload>& workloads) {
                             workload.set.name,
                             workload.outdated_pods().size());
   }
-  return states + outdated;
+  return states + outdated + unprepared +
+         fmt::format(
+             "# HELP natsctl_controller_leader 1 on the replica that runs rollouts and drains.\n# "
+             "TYPE natsctl_controller_leader gauge\nnatsctl_controller_leader {:d}\n",
+             view.is_leader);
 }
 
-using Servers = std::vector<std::unique_ptr<web::HttpServer>>;
+// Serves the metrics, the probes and the webhook.
+class Endpoints {
+ public:
+  Endpoints(const ControllerOptions& options, platform::Kubectl& kubectl, Evictions& evictions)
+      : options_(options), kubectl_(kubectl), evictions_(evictions) {}
 
-base::Result<Servers> start_servers(const ControllerOptions& options,
-                                    const SharedWorkloads& workloads,
-                                    Evictions& evictions) {
-  Servers servers;
-  if (options.listen.empty()) return servers;
-  const auto show_metrics = [&](const web::HttpRequest& request) -> web::HttpResponse {
-    if (request.path != "/metrics") return {.status = 404, .body = "only /metrics is here\n"};
-    return {.body = controller_metrics(*workloads.get())};
+  // Starts the servers at the first call, and the webhook again whenever its certificate is renewed.
+  base::Result<void> serve(View next) {
+    std::unique_lock lock(mutex_);
+    view_ = std::make_shared<const View>(std::move(next));
+    lock.unlock();
+    if (options_.listen.empty()) return {};
+    if (const auto certificate = base::read_or_empty(options_.certificate);
+        !options_.certificate.empty() && (!webhook_ || certificate != certificate_)) {
+      webhook_.reset();
+      webhook_ = TRY(web::HttpServer::start({{options_.listen, kWebhookPort},
+                                             options_.certificate,
+                                             options_.key,
+                                             kMaxReviewBytes,
+                                             true},
+                                            std::bind_front(&Endpoints::review, this)));
+      certificate_ = certificate;
+    }
+    if (!metrics_)
+      metrics_ = TRY(
+          web::HttpServer::start({.address = {options_.listen, kMetricsPort}, .is_urgent = true},
+                                 std::bind_front(&Endpoints::report, this)));
+    return {};
+  }
+
+  std::shared_ptr<const View> view() const {
+    const std::lock_guard lock(mutex_);
+    return view_;
+  }
+
+ private:
+  web::HttpResponse report(const web::HttpRequest& request) const {
+    if (request.path == "/metrics") return {.body = controller_metrics(*view())};
+    if (request.path != "/healthz")
+      return {.status = 404, .body = "only /metrics and /healthz are here\n"};
+    if (base::current_clock().now() - view()->time < kMaxStepDuration) return {.body = "ok\n"};
+    return {.status = 503,
+            .body = "the controller has not seen its StatefulSets for ten minutes\n"};
+  }
+
+  std::vector<platform::Pod> find_replicas(const std::string& name) const {
+    std::vector<platform::Pod> replicas;
+    if (options_.lease.empty() || !name.starts_with(options_.lease + "-")) return replicas;
+    if (const auto pods = kubectl_.list("pod", "natsctl/lease=" + options_.lease)) {
+      for (const auto& pod : pods->items())
+        replicas.push_back(platform::read_pod(pod, "natsctl"));
+    }
+    return replicas;
+  }
+
+  web::HttpResponse review(const web::HttpRequest& request) const {
+    const auto body = base::Json::parse(request.body);
+    if (!body) return {.status = 400, .body = "expected an AdmissionReview\n"};
+    // Kubernetes would admit the eviction if a slow API server delayed this response.
+    std::stop_source deadline;
+    const base::Thread timer([&](const std::stop_token& stop) {
+      if (base::current_clock().wait(kMaxReviewDuration, stop)) deadline.request_stop();
+    });
+    const base::WaitScope scope({.stop = deadline.get_token()});
+    const auto is_draining = [this](const platform::Pod& pod) {
+      const auto known = is_on_draining_node(kubectl_, pod);
+      return known && *known;
+    };
+    // The last step may be seconds old, in which a Pod can have been replaced or prepared.
+    const bool is_eviction = (*body)["request"]["subResource"].text() == "eviction";
+    const auto latest = view();
+    const auto is_its_set = [&](const auto& one) {
+      return one.set.name == platform::stateful_set_of((*body)["request"]["name"].text());
+    };
+    const auto current = is_eviction && std::ranges::any_of(latest->workloads, is_its_set)
+                             ? list_workloads(kubectl_)
+                             : latest->workloads;
+    const Admission admission{current ? *current : latest->workloads,
+                              evictions_,
+                              base::wall_now(),
+                              count_streams_of,
+                              is_draining,
+                              std::bind_front(&Endpoints::find_replicas, this)};
+    return {.type = "application/json", .body = answer_review(*body, admission).dump()};
+  }
+
+  const ControllerOptions& options_;
+  platform::Kubectl& kubectl_;
+  Evictions& evictions_;
+  mutable std::mutex mutex_;  // protects view_
+  std::shared_ptr<const View> view_;
+  std::string certificate_;
+  std::unique_ptr<web::HttpServer> metrics_;
+  std::unique_ptr<web::HttpServer> webhook_;
+};
+
+// Runs until a signal. `election` is null for a single replica.
+void reconcile_until_stopped(Reconciler reconciler,
+                             LeaderElection* election,
+                             Evictions& evictions,
+                             Endpoints& endpoints) {
+  const auto step = [&]() -> base::Result<void> {
+    const bool is_leader = election == nullptr || TRY(election->update());
+    if (election != nullptr && is_leader != endpoints.view()->is_leader)
+      output::print_line(is_leader ? "this replica is now the leader"
+                                   : "another replica is now the leader");
+    auto workloads =
+        TRY(reconciler.step(is_leader ? Reconciler::Role::leader : Reconciler::Role::standby));
+    return endpoints.serve({std::move(workloads), reconciler.unprepared(), is_leader});
   };
-  servers.push_back(
-      TRY(web::HttpServer::start({.address = {options.listen, kMetricsPort}}, show_metrics)));
-  if (options.certificate.empty()) return servers;
-  const auto admit = [&](const web::HttpRequest& request) -> web::HttpResponse {
-    const auto review = base::Json::parse(request.body);
-    if (!review) return {.status = 400, .body = "expected an AdmissionReview\n"};
-    const auto latest = workloads.get();
-    return {
-        .type = "application/json",
-        .body = answer_review(*review,
-                              {*latest, evictions, base::current_clock().now(), count_streams_of})
-                    .dump()};
-  };
-  servers.push_back(TRY(web::HttpServer::start(
-      {{options.listen, kWebhookPort}, options.certificate, options.key, kMaxReviewBytes}, admit)));
-  return servers;
+  auto due = base::current_clock().now();
+  static_cast<void>(base::wait_until({.interval = kBusyInterval}, [&] {
+    if (!evictions.take_news() && !reconciler.has_run() && base::current_clock().now() < due)
+      return false;
+    if (const auto done = step(); !done && done.error().code != base::ErrorCode::canceled)
+      output::print_error(done.error().what);
+    due = base::current_clock().now() + kIdleInterval;
+    return false;
+  }));
 }
 
 // Returns the arguments that mean the same to a run, such as the namespace and the logins.
 std::vector<std::string> arguments_for_runs(const std::vector<std::string>& arguments) {
-  static const std::vector<std::string> own = {
-      "--listen", "--webhook-cert", "--webhook-key", "--eviction-timeout", "--output"};
+  static const std::vector<std::string> own = {"--listen",
+                                               "--webhook-cert",
+                                               "--webhook-key",
+                                               "--eviction-timeout",
+                                               "--leader-elect",
+                                               "--output"};
   std::vector<std::string> kept;
   bool has_command = false;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
@@ -123,7 +231,11 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   platform::Kubectl kubectl(options.kubernetes);
   Evictions evictions(*timeout);
-  SharedWorkloads workloads;
+  const auto identity = base::environment_variable("POD_NAME");
+  if (!options.lease.empty() && identity.empty())
+    return output::fail(base::Error(base::ErrorCode::invalid,
+                                    "--leader-elect: set POD_NAME to the name of this replica"),
+                        run::kUsageError);
   auto first = list_workloads(kubectl);
   if (!first)
     return output::fail(std::move(first).error().in("cannot list the StatefulSets and their Pods"),
@@ -132,22 +244,18 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
     output::print_line(fmt::format("no StatefulSet in {} has the label {}=true yet",
                                    kubectl.scope(),
                                    platform::kControllerLabel));
-  workloads.set(*std::move(first));
-  const auto servers = start_servers(options, workloads, evictions);
-  if (!servers) return output::fail(servers.error(), run::kUsageError);
-  Reconciler reconciler(
-      kubectl, evictions, {arguments_for_runs(settings.arguments), settings.state_dir, *url});
-  base::Wait wait;
-  static_cast<void>(base::wait_until(wait, [&] {
-    auto seen = reconciler.step();
-    if (seen) {
-      workloads.set(*std::move(seen));
-    } else if (seen.error().code != base::ErrorCode::canceled) {
-      output::print_error(seen.error().what);
-    }
-    wait.interval = reconciler.has_run() ? kBusyInterval : kIdleInterval;
-    return false;
-  }));
+  Endpoints endpoints(options, kubectl, evictions);
+  if (const auto served = endpoints.serve({*std::move(first)}); !served)
+    return output::fail(served.error(), run::kUsageError);
+  LeaderElection election(kubectl, options.lease, identity);
+  reconcile_until_stopped(
+      {kubectl, evictions, {arguments_for_runs(settings.arguments), settings.state_dir, *url}},
+      options.lease.empty() ? nullptr : &election,
+      evictions,
+      endpoints);
+  const base::CleanupScope cleanup;
+  election.resign();
+  if (!options.certificate.empty()) base::current_clock().wait(kShutdownDelay, {});
   return run::kSuccess;
 }
 

@@ -17,6 +17,8 @@ struct ControllerOptions {
   std::string certificate;  // PEM files of the webhook; empty: there is none
   std::string key;
   std::string eviction_timeout = "10m";
+  std::string
+      lease;  // the Lease of the leader election, and the Deployment; empty: this is the only replica
 };
 
 // `natsctl controller`: serves the StatefulSets of a namespace until a signal. Returns the exit code.

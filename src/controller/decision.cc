@@ -15,17 +15,13 @@ namespace {
 
 using enum platform::ControllerState;
 
-bool is_serving(const platform::Pod& pod) {
-  return pod.ready && !pod.terminating;
-}
-
 // Returns why no run can begin. One that replaces a broken Pod can (upgrade/broken_pods.h).
 std::optional<Decision> find_unready_pod(const Workload& workload) {
   const auto is_broken = [&](const platform::Pod& pod) {
     return !pod.uid.empty() && pod.revision != workload.set.revision && !pod.ready &&
            !pod.terminating && !platform::is_starting(pod);
   };
-  const auto pod = std::ranges::find_if_not(workload.pods, is_serving);
+  const auto pod = std::ranges::find_if_not(workload.pods, &platform::Pod::is_serving);
   if (pod == workload.pods.end() || std::ranges::any_of(workload.pods, is_broken)) return {};
   if (pod->message.empty() || pod->terminating || platform::is_starting(*pod))
     return Decision{waiting, pod->name + " is not ready."};
@@ -82,7 +78,11 @@ Decision decide(const Workload& workload, const std::string& evicted) {
   const bool has_failed = is_still(failed, workload);
   if (auto unready = find_unready_pod(workload))
     return has_failed || is_still(refused, workload) ? as_before : *std::move(unready);
-  if (workload.record || !workload.outdated_pods().empty())
+  // The next eviction takes over the temporary node and the additional replicas of the last one.
+  const bool continues_drain =
+      !evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
+  if (continues_drain) job.accept.push_back("unfinished-run:" + workload.record->run);
+  if ((workload.record && !continues_drain) || !workload.outdated_pods().empty())
     return has_failed ? as_before : roll_out(workload, std::move(job));
   if (evicted.empty())
     return has_failed

@@ -2,55 +2,55 @@
 #pragma once
 
 #include "base/clock.h"
+#include "base/json.h"
 
-#include <chrono>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace controller {
 
-// The requests to evict members, by the UID of the Pod. An evictor repeats its request until it is admitted,
-// so one that is not repeated has been given up.
+// The requests to evict one Pod, from the first one until the Pod is gone or the evictor gives up.
+struct Eviction {
+  base::WallTime first;
+  base::WallTime last;
+  base::WallTime expires;  // unless it is requested again; the Pod is kept prepared until then
+  bool is_drain = false;   // its node is cordoned or tainted, which a forged request cannot cause
+
+  bool operator==(const Eviction&) const = default;
+};
+
+// The evictions of all Pods, by UID. One is admitted unprepared when the time limit has passed since its first request,
+// however often that was repeated, so that no drain hangs (I27).
 //
-// Each Pod has a budget of time in which its eviction is held up and prepared. Afterwards it is admitted, so
-// that no drain hangs (I27). The budget returns after six times its length, which also bounds the help that
-// forged requests can cause.
+// Anybody who reaches the webhook can begin an eviction. So the limit begins anew when the node starts draining, and an
+// eviction that has expired grants nothing. An evictor that is slower than the limit gets a longer expiry instead.
 //
-// Thread-safe.
+// Each replica of the controller gets some of the requests. They exchange them in an annotation. Thread-safe.
 class Evictions {
  public:
-  // kubectl repeats after 5 s, the Cluster Autoscaler after 10 s, and Cluster API after 20 s.
-  static constexpr auto kMaxSilence = std::chrono::seconds(30);
+  explicit Evictions(base::nanoseconds limit) : limit_(limit) {}
 
-  explicit Evictions(base::nanoseconds budget) : budget_(budget) {}
+  // Returns whether the time limit has passed.
+  bool request(const std::string& uid, bool is_drain, base::WallTime now);
+  void cancel(const std::string& uid, base::WallTime now);
 
-  // Returns whether the request is admitted.
-  bool request(const std::string& uid, base::Time now);
+  std::optional<Eviction> pending(const std::string& uid, base::WallTime now) const;
 
-  // Admits the eviction of this Pod, and no longer that of another. Empty: of none.
-  void admit(const std::string& uid);
+  base::nanoseconds limit() const { return limit_; }
 
-  // Returns the share of its budget that a Pod has used; nothing if no eviction waits for it.
-  std::optional<double> waiting(const std::string& uid, base::Time now) const;
+  // Returns whether an eviction has begun since the last call.
+  bool take_news();
 
-  // Returns true once, after the budget of this Pod has run out.
-  bool take_timeout(const std::string& uid);
+  // Merges what the other replicas have stored about the Pod. Returns what to store, or null.
+  base::Json merge(const std::string& uid, const base::Json& stored);
 
  private:
-  struct Requests {
-    base::Time first;
-    base::Time last;
-    base::nanoseconds held{};
-    bool is_timeout_taken = false;
-  };
-
-  const base::nanoseconds budget_;
+  const base::nanoseconds limit_;
   mutable std::mutex mutex_;  // protects all that follows
-  std::map<std::string, Requests> requests_;
-  std::string admitted_;
+  std::map<std::string, Eviction> evictions_;
+  bool has_news_ = false;
 };
 
 }  // namespace controller

@@ -10,6 +10,8 @@
 #include "output/console.h"
 #include "output/notification.h"
 #include "platform/kubernetes/stateful_set_client.h"
+#include "platform/kubernetes/template_sources.h"
+#include "playbook/maintenance.h"
 
 #include <algorithm>
 
@@ -27,6 +29,7 @@ constexpr auto kFirstDelay = std::chrono::seconds(10);
 constexpr int kMaxDoublings = 7;  // 21 minutes
 constexpr auto kNotifyTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxCauseBytes = 600;  // an Event has 1,024
+constexpr const char* kEvictionsAnnotation = "natsctl/evictions";
 
 void log_line(const std::string& stateful_set, const std::string& text) {
   const auto now = std::chrono::floor<std::chrono::seconds>(base::wall_now());
@@ -38,7 +41,9 @@ platform::ControllerStatus status_with(const Workload& workload, State state, st
   return {state,
           std::move(reason),
           platform::desired_state_of(workload.set),
-          workload.status.run_revision};
+          workload.status.run_revision,
+          workload.status.prepared,
+          workload.status.members};
 }
 
 std::string how_to_accept(const std::vector<std::string>& risks) {
@@ -56,11 +61,17 @@ bool is_transient(run::Reason reason) {
 
 }  // namespace
 
-base::Result<std::vector<Workload>> Reconciler::step() {
+base::Result<std::vector<Workload>> Reconciler::step(Role role) {
+  if (role == Role::standby) active_.reset();
   const bool has_ended = active_ && active_->child->read([&](const std::string& text) {
     log_line(active_->stateful_set, text);
   });
   auto workloads = TRY(list_workloads(kubectl_));
+  for (const auto& workload : workloads)
+    share_evictions(workload);
+  if (role == Role::standby) return workloads;
+  for (const auto& workload : workloads)
+    review_evictions(workload);
   if (active_) {
     const auto own = std::ranges::find_if(
         workloads, [&](const auto& one) { return one.set.name == active_->stateful_set; });
@@ -70,22 +81,105 @@ base::Result<std::vector<Workload>> Reconciler::step() {
     if (!is_wanted || has_ended) active_.reset();
   }
   release_unlabeled(workloads);
-  evictions_.admit(active_ && active_->child->output().is_ready_for_eviction ? active_->evicted_uid
-                                                                             : "");
   for (auto& workload : workloads) {
-    for (const auto& pod : workload.pods) {
-      if (evictions_.take_timeout(pod.uid))
-        announce(
-            workload,
-            "EvictionTimedOut",
-            fmt::format(
-                "The eviction of {} is no longer held up. {}", pod.name, workload.status.text()),
-            true);
-    }
     if (workload.set.is_observed && (!active_ || active_->stateful_set != workload.set.name))
       reconcile(workload);
+    track_members(workload);
   }
   return workloads;
+}
+
+// A replica whose write is lost or overwritten repeats it in its next step.
+void Reconciler::share_evictions(const Workload& workload) {
+  const auto text = workload.set.object["metadata"]["annotations"][kEvictionsAnnotation].text("{}");
+  const auto stored = Json::parse(text);
+  auto merged = Json::object();
+  for (const auto& pod : workload.pods) {
+    if (auto eviction = evictions_.merge(pod.uid, stored ? (*stored)[pod.uid] : Json());
+        !eviction.is_null())
+      merged.set(pod.uid, std::move(eviction));
+  }
+  if (merged.dump() == text) return;
+  const auto annotations = Json::object(
+      {{kEvictionsAnnotation, merged.fields().empty() ? Json() : Json(merged.dump())}});
+  const auto patched =
+      kubectl_.patch("statefulset",
+                     workload.set.name,
+                     Json::object({{"metadata", Json::object({{"annotations", annotations}})}}));
+  if (!patched) log_line(workload.set.name, "cannot record the evictions: " + patched.error().what);
+}
+
+void Reconciler::review_evictions(const Workload& workload) {
+  const auto now = base::wall_now();
+  for (const auto& pod : workload.pods) {
+    const auto eviction = evictions_.pending(pod.uid, now);
+    if (!eviction) continue;
+    const auto is_draining = eviction->is_drain ? is_on_draining_node(kubectl_, pod) : true;
+    if (is_draining && !*is_draining) {
+      evictions_.cancel(pod.uid, now);
+    } else if (now - eviction->first >= evictions_.limit() && workload.status.prepared != pod.uid &&
+               std::exchange(timed_out_[pod.name], eviction->first) != eviction->first) {
+      announce(workload,
+               "EvictionTimedOut",
+               fmt::format(
+                   "The eviction of {} is no longer delayed. {}", pod.name, workload.status.text()),
+               true);
+    }
+  }
+}
+
+// A drain comes before requests that may be forged. Otherwise the oldest is first.
+const platform::Pod* Reconciler::next_eviction(const Workload& workload) const {
+  const auto now = base::wall_now();
+  std::map<std::tuple<bool, bool, base::WallTime>, const platform::Pod*> queue;
+  for (const auto& pod : workload.pods) {
+    const auto eviction = evictions_.pending(pod.uid, now);
+    if (!eviction || pod.terminating) continue;
+    // The evictor of a Pod that has been prepared for a while is slow, or does not exist.
+    const bool is_dormant = now - eviction->last > std::chrono::minutes(2);
+    queue.emplace(std::tuple(!eviction->is_drain, is_dormant, eviction->first), &pod);
+  }
+  return queue.empty() ? nullptr : queue.begin()->second;
+}
+
+// The members are part of the status, so that a departure is noticed even if no controller was running.
+void Reconciler::track_members(Workload& workload) {
+  auto status = workload.status;
+  const auto* output =
+      active_ && active_->stateful_set == workload.set.name ? &active_->child->output() : nullptr;
+  const auto prepared = std::ranges::find(workload.pods, status.prepared, &platform::Pod::uid);
+  if (prepared == workload.pods.end() || !prepared->terminating)
+    status.prepared = output && output->is_ready_for_eviction ? active_->evicted_uid : "";
+  const auto before = std::exchange(status.members, {});
+  for (const auto& pod : workload.pods) {
+    const bool is_replaced = output && active_->job.evicted.empty() && output->member == pod.name;
+    if (is_replaced || !workload.why_not_served().empty()) continue;
+    if (pod.is_serving() && pod.uid != status.prepared) status.members[pod.uid] = pod.name;
+    const auto has_left = [&](const auto& member) {
+      return member.second == pod.name && (member.first != pod.uid || pod.terminating);
+    };
+    if (std::ranges::none_of(before, has_left)) continue;
+    ++unprepared_[workload.set.name];
+    announce(workload,
+             "UnpreparedDisruption",
+             pod.name +
+                 " was evicted or deleted before natsctl had prepared it. Its streams may have "
+                 "been offline.",
+             true);
+  }
+  set_status(workload, status);
+}
+
+// Patches the Pods for which a reload could replace the restart.
+void Reconciler::patch_reloadable_pods(Workload& workload, const Json& metadata) {
+  for (auto& pod : workload.pods) {
+    if (!platform::differs_only_in_config(kubectl_, workload.set, pod)) continue;
+    const auto patched = kubectl_.patch("pod", pod.name, Json::object({{"metadata", metadata}}));
+    if (patched)
+      pod.revision = platform::read_pod(*patched, {}).revision;
+    else
+      log_line(workload.set.name, "cannot update " + pod.name + ": " + patched.error().what);
+  }
 }
 
 // Their last state would stay, and no longer be true.
@@ -106,21 +200,23 @@ void Reconciler::release_unlabeled(const std::vector<Workload>& workloads) {
   });
 }
 
-// A newer template supersedes a run. So does the end of the requests for an eviction that has not happened.
+// A newer template supersedes a run. Another eviction does if that of the run is complete, or has not happened and is less urgent.
 bool Reconciler::is_obsolete(const Workload& workload) const {
   const auto& uid = active_->evicted_uid;
-  const auto stays = [&](const platform::Pod& pod) { return pod.uid == uid && !pod.terminating; };
-  return workload.set.revision != active_->revision ||
-         (!uid.empty() && std::ranges::any_of(workload.pods, stays) &&
-          !evictions_.waiting(uid, base::current_clock().now()));
+  if (workload.set.revision != active_->revision) return true;
+  if (uid.empty()) return false;
+  const auto* next = next_eviction(workload);
+  const bool stays = std::ranges::any_of(
+      workload.pods, [&](const auto& pod) { return pod.uid == uid && !pod.terminating; });
+  return stays ? next == nullptr || next->uid != uid
+               : next != nullptr && active_->child->output().awaits_next_eviction;
 }
 
 void Reconciler::reconcile(Workload& workload) {
   const auto now = base::current_clock().now();
-  const auto waiting = [&](const platform::Pod& pod) { return evictions_.waiting(pod.uid, now); };
-  const auto longest = std::ranges::max_element(workload.pods, {}, waiting);
-  const auto waited = longest == workload.pods.end() ? std::nullopt : waiting(*longest);
-  auto [state, reason, job] = decide(workload, waited ? longest->name : "");
+  const auto* evicted = next_eviction(workload);
+  const auto eviction = evicted ? evictions_.pending(evicted->uid, base::wall_now()) : std::nullopt;
+  auto [state, reason, job] = decide(workload, eviction ? evicted->name : "");
   if (!job) {
     attempts_[workload.set.name] = {};
     return set_status(workload, status_with(workload, state, reason));
@@ -129,9 +225,14 @@ void Reconciler::reconcile(Workload& workload) {
   for (const auto& pod : workload.pods)
     input += " " + pod.uid;
   auto& attempts = attempts_[workload.set.name];
-  if (attempts.input != input) attempts = {input};
+  // A new leader may have missed the next request of a drain, which would reuse what the last eviction has left.
+  const bool ends_drain =
+      job->evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
+  if (attempts.input != input) attempts = {input, 0, ends_drain ? now + kFirstDelay : now};
   // The eviction will come anyway, so it had better come with help.
-  const bool takes_risks = !job->evicted.empty() && *waited >= 0.5 && !attempts.risks.empty();
+  const bool takes_risks = eviction && !job->evicted.empty() &&
+                           base::wall_now() - eviction->first >= evictions_.limit() / 2 &&
+                           !attempts.risks.empty();
   if (attempts.count == 0 && !is_still(State::refused, workload))
     set_status(workload,
                active_ ? status_with(workload,
@@ -148,7 +249,13 @@ void Reconciler::reconcile(Workload& workload) {
                          findings::value_that_accepts(attempts.risks, 3)),
              true);
   }
-  if (const auto started = start(workload, *job, job->evicted.empty() ? "" : longest->uid);
+  // The kubelet updates the mounted config of a Pod at once when an annotation changes, and otherwise within a minute or two.
+  patch_reloadable_pods(
+      workload,
+      Json::object(
+          {{"annotations", Json::object({{"natsctl/pending-revision", workload.set.revision}})}}));
+  if (const auto started =
+          start(workload, *job, !evicted || job->evicted.empty() ? "" : evicted->uid);
       !started)
     log_line(workload.set.name, started.error().what);
 }
@@ -189,9 +296,17 @@ void Reconciler::follow(Workload& workload) {
     status.state = State::rolling_out;
     status.reason = fmt::format("{} gets the template with {}.", output.member, workload.set.image);
     status.desired = active_->desired;
+  } else if (output.awaits_next_eviction) {
+    status.reason = active_->job.evicted +
+                    " is back. Waiting briefly for the next eviction before cleaning up.";
   } else if (!output.member.empty() && output.member == active_->job.evicted) {
+    const auto pod = std::ranges::find(workload.pods, active_->evicted_uid, &platform::Pod::uid);
     status.state = State::evicting;
-    status.reason = output.member + " is being prepared for its eviction.";
+    status.reason =
+        output.member + (pod == workload.pods.end() || pod->terminating
+                             ? " was evicted. Waiting for its replacement."
+                         : output.is_ready_for_eviction ? " is safe to evict."
+                                                        : " is being prepared for its eviction.");
   }
   set_status(workload, status);
 }
@@ -205,7 +320,19 @@ void Reconciler::finish(Workload& workload) {
   const bool is_repeated = attempts.count++ > 0 || is_still(State::refused, workload);
   auto status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
-  if (output.reason == run::Reason::succeeded) return set_status(workload, status);
+  if (output.reason == run::Reason::succeeded) {
+    // A rollout leaves out an outdated Pod only if its server has reloaded the config.
+    if (active_->job.evicted.empty())
+      patch_reloadable_pods(
+          workload,
+          Json::object(
+              {{"labels", Json::object({{"controller-revision-hash", workload.set.revision}})}}));
+    return set_status(workload, status);
+  }
+  // The replacement of an evicted Pod may wait long for a new node. decide() says so, and cleans up afterwards.
+  if (!active_->job.evicted.empty() &&
+      std::ranges::count(workload.pods, "Unschedulable", &platform::Pod::reason) > 0)
+    return;
   status.desired = active_->desired;
   status.state = State::waiting;
   status.reason = base::shortened(output.text, kMaxCauseBytes);

@@ -27,10 +27,14 @@ class Reconciler {
   Reconciler(platform::Kubectl& kubectl, Evictions& evictions, Settings settings)
       : kubectl_(kubectl), evictions_(evictions), settings_(std::move(settings)) {}
 
-  // Looks at the namespace and takes the next step. Returns what it has seen.
-  base::Result<std::vector<Workload>> step();
+  // Looks at the namespace and takes the next step. Returns what it has seen. A standby only shares its evictions.
+  enum class Role { leader, standby };
+  base::Result<std::vector<Workload>> step(Role role = Role::leader);
 
   bool has_run() const { return active_.has_value(); }
+
+  // The members that have left without preparation while this replica was the leader, by StatefulSet.
+  const std::map<std::string, int>& unprepared() const { return unprepared_; }
 
  private:
   struct Active {
@@ -50,6 +54,11 @@ class Reconciler {
     std::vector<std::string> risks = {};  // that have stopped them
   };
 
+  void share_evictions(const Workload& workload);
+  void review_evictions(const Workload& workload);
+  const platform::Pod* next_eviction(const Workload& workload) const;
+  void track_members(Workload& workload);
+  void patch_reloadable_pods(Workload& workload, const base::Json& metadata);
   void release_unlabeled(const std::vector<Workload>& workloads);
   void reconcile(Workload& workload);
   base::Result<void> start(const Workload& workload,
@@ -69,6 +78,9 @@ class Reconciler {
   const Settings settings_;
   std::optional<Active> active_;
   std::map<std::string, Attempts> attempts_;  // for each StatefulSet that it has seen
+  std::map<std::string, int> unprepared_;
+  std::map<std::string, base::WallTime>
+      timed_out_;  // Eviction::first of the last one reported, by the name of its Pod
 };
 
 }  // namespace controller

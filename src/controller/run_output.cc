@@ -71,6 +71,7 @@ std::string RunOutput::add(const std::string& line) {
   if (event->is<run::StepStarted>()) {
     is_ready_for_eviction = false;
     member = event->node;
+    awaits_next_eviction = event->step == "cluster/soak";
     return event->step;
   }
   if (!event->is<run::StepFinished>() && !event->is<run::StepFailed>()) return {};

@@ -13,6 +13,7 @@ struct RunOutput {
   std::string run = {};     // its ID; empty: it has not got beyond the checks
   std::string member = {};  // whose turn it is
   bool is_ready_for_eviction = false;
+  bool awaits_next_eviction = false;  // it has verified its member, and only delays the cleanup
   run::Reason reason = run::Reason::internal_error;  // until it says another one
   std::string text = "natsctl has ended without a result; the log of the controller has the cause.";
   std::vector<std::string> risks = {};  // accepting these entries would let it go on

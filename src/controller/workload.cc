@@ -4,6 +4,8 @@
 #include "base/user_name.h"
 #include "platform/kubernetes/stateful_set_client.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace controller {
@@ -64,6 +66,16 @@ base::Result<std::vector<Workload>> list_workloads(platform::Kubectl& kubectl) {
     workloads.push_back(read_workload(object, pods, user, base::wall_now()));
   }
   return workloads;
+}
+
+base::Result<bool> is_on_draining_node(platform::Kubectl& kubectl, const platform::Pod& pod) {
+  const auto spec = TRY(kubectl.get("node", pod.node_name))["spec"];
+  return spec["unschedulable"].boolean() ||
+         std::ranges::any_of(spec["taints"].items(), [](const base::Json& taint) {
+           const auto key = taint["key"].text();
+           return key == "ToBeDeletedByClusterAutoscaler" ||
+                  key.starts_with("karpenter.sh/disrupt");
+         });
 }
 
 }  // namespace controller

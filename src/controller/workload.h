@@ -34,4 +34,7 @@ Workload read_workload(const base::Json& object,
 
 base::Result<std::vector<Workload>> list_workloads(platform::Kubectl& kubectl);
 
+// Returns whether the Pod's node is cordoned, or tainted by an autoscaler that is about to remove it.
+base::Result<bool> is_on_draining_node(platform::Kubectl& kubectl, const platform::Pod& pod);
+
 }  // namespace controller

@@ -207,6 +207,7 @@ void HttpClient::create_client() {
     const auto name = tls->tls_name.empty() ? server_name(address()) : tls->tls_name;
     client_ = std::make_unique<DialingClient<httplib::SSLClient>>(name, server_.port, next_socket_);
     client_->set_ca_cert_path(tls->ca.string());
+    client_->enable_server_certificate_verification(!server_.trusts_any_certificate);
   } else {
     constexpr int kDefaultPort = 80;
     const auto host = server_.socket.empty() ? address() : plan::Address{"localhost", kDefaultPort};

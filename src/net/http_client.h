@@ -63,6 +63,8 @@ class HttpClient {
     std::optional<plan::Auth> tls = {};
     // Replaces the dialer, for a server that is no part of a cluster.
     std::function<base::Result<base::Descriptor>()> connect = {};
+    bool trusts_any_certificate =
+        false;  // like the probes of the kubelet; only for requests without secrets
   };
 
   explicit HttpClient(Server server);

@@ -61,6 +61,11 @@ class Deployment {
     return std::optional<Removal>();
   }
 
+  // Says whether only its config makes the server outdated (Facts::is_outdated), and who would reload that.
+  enum class ConfigUpdate { none, manual, by_reloader };
+
+  virtual ConfigUpdate pending_config_update() { return ConfigUpdate::none; }
+
   // Says what `natsctl controller` does with the servers, and why. Empty: it does not serve them.
   virtual std::string describe_controller() { return {}; }
 

@@ -11,6 +11,7 @@
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "output/overview.h"
+#include "playbook/maintenance.h"
 #include "upgrade/operations/operation.h"
 
 #include <algorithm>
@@ -164,6 +165,8 @@ plan::LeftOver left_over_of(const run::RunRecord& record,
                             const plan::ClusterView& view) {
   plan::LeftOver left{.node_in_progress = record.node_in_progress,
                       .has_added_replicas = !record.scaled.empty()};
+  if (playbook.name == playbook::kEviction)
+    return left;  // the next node may have the same Pod again
   for (const auto& [node, id] : record.server_ids) {
     const auto now = view.nodes.find(node);
     if (record.playbook == playbook.name && now != view.nodes.end() && now->second.reachable &&

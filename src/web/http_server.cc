@@ -249,7 +249,7 @@ class HttpServer::Listener final : private httplib::Server {
 
   ~Listener() override { stopped_ = SteadyClock::now(); }
 
-  base::Result<void> listen_on(const plan::Address& address) {
+  base::Result<void> listen_on(const plan::Address& address, bool is_urgent) {
     errno = 0;
     port_ = address.port == 0                          ? bind_to_any_port(address.host)
             : bind_to_port(address.host, address.port) ? address.port
@@ -264,10 +264,11 @@ class HttpServer::Listener final : private httplib::Server {
     socket_.reset(svr_sock_);
     ::fcntl(*socket_, F_SETFL, O_NONBLOCK);
     ::listen(*socket_, SOMAXCONN);  // cpp-httplib's backlog is 5
-    thread_ = std::jthread([this] {
+    thread_ = std::jthread([this, is_urgent] {
       // On Linux this concerns one thread, and those that it starts.
       const auto thread = static_cast<id_t>(::gettid());
-      ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness);
+      if (!is_urgent)
+        ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness);
       receive_requests();
     });
     return {};
@@ -331,7 +332,7 @@ base::Result<std::unique_ptr<HttpServer>> HttpServer::start(const Settings& sett
                                                             Handler handler) {
   auto listener = std::make_unique<Listener>(
       TRY(tls_context(settings)), settings.max_body_bytes, std::move(handler));
-  TRY(listener->listen_on(settings.address));
+  TRY(listener->listen_on(settings.address, settings.is_urgent));
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(listener)));
 }
 

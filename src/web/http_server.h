@@ -53,6 +53,7 @@ class HttpServer {
     std::string certificate = {};  // PEM files; empty: no TLS
     std::string key = {};
     std::size_t max_body_bytes = 0;  // a request with a larger body is served without it
+    bool is_urgent = false;          // its threads keep their priority
   };
 
   using Handler = std::function<HttpResponse(const HttpRequest&)>;  // called by many threads

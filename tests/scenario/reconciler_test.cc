@@ -2,6 +2,8 @@
 #include "controller/reconciler.h"
 
 #include "base/contains.h"
+#include "base/user_name.h"
+#include "controller/leader_election.h"
 #include "tests/scenario/simulation/simulation.h"
 
 #include <doctest/doctest.h>
@@ -56,14 +58,15 @@ struct ManagedSet {
         revision));
   }
 
-  Json pod(int ordinal) const {
+  Json pod(std::size_t ordinal) const {
     return *Json::parse(fmt::format(
-        R"({{"metadata":{{"name":"nats-{0}","uid":"uid-{0}","labels":{{"controller-revision-hash":"{1}"}},
+        R"({{"metadata":{{"name":"nats-{0}","uid":"{2}","labels":{{"controller-revision-hash":"{1}"}},
                          "ownerReferences":[{{"kind":"StatefulSet","name":"nats"}}]}},
              "status":{{"conditions":[{{"type":"Ready","status":"True"}}],
                         "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
         ordinal,
-        revision_of_pods));
+        revision_of_pods,
+        uids.at(ordinal)));
   }
 
   Json respond(const net::HttpRequest& request) {
@@ -73,6 +76,9 @@ struct ManagedSet {
       return Json::object({{"items", Json::Array{pod(0), pod(1), pod(2)}}});
     if (path.ends_with("/statefulsets"))
       return Json::object({{"items", Json::Array(has_label ? 1 : 0, stateful_set())}});
+    if (path.starts_with("/api/v1/nodes"))
+      return Json::object({{"spec", Json::object({{"unschedulable", is_cordoned}})}});
+    if (path.find("/leases") != std::string::npos) return body.is_null() ? lease : lease = body;
     if (path.ends_with("/events")) events.push_back(body["reason"].text());
     for (const auto& [key, value] : body["metadata"]["annotations"].fields())
       annotations.set(key, value);
@@ -98,7 +104,8 @@ struct ManagedSet {
   }
 
   bool evict(const std::string& uid) {
-    return evictions.request(uid, simulation.world.clock.now());
+    return evictions.request(uid, is_cordoned, base::wall_now()) ||
+           annotations["natsctl/safe-to-evict"].text() == uid;
   }
 
   std::string state() const { return annotations["natsctl/state"].text(); }
@@ -106,6 +113,9 @@ struct ManagedSet {
   std::string revision = "2.14.4";
   std::string revision_of_pods = revision;
   bool has_label = true;
+  bool is_cordoned = false;
+  std::vector<std::string> uids = {"uid-0", "uid-1", "uid-2"};
+  Json lease = Json::object({{"metadata", Json::object({{"name", "natsctl"}})}});
   bool is_api_down = false;
   Json annotations = Json::object();
   std::vector<std::string> events;
@@ -202,11 +212,96 @@ TEST_SUITE("reconciler") {
   }
 
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: an eviction that is given up ends its run") {
+    is_cordoned = true;
     evict("uid-1");
     step();
-    step(1min);
+    step(5min);
+    CHECK_FALSE(runs.at(0).is_reaped);
+    SUBCASE("by silence") {
+      step(5min);
+    }
+    SUBCASE("by an uncordon") {
+      is_cordoned = false;
+      step();
+    }
     CHECK(runs.at(0).is_reaped);
     CHECK(state() == "Current");
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a drain has priority over a request without a cordon") {
+    evict("uid-0");
+    step();
+    is_cordoned = true;
+    evict("uid-2");
+    step();
+    CHECK(runs.at(0).is_reaped);
+    CHECK(runs.at(1).has("nats-2"));
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: the next eviction begins once the last member is verified, without a cleanup") {
+    evict("uid-0");
+    step();
+    evict("uid-1");
+    runs.back().output = {.member = "nats-0", .is_ready_for_eviction = true};
+    step();
+    uids[0] = "next";
+    runs.back().output.is_ready_for_eviction = false;
+    step();
+    CHECK(annotations["natsctl/reason"].text().starts_with("nats-0 was evicted"));
+    CHECK(runs.size() == 1);
+    annotations.set(
+        "natsctl/run",
+        Json::object({{"record",
+                       to_json(run::RunRecord{
+                           .run = "R", .user = base::user_at_host(), .playbook = "eviction"})}})
+            .dump());
+    runs.back().output.awaits_next_eviction = true;
+    step();
+    CHECK((runs.at(1).has("nats-1") && runs.at(1).has("--accept=unfinished-run:R")));
+    CHECK(reconciler.unprepared().empty());
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: a member that leaves unprepared is reported once, even by the next leader") {
+    uids[1] = "next";
+    controller::Reconciler next(kubectl, evictions, {});
+    REQUIRE((next.step() && next.step()));
+    CHECK(events.back() == "UnpreparedDisruption");
+    CHECK(next.unprepared().at("nats") == 1);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: the leader prepares an eviction that a standby has received") {
+    controller::Evictions received(10min);
+    controller::Reconciler standby(kubectl, received, {});
+    received.request("uid-2", false, base::wall_now());
+    REQUIRE(standby.step(controller::Reconciler::Role::standby));
+    CHECK_FALSE(standby.has_run());
+    step(9min);
+    CHECK(runs.at(0).has("nats-2"));
+    CHECK_FALSE(evict("uid-2"));
+    step(1min);
+    CHECK(evict("uid-2"));
+    CHECK(std::ranges::count(events, "EvictionTimedOut") == 1);
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet, "leader election: a standby takes over when the leader resigns or falls silent") {
+    controller::LeaderElection first(kubectl, "natsctl", "first");
+    controller::LeaderElection second(kubectl, "natsctl", "second");
+    for (int i = 0; i < 20; ++i, step(3s))
+      CHECK((*first.update() && !*second.update()));
+    SUBCASE("resigns") {
+      first.resign();
+    }
+    SUBCASE("falls silent") {
+      step(controller::LeaderElection::kDuration);
+    }
+    CHECK(*second.update());
   }
 
   TEST_CASE_FIXTURE(ManagedSet,

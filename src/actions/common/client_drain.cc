@@ -12,6 +12,8 @@
 #include "cluster/temp_node_access.h"
 #include "gates/unhealthy_assets.h"
 #include "net/nats_connection.h"
+#include "platform/platform.h"
+#include "playbook/forecast.h"
 
 #include <algorithm>
 #include <functional>
@@ -450,6 +452,14 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
   return result;
 }
 
+bool is_behind_service(const Context& context, const plan::Node& node) {
+  const auto now = context.poller.latest();
+  const auto* sample = now.find(node.name);
+  return platform::traits_of(node.executor).has_ephemeral_address && sample && sample->varz &&
+         sample->varz->connect_urls.empty() &&
+         playbook::can_disconnect_clients(sample->varz->version);
+}
+
 Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
   if (!system) return false;
@@ -465,7 +475,8 @@ Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& no
   // one.
   system->avoid(net::client_url(node));
   static_cast<void>(system->verify());  // reconnects by a request through another server
-  return drained.needs_closed_port;
+  return drained.needs_closed_port ||
+         (context.plan.policy.drain.adaptive && node.monitor && is_behind_service(context, node));
 }
 
 void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {

@@ -89,12 +89,16 @@ enum class IfNotMoved {
 // clients then move while it still answers.
 DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved);
 
+// Returns whether the node is a Pod that advertises no other server. Its Service would send a client to any Pod, including
+// this one, until the Pod is deleted. So its clients move in lame duck mode, and are not rebalanced.
+bool is_behind_service(const Context& context, const plan::Node& node);
+
 // Prepares a node for lame duck mode, and moves natsctl's own connection to another server. With an
 // adaptive drain and access to the system account, it also moves the clients as long as each of them
 // arrives at another server. Adds notes on what was done and what remains for lame duck mode. Returns
 // DrainResult::needs_closed_port, or fails with DrainResult::obstacle.
 //
-// A server that advertises no other one is left to lame duck mode. Its clients probably come through
+// Any other server that advertises none is left to lame duck mode. Its clients probably come through
 // a load balancer, which sends them back until lame duck mode makes its health check fail.
 base::Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node);
 

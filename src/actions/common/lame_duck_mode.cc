@@ -124,7 +124,8 @@ bool is_alone(const Context& context, const std::string& node) {
 class GracePeriod {
  public:
   // Must be created before the signal.
-  GracePeriod(const Context& context, const std::string& node) : poller_(context.poller) {
+  GracePeriod(const Context& context, const std::string& node)
+      : context_(context), poller_(context.poller), node_(node) {
     const auto now = poller_.latest();
     for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
       const auto* sample = now.find(peer->name);
@@ -135,18 +136,36 @@ class GracePeriod {
     }
   }
 
-  bool has_begun() const {
+  bool has_begun() {
+    if (advertised_ == 0) return has_been_in_lame_duck_mode();
     const auto now = advertised_ ? count_advertised() : std::nullopt;
     return now && *now < *advertised_;
   }
 
  private:
+  // Without advertised servers, the closed port and the end of JetStream have to tell. Meanwhile a Service drops the server.
+  bool has_been_in_lame_duck_mode() {
+    if (!since_) {
+      const auto health = poller_.request(node_,
+                                          cluster::MonitoringEndpoint::healthz,
+                                          base::Json::object({{"js-enabled-only", true}}));
+      const auto jsz = poller_.request(node_, cluster::MonitoringEndpoint::jsz, {});
+      if (!health || (*health)["status"].text() == "ok" || !jsz || !(*jsz)["disabled"].boolean())
+        return false;
+      since_ = context_.clock.now();
+    }
+    return context_.clock.now() - *since_ >= kUnobservedNoticeDelay;
+  }
+
   std::optional<std::size_t> count_advertised() const {
     const auto varz = poller_.request(peer_, cluster::MonitoringEndpoint::varz, {});
     return varz ? std::optional((*varz)["connect_urls"].items().size()) : std::nullopt;
   }
 
+  const Context& context_;
   const cluster::Poller& poller_;
+  const std::string node_;
+  std::optional<base::Time> since_;
   std::string peer_;
   std::optional<std::size_t> advertised_;
 };
@@ -160,17 +179,16 @@ base::Result<void> stop_and_record(Context& context,
                                    const plan::Node& node,
                                    const platform::RunningServer& server,
                                    DrainRecorder& recorder) {
+  const bool is_evicted = TRY(facts_of(context, node)).is_restarting;
   StrandedClients stranded(context, node);
-  const GracePeriod grace(context, node.name);
+  GracePeriod grace(context, node.name);
   const auto limit = drain_limit(context.plan, node, count_consumers_before(context, node));
-  bool moves_rest = false;
-  if (!is_in_lame_duck_mode(server, node)) {
-    const auto named = base::read_file(closed_port_file(context));
-    moves_rest = named && *named == node.name;
+  bool moves_rest = base::read_or_empty(closed_port_file(context)) == node.name;
+  if (!is_evicted && !is_in_lame_duck_mode(server, node)) {
     TRY(recorder.confirm_stop());
     if (is_alone(context, node.name)) return notify_and_stop(context, node, server.id, limit);
   }
-  TRY(enter_lame_duck_mode(context, node, server.id, limit));
+  if (!is_evicted) TRY(enter_lame_duck_mode(context, node, server.id, limit));
   bool is_unused = false;
   auto exited = recorder.wait_for_exit(server.id, limit, [&] {
     if (moves_rest && grace.has_begun()) {

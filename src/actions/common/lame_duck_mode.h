@@ -16,7 +16,7 @@ bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Nod
 // Moves the clients that can be moved before lame duck mode (client_drain.h).
 base::Result<void> move_clients_away(Context& context, const plan::Node& node);
 
-// Confirms the stop, begins lame duck mode, and waits until the server has exited. The platform then
+// Confirms the stop, begins lame duck mode unless an eviction has, and waits until the server has exited. The platform then
 // starts a member again. The rest of lame duck mode is not waited out in two cases:
 // - All clients have left.
 // - None of the clients that it has closed finds another server. They wait for this one, and may

@@ -14,6 +14,8 @@ constexpr const char* kStateAnnotation = "natsctl/state";
 constexpr const char* kReasonAnnotation = "natsctl/reason";
 constexpr const char* kDesiredAnnotation = "natsctl/observed";
 constexpr const char* kRunRevisionAnnotation = "natsctl/last-run-revision";
+constexpr const char* kPreparedAnnotation = "natsctl/safe-to-evict";
+constexpr const char* kMembersAnnotation = "natsctl/members";
 
 }  // namespace
 
@@ -52,17 +54,28 @@ ControllerStatus read_controller_status(const StatefulSet& set) {
   const auto* const name =
       std::ranges::find(kControllerStates, annotations[kStateAnnotation].text());
   if (name == kControllerStates.end()) return {};
+  std::map<std::string, std::string> members;
+  if (const auto listed = base::Json::parse(annotations[kMembersAnnotation].text())) {
+    for (const auto& [uid, pod] : listed->fields())
+      members[uid] = pod.text();
+  }
   return {.state = static_cast<ControllerState>(name - kControllerStates.begin()),
           .reason = annotations[kReasonAnnotation].text(),
           .desired = annotations[kDesiredAnnotation].text(),
-          .run_revision = annotations[kRunRevisionAnnotation].text()};
+          .run_revision = annotations[kRunRevisionAnnotation].text(),
+          .prepared = annotations[kPreparedAnnotation].text(),
+          .members = members};
 }
 
 base::Json to_annotations(const ControllerStatus& status) {
-  return base::Json::object({{kStateAnnotation, name_of(status.state)},
-                             {kReasonAnnotation, status.reason},
-                             {kDesiredAnnotation, status.desired},
-                             {kRunRevisionAnnotation, status.run_revision}});
+  return base::Json::object(
+      {{kStateAnnotation, name_of(status.state)},
+       {kReasonAnnotation, status.reason},
+       {kDesiredAnnotation, status.desired},
+       {kRunRevisionAnnotation, status.run_revision},
+       {kPreparedAnnotation, status.prepared},
+       {kMembersAnnotation,
+        base::Json(base::Json::Object(status.members.begin(), status.members.end())).dump()}});
 }
 
 }  // namespace platform

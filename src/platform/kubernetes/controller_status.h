@@ -5,6 +5,7 @@
 #include "platform/kubernetes/pod.h"
 
 #include <array>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +38,9 @@ struct ControllerStatus {
   std::string desired =
       {};  // to which the state applies; empty: no controller has seen the StatefulSet
   std::string run_revision = {};  // of the template when the controller's last run started
+  std::string prepared = {};      // the UID of the Pod that is safe to evict
+  std::map<std::string, std::string> members =
+      {};  // the serving Pods that nobody has prepared: names by UID
 
   std::string text() const;  // "Refused. The reason."
 

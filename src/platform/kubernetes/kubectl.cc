@@ -41,7 +41,8 @@ enum HttpStatus {
 
 // Returns the API group of a resource that natsctl uses; empty for the core group.
 std::string group_of(const std::string& resource) {
-  return resource == "statefulsets" ? "apps" : "";
+  if (resource == "leases") return "coordination.k8s.io";
+  return resource == "statefulsets" || resource == "controllerrevisions" ? "apps" : "";
 }
 
 bool is_success(const net::HttpResponse& response) {
@@ -145,6 +146,7 @@ Result<std::string> Kubectl::name_space() {
 Result<std::string> Kubectl::path_of(const std::string& kind, const std::string& name) {
   const auto resource = base::lower(kind) + "s";
   const auto group = group_of(resource);
+  if (resource == "nodes") return "/api/v1/nodes/" + base::url_encode(name);
   const auto own_namespace = TRY(name_space());
   return fmt::format("{}/v1/namespaces/{}/{}{}",
                      group.empty() ? "/api" : "/apis/" + group,

@@ -295,6 +295,17 @@ Result<std::optional<Removal>> KubernetesExecutor::removal_by_owner() {
   return std::optional(removal_of(TRY(client_.set()), pod_));
 }
 
+Deployment::ConfigUpdate KubernetesExecutor::pending_config_update() {
+  const auto seen = client_.set_and_pod();
+  if (!seen) return ConfigUpdate::none;
+  const auto& [stateful_set, pod] = *seen;
+  if (!pod || !is_for_controller(stateful_set) ||
+      !differs_only_in_config(kubectl_, stateful_set, *pod))
+    return ConfigUpdate::none;
+  return container_in(pod->object["spec"], "reloader").is_null() ? ConfigUpdate::manual
+                                                                 : ConfigUpdate::by_reloader;
+}
+
 std::string KubernetesExecutor::describe_controller() {
   const auto stateful_set = client_.set(Age::recent);
   if (!stateful_set || !is_for_controller(*stateful_set)) return {};
@@ -601,9 +612,29 @@ Result<base::CommandResult> KubernetesExecutor::run(const base::Command& command
                    {std::vector<std::string>(std::next(command.argv.begin()), command.argv.end())});
 }
 
+Result<base::CommandResult> KubernetesExecutor::run_in_server_pod(
+    const Pod& pod, const std::vector<std::string>& arguments) {
+  std::vector<std::string> words = {"exec", pod_, "--container", container_, "--", "nats-server"};
+  words.insert(words.end(), arguments.begin(), arguments.end());
+  const auto key = pod.container_id + base::join(words, " ");
+  if (passed_in_pod_.contains(key)) return passed_in_pod_.at(key);
+  auto result = TRY(base::run_command({kubectl_.command_line(words)}));
+  if (!result.ok()) return Error(ErrorCode::io, result.output);
+  for (const auto& status : pod.object["status"]["containerStatuses"].items()) {
+    if (status["name"].text() == container_) result.errors = status["imageID"].text();
+  }
+  return passed_in_pod_[key] = result;
+}
+
 Result<base::CommandResult> KubernetesExecutor::try_image(
     const std::string& image, const std::vector<std::vector<std::string>>& arguments) {
   const auto [stateful_set, server_pod] = TRY(client_.set_and_pod());
+  // A trial Pod would be a copy of the running one. It remains the way to explain a failure.
+  if (server_pod && server_pod->image == image &&
+      has_current_sources(kubectl_, stateful_set, *server_pod, container_) &&
+      TRY(kubectl_.is_allowed({"create", "pods/exec", pod_}))) {
+    if (auto result = run_in_server_pod(*server_pod, arguments.front())) return result;
+  }
   std::vector<Trial> trials;
   for (const auto& args : arguments) {
     trials.push_back({.target_pod = pod_,

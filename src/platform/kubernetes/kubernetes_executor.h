@@ -67,6 +67,7 @@ class KubernetesExecutor final : public Executor {
   std::string find_foreign_change() override;
   base::Result<void> finish_change() override;
   base::Result<std::optional<Removal>> removal_by_owner() override;
+  ConfigUpdate pending_config_update() override;
   std::string describe_controller() override;
   std::vector<std::string> manual_follow_ups() override;
   std::string read_output(int lines) override;
@@ -82,6 +83,9 @@ class KubernetesExecutor final : public Executor {
   RecordStore* records() override;
 
  private:
+  // Returns what a trial Pod with these arguments would, if they succeed.
+  base::Result<base::CommandResult> run_in_server_pod(const Pod& pod,
+                                                      const std::vector<std::string>& arguments);
   base::Result<std::string> staged_image(const std::string& version);
   base::Result<void> stage_image(plan::Release release);
   // The first of the command lines prints the version. Returns the ID of the image.
@@ -113,6 +117,7 @@ class KubernetesExecutor final : public Executor {
   Kubectl kubectl_;
   StatefulSetClient client_;
   TrialRunner trials_{kubectl_};
+  std::map<std::string, base::CommandResult> passed_in_pod_;  // by container and command
   std::optional<base::ProcessId> monitored_;  // a server whose monitoring port was found open
   base::Time accepts_clients_until_{};        // until then, its client port is not tested again
 };

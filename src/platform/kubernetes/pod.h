@@ -36,6 +36,8 @@ struct Pod {
   bool exited = false;            // the server ran before and is not running now
   std::chrono::seconds grace_period{};  // from its deletion until the kubelet kills its processes
   base::Json object = {};               // the complete object
+
+  bool is_serving() const { return ready && !terminating; }
 };
 
 Pod read_pod(const base::Json& object, const std::string& container);

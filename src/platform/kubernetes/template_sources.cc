@@ -3,6 +3,9 @@
 
 #include "base/base64.h"
 #include "base/files.h"
+#include "base/units.h"
+
+#include <algorithm>
 
 namespace platform {
 
@@ -96,9 +99,9 @@ std::vector<ConfigSource> config_sources(const StatefulSet& set,
   return sources;
 }
 
-Result<std::string> read_source_versions(Kubectl& kubectl,
-                                         const StatefulSet& set,
-                                         const std::string& container) {
+Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
+                                             const StatefulSet& set,
+                                             const std::string& container) {
   const auto& pods = set.object["spec"]["template"]["spec"];
   const auto& model = container_in(pods, container);
   auto sources = variable_sources(model);
@@ -115,11 +118,41 @@ Result<std::string> read_source_versions(Kubectl& kubectl,
     for (const auto& source : of_volume)
       sources.push_back({source.kind, source.name()});
   }
-  std::string versions;
+  std::vector<base::Json> objects;
   for (const auto& [kind, name] : sources)
-    versions +=
-        TRY(kubectl.get(kind, name, Age::recent))["metadata"]["resourceVersion"].text() + " ";
-  return versions;
+    objects.push_back(TRY(kubectl.get(kind, name, Age::recent)));
+  return objects;
+}
+
+bool has_current_sources(Kubectl& kubectl,
+                         const StatefulSet& set,
+                         const Pod& pod,
+                         const std::string& container) {
+  const auto started = base::parse_time(pod.started_text);
+  if (!pod.running || pod.terminating || pod.revision != set.revision || !started) return false;
+  const auto sources = read_sources(kubectl, set, container);
+  return sources && std::ranges::all_of(*sources, [&](const base::Json& source) {
+           const auto changed = kubectl.change_time(source);
+           return changed &&
+                  *changed <= *started + std::chrono::seconds(1);  // both have whole seconds
+         });
+}
+
+bool differs_only_in_config(Kubectl& kubectl, const StatefulSet& set, const Pod& pod) {
+  const auto without_checksums = [&](const std::string& revision) -> Result<base::Json> {
+    auto pod_template =
+        TRY(kubectl.get("controllerrevision", revision, Age::recent))["data"]["spec"]["template"];
+    auto metadata = pod_template["metadata"].fields();
+    auto annotations = pod_template["metadata"]["annotations"].fields();
+    std::erase_if(annotations, [](const auto& field) { return field.first == "checksum/config"; });
+    std::erase_if(metadata, [](const auto& field) { return field.first == "annotations"; });
+    return base::Json(
+        base::Json::Array{pod_template["spec"], base::Json(metadata), base::Json(annotations)});
+  };
+  if (!pod.is_serving() || pod.revision == set.revision || pod.image != set.image) return false;
+  const auto own = without_checksums(pod.revision);
+  const auto wanted = without_checksums(set.revision);
+  return own && wanted && *own == *wanted;
 }
 
 Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,

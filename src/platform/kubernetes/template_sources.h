@@ -28,11 +28,20 @@ std::vector<ConfigSource> config_sources(const StatefulSet& set,
                                          const plan::ExecutorSpec& spec,
                                          const plan::fs::path& config);
 
-// Returns a text that changes with every ConfigMap and Secret that a container of the template uses.
+// Returns every ConfigMap and Secret that a container of the template uses.
 // Fails if one of them cannot be read, or if the container has files from elsewhere.
-base::Result<std::string> read_source_versions(Kubectl& kubectl,
-                                               const StatefulSet& set,
-                                               const std::string& container);
+base::Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
+                                                   const StatefulSet& set,
+                                                   const std::string& container);
+
+// Returns whether the Pod is known to run with exactly the template, files and variables that a new one would get.
+bool has_current_sources(Kubectl& kubectl,
+                         const StatefulSet& set,
+                         const Pod& pod,
+                         const std::string& container);
+
+// Returns whether the Pod is outdated only by the annotation checksum/config, which the official chart derives from its config.
+bool differs_only_in_config(Kubectl& kubectl, const StatefulSet& set, const Pod& pod);
 
 // Returns a file that the template mounts; nothing if it is not from a ConfigMap or Secret.
 base::Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,

@@ -99,7 +99,7 @@ Result<base::CommandResult> result_of_trial(Kubectl& kubectl, const Json& object
 Result<base::CommandResult> wait_for_trial(Kubectl& kubectl, const Json& trial) {
   const auto name = trial["metadata"]["name"].text();
   Json object;
-  base::nanoseconds image_error_time{};
+  auto last_without_error = base::current_clock().now();
   std::string reason;  // the pull error, which is more specific than the backoff that follows
   const auto has_ended = [&]() -> Result<bool> {
     object = TRY(kubectl.get("pod", name));
@@ -107,12 +107,12 @@ Result<base::CommandResult> wait_for_trial(Kubectl& kubectl, const Json& trial) 
     if (phase == "Succeeded" || phase == "Failed") return true;
     const auto trial_state = read_pod(object, kTrialContainer);
     if (trial_state.reason != "ImagePullBackOff" || reason.empty()) reason = trial_state.message;
-    image_error_time =
-        is_image_error(trial_state) ? image_error_time + kTrialPollInterval : base::nanoseconds{};
+    const auto now = base::current_clock().now();
+    if (!is_image_error(trial_state)) last_without_error = now;
     const bool is_permanent =
         trial_state.reason == "RunContainerError" || trial_state.reason == "CreateContainerError" ||
         trial_state.reason == "CreateContainerConfigError" || trial_state.reason == "OutOfpods";
-    if (is_permanent || image_error_time >= kImageErrorTimeout)
+    if (is_permanent || now - last_without_error >= kImageErrorTimeout)
       return Error(ErrorCode::refused, reason);
     return false;
   };
@@ -158,9 +158,13 @@ std::string first_line_of(const base::CommandResult& result) {
 
 Result<base::CommandResult> TrialRunner::run(const StatefulSet& set,
                                              const std::vector<Trial>& trials) {
-  const auto sources = read_source_versions(kubectl_, set, trials.front().container);
+  const auto sources = read_sources(kubectl_, set, trials.front().container);
   const auto key_of = [&](const Trial& trial) {
-    return sources ? *sources + trial_pod(set, trial).dump() : std::string();
+    if (!sources) return std::string();
+    auto key = trial_pod(set, trial).dump();
+    for (const auto& source : *sources)
+      key += " " + source["metadata"]["resourceVersion"].text();
+    return key;
   };
   if (const auto known = passed_.find(key_of(trials.front())); known != passed_.end())
     return known->second;

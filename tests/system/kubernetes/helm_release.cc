@@ -18,6 +18,7 @@ HelmRelease::HelmRelease(Options options) : options_(std::move(options)) {
   const support::Setup setup;
   for (const auto& release : {options_.from, options_.to})
     lab.image(image_of(release), {"nats-server=" + release.binary.string(), "logs"});
+  options_.before_install(lab);
   Words words = {"install", "--set", "container.image.tag=" + options_.from.version};
   words.insert(words.end(), {"-f", support::in_project("tests/system/kubernetes/values.yaml")});
   if (options_.is_quick)

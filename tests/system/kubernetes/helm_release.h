@@ -3,6 +3,7 @@
 
 #include "tests/system/kubernetes/kube_lab.h"
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -20,6 +21,7 @@ class HelmRelease {
     support::Release to = support::new_server();
     std::string values = "{}";  // YAML
     bool is_quick = true;       // shortens the probes and the lame duck mode of the chart
+    std::function<void(const KubeLab&)> before_install = [](const KubeLab&) {};
   };
 
   explicit HelmRelease(Options options);

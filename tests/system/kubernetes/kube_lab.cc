@@ -117,6 +117,14 @@ void KubeLab::apply(const std::string& yaml) const {
   kubectl({"apply", "-f", dir_.file("objects.yaml", yaml).string()});
 }
 
+void KubeLab::add_two_nodes() const {
+  const support::Setup setup;
+  for (const auto* number : {"2", "3"}) {
+    if (const auto added = script({"node", number}); added.exit_code != 0)
+      throw std::runtime_error(added.text);
+  }
+}
+
 void KubeLab::api(const std::string& what) const {
   const auto done = script({"api", what});
   if (done.exit_code != 0) throw std::runtime_error(done.text);

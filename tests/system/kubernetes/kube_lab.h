@@ -39,6 +39,7 @@ class KubeLab {
 
   // Loads an image. Its parts are programs ("NAME=FILE") and empty directories.
   void image(const std::string& name, const std::vector<std::string>& parts) const;
+  void add_two_nodes() const;  // with the images that are loaded so far
   CommandOutput exec(const std::vector<std::string>& words) const;   // waits for its exit
   std::string kubectl(const std::vector<std::string>& words) const;  // throws on errors
   base::Json get(const std::string& kind, const std::string& name) const;

@@ -63,8 +63,13 @@ struct Namespace {
       if (!streams.contains(pod.name)) return base::Error(base::ErrorCode::io, "no response");
       return streams.at(pod.name);
     };
-    auto response =
-        controller::answer_review(*request, {workloads, evictions, now, count_streams})["response"];
+    auto response = controller::answer_review(*request,
+                                              {workloads,
+                                               evictions,
+                                               now,
+                                               count_streams,
+                                               [&](const auto&) { return is_cordoned; },
+                                               [&](const auto&) { return replicas; }})["response"];
     CHECK(response["uid"].text() == "7");
     return response;
   }
@@ -84,7 +89,9 @@ struct Namespace {
 
   std::vector<controller::Workload> workloads{1};
   controller::Evictions evictions{10min};
-  base::Time now;
+  base::WallTime now = base::wall_now();
+  bool is_cordoned = false;
+  std::vector<platform::Pod> replicas;  // of the controller
   std::map<std::string, std::int64_t> streams = {{"nats-0", 2}, {"nats-1", 2}, {"nats-2", 0}};
 };
 
@@ -178,7 +185,7 @@ TEST_SUITE("controller: admission") {
   TEST_CASE_FIXTURE(Namespace, "an eviction waits until its Pod is prepared") {
     CHECK_FALSE(admits("nats-0"));
     CHECK_FALSE(admits("nats-1"));
-    evictions.admit("uid of nats-1");
+    workload().status.prepared = "uid of nats-1";
     CHECK_FALSE(admits("nats-0"));
     CHECK(admits("nats-1"));
     workload().pods[1].uid = "its successor";
@@ -193,30 +200,57 @@ TEST_SUITE("controller: admission") {
       CHECK(admits(pod));
     workload().pods[0].ready = false;
     CHECK(admits("nats-0"));
-    CHECK_FALSE(evictions.waiting("uid of nats-0", now));
+    CHECK_FALSE(evictions.pending("uid of nats-0", now));
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "the time limit does not depend on the retry interval") {
+    for (const auto interval : {5s, 60s, 300s}) {
+      const auto start = now += 24h;
+      while (!admits("nats-0"))
+        now += interval;
+      CHECK(now - start == 10min);
+    }
+  }
+
+  TEST_CASE_FIXTURE(
+      Namespace,
+      "an evictor that is slower than the limit finds its Pod prepared at the third request") {
+    CHECK_FALSE(admits("nats-0"));
+    CHECK_FALSE(evictions.pending("uid of nats-0", now += 30min));
+    CHECK_FALSE(admits("nats-0"));
+    CHECK(evictions.pending("uid of nats-0", now += 30min));
+    CHECK(admits("nats-0"));
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "forged requests do not shorten the time of a drain") {
+    while (!admits("nats-0"))
+      now += 1min;
+    is_cordoned = true;
+    const auto start = now;
+    while (!admits("nats-0"))
+      now += 5s;
+    CHECK(now - start == 10min);
   }
 
   TEST_CASE_FIXTURE(Namespace,
-                    "an eviction is admitted after the time limit, which is reported once") {
-    const auto start = now;
-    for (; !admits("nats-0"); now += 5s)
-      REQUIRE_FALSE(evictions.take_timeout("uid of nats-0"));
-    CHECK(now - start == 10min);
-    CHECK(evictions.take_timeout("uid of nats-0"));
-    CHECK_FALSE(evictions.take_timeout("uid of nats-0"));
-  }
-
-  TEST_CASE_FIXTURE(Namespace, "forged requests get ten minutes of help in an hour, at any rate") {
-    for (const auto interval : {1s, 29s, 31s, 120s}) {
-      now += 2h;
-      base::nanoseconds helped{};
-      for (auto time = 0s; time < 1h; ++time, now += 1s) {
-        if (time % interval == 0s) admits("nats-0");
-        if (evictions.waiting("uid of nats-0", now)) helped += 1s;
-      }
-      CHECK(helped <= 11min);
-      CHECK(helped >= 9min);
+                    "the last replica of the controller stays while a member is on its node") {
+    replicas = {{.name = "natsctl-a", .uid = "a", .ready = true},
+                {.name = "natsctl-b", .uid = "b", .ready = true}};
+    CHECK(admits("natsctl-a"));
+    CHECK_FALSE(admits("natsctl-b"));
+    SUBCASE("until another node has one") {
+      replicas[0].node_name = "other";
     }
+    SUBCASE("until the members have left") {
+      for (auto& pod : workload().pods)
+        pod.node_name = "other";
+    }
+    SUBCASE("until the time limit") {
+      now += 5min;
+      CHECK_FALSE(admits("natsctl-b"));
+      now += 5min;
+    }
+    CHECK(admits("natsctl-b"));
   }
 
   TEST_CASE_FIXTURE(Namespace, "a lower count is refused while it would remove streams") {
@@ -226,6 +260,8 @@ TEST_SUITE("controller: admission") {
     CHECK(scale_to(1)["status"]["message"].text().ends_with(
         "natsctl replace nats-1,nats-2 --statefulset nats --namespace shop"));
     streams.erase("nats-1");
+    CHECK_FALSE(scale_to(1)["allowed"].boolean());
+    workload().pods[1].ready = false;
     CHECK(scale_to(1)["allowed"].boolean());
     CHECK(scale_to(1)["warnings"].items().size() == 1);
   }

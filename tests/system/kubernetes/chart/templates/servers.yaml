@@ -51,7 +51,11 @@ spec:
   podManagementPolicy: Parallel
   selector: { matchLabels: { app.kubernetes.io/name: nats } }
   template:
-    metadata: { labels: { app.kubernetes.io/name: nats } }
+    metadata:
+      labels: { app.kubernetes.io/name: nats }
+      {{- if (.Values.podTemplate).configChecksumAnnotation }}
+      annotations: { checksum/config: {{ toJson .Values.config | sha256sum | quote }} }
+      {{- end }}
     spec:
       terminationGracePeriodSeconds: 60
       shareProcessNamespace: true

@@ -1,0 +1,34 @@
+{{- define "natsctl.name" -}}
+{{ .Values.nameOverride | default .Chart.Name }}
+{{- end }}
+
+{{- /* It leaves room for the suffixes of Pods and Secrets. */}}
+{{- define "natsctl.fullname" -}}
+{{- $name := include "natsctl.name" . -}}
+{{ .Values.fullnameOverride | default (contains $name .Release.Name | ternary .Release.Name (print .Release.Name "-" $name)) | trunc 46 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "natsctl.selectorLabels" -}}
+app.kubernetes.io/name: {{ include "natsctl.name" . }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "natsctl.labels" -}}
+{{ include "natsctl.selectorLabels" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{- define "natsctl.metadata" -}}
+metadata:
+  name: {{ include "natsctl.fullname" . }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{- include "natsctl.labels" . | nindent 4 }}
+{{- end }}
+
+{{- define "natsctl.clusterMetadata" -}}
+metadata:
+  name: {{ include "natsctl.fullname" . }}.{{ .Release.Namespace }}
+  labels: {{- include "natsctl.labels" . | nindent 4 }}
+{{- end }}
