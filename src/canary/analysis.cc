@@ -166,8 +166,14 @@ bool Analysis::expects_requests() const {
 std::set<std::string> Analysis::untested_requests() const {
   std::set<std::string> untested;
   std::set<std::string> tested;  // for any stream
-  for (const auto& [kind, requests] : requests_)
-    (requests.is_untested() ? untested : tested).insert(kind.operation + " by " + kind.application);
+  for (const auto& [kind, requests] : requests_) {
+    // An ordered consumer sends a few requests whenever it moves.
+    const bool is_regular =
+        requests.old_successes >= kMinErrors && !kind.operation.ends_with(".DELETE");
+    if (is_regular || !requests.is_untested())
+      (requests.is_untested() ? untested : tested)
+          .insert(kind.operation + " by " + kind.application);
+  }
   std::erase_if(untested, [&](const auto& name) { return tested.contains(name); });
   return untested;
 }

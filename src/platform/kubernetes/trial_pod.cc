@@ -37,6 +37,16 @@ void shrink_resources(Json& owner) {
   owner.set("resources", std::move(small));
 }
 
+// The config then has the same values as in that Pod, and so the same digest.
+Json with_pod_name(const Json& variables, const std::string& pod) {
+  auto result = Json::array();
+  for (const auto& variable : variables.items()) {
+    const bool is_name = variable["valueFrom"]["fieldRef"]["fieldPath"].text() == "metadata.name";
+    result.push(is_name ? Json::object({{"name", variable["name"]}, {"value", pod}}) : variable);
+  }
+  return result;
+}
+
 }  // namespace
 
 Json trial_pod(const StatefulSet& set, const Trial& trial) {
@@ -45,6 +55,8 @@ Json trial_pod(const StatefulSet& set, const Trial& trial) {
     shrink_resources(container);
     shrink_resources(spec);
   }
+  if (container.find("env"))
+    container.set("env", with_pod_name(container["env"], trial.target_pod));
   container.set("name", kTrialContainer);
   container.set("image", trial.image);
   container.set("args", Json(trial.args));

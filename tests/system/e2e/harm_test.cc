@@ -107,6 +107,43 @@ TEST_SUITE("e2e: harm") {
     support::eventually("the leaf node is back", has_leaf);
   }
 
+  // Since 2.12, the JetStream API rejects a request with an unknown field.
+  TEST_CASE("the canary finds rejected API requests, and check finds direct gets") {
+    auto options = three_real_servers(true);
+    std::swap(options.from, options.to);
+    const e2e::Testbed testbed(options);
+    testbed.up();
+    testbed.accept({"skip-releases", "no-rollback"});
+    net::ConnectSettings settings;
+    settings.servers = base::split(testbed.urls(), ',');
+    settings.name = "console";
+    const auto console = net::NatsConnection::open(settings);
+    REQUIRE(console);
+    const auto request = [&](const std::string& subject, const std::string& payload) {
+      return static_cast<bool>(
+          (*console)->request("$JS.API." + subject, payload, std::chrono::seconds(1)));
+    };
+    e2e::JetStreamClient client(settings.servers);
+    client.make_stream("ORDERS", 3);
+    client.make_stream("KV", 1, R"({"allow_direct":true})");
+    REQUIRE(client.publish("KV.key"));
+    CHECK_FALSE(testbed.natsctl({"check", testbed.plan()}).has("--accept stale-reads"));
+    support::eventually("a direct get", [&] { return request("DIRECT.GET.KV.KV.key", ""); });
+    CHECK(testbed.natsctl({"check", testbed.plan()}).has("--accept stale-reads"));
+    client.api("STREAM.DELETE.KV");
+
+    const std::jthread application([&](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        request("STREAM.INFO.ORDERS", R"({"total":0})");
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));  // its rate
+      }
+    });
+    const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
+    CHECK_MESSAGE(
+        (result.exit_code != 0 && result.has("regression:$G/console") && result.has("error 10025")),
+        result.text);
+  }
+
   // Source: nats-server issue 7760.
   TEST_CASE(
       "slow: a consumer that stalls under another leader is reported, and gets its leader back") {
