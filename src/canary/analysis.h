@@ -1,4 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "canary/api_call.h"
+#include "clients/pacing.h"
+#include "cluster/flow_watch.h"
+#include "findings/finding.h"
+
+#include <map>
+#include <set>
+#include <vector>
+
+namespace canary {
 
 // Canary analysis (I33): compares what applications experience on the servers that a run has changed, the canaries, with
 // what they experience on the old ones. It needs no knowledge of a release. Pure.
@@ -12,18 +24,6 @@
 //
 // Applications also break by themselves, as in a deployment (I23). So actions/analyze_canary.cc first returns the leaders
 // or the client to an old server. Only a failure that ends there is a regression.
-#pragma once
-
-#include "canary/api_call.h"
-#include "clients/pacing.h"
-#include "cluster/flow_watch.h"
-#include "findings/finding.h"
-
-#include <map>
-#include <set>
-#include <vector>
-
-namespace canary {
 
 extern const findings::Kind kRegression;     // subject: an application, stream or consumer
 extern const findings::Kind kLoginRejected;  // subject: the node that rejects them
