@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "tests/support/eventually.h"
+#include "tests/support/wire.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/testbed.h"
 
@@ -14,39 +15,46 @@
 namespace {
 
 // Pulls once, and again only after a reconnect. It acknowledges nothing, and ignores status messages.
+// It calls itself nats.go, since natsctl disconnects only the libraries that are known to behave so.
 class PullingClient {
  public:
-  PullingClient(const e2e::Testbed& testbed, const std::string& consumer, int batch)
-      : subject_("$JS.API.CONSUMER.MSG.NEXT.JOBS." + consumer),
-        inbox_("_INBOX." + consumer),
-        batch_(batch) {
-    net::ConnectSettings settings;
-    settings.servers = {fmt::format("nats://127.0.0.1:{}", testbed.client_port("B"))};
-    settings.name = consumer;
-    settings.events.reconnected = [this] { ++reconnects; };
-    auto opened = net::NatsConnection::open(settings);
-    REQUIRE(opened);
-    connection_ = *std::move(opened);
-    REQUIRE(connection_->subscribe(inbox_, "", [this](const net::Message& message) {
-      if (!message.reply.empty()) ++received;
-    }));
-  }
+  PullingClient(const e2e::Testbed& testbed, std::string consumer, int batch)
+      : port_(testbed.client_port("B")), consumer_(std::move(consumer)), batch_(batch) {}
 
-  void pull_if_new_connection() {
-    if (std::exchange(pulled_at_, reconnects.load()) == reconnects) return;
-    static_cast<void>(
-        connection_->publish(subject_, fmt::format(R"({{"batch":{}}})", batch_), inbox_));
+  // Connects and pulls if it has no connection, and reads what has arrived.
+  void poll() {
+    try {
+      if (!wire_) connect();
+      while (const auto line = wire_->next(std::chrono::milliseconds(5))) {
+        if (line->starts_with("PING")) wire_->send("PONG");
+        if (line->starts_with("MSG JOBS.")) ++received;
+      }
+      wire_.reset();
+      ++reconnects;
+    } catch (const support::WireError&) {  // nothing more has arrived
+    }
   }
 
   std::atomic<int> reconnects = 0;
   std::atomic<int> received = 0;
 
  private:
-  const std::string subject_;
-  const std::string inbox_;
+  void connect() {
+    wire_.emplace(support::Wire::client(
+        port_,
+        fmt::format(R"({{"verbose":false,"headers":true,"lang":"go","name":"{}"}})", consumer_)));
+    const auto request = fmt::format(R"({{"batch":{}}})", batch_);
+    wire_->send(fmt::format(
+        "SUB _INBOX.{0} 1\r\nPUB $JS.API.CONSUMER.MSG.NEXT.JOBS.{0} _INBOX.{0} {1}\r\n{2}",
+        consumer_,
+        request.size(),
+        request));
+  }
+
+  const int port_;
+  const std::string consumer_;
   const int batch_;
-  int pulled_at_ = -1;
-  std::unique_ptr<net::NatsConnection> connection_;
+  std::optional<support::Wire> wire_;
 };
 
 // Three servers with a stream that gets ten messages per second. The tests restart only A.
@@ -117,7 +125,7 @@ TEST_SUITE("e2e: readers") {
     PullingClient prefetching(testbed, "prefetching", 20);
     const auto publisher = publish([&] {
       for (auto* reader : {&fast, &one_job, &prefetching})
-        reader->pull_if_new_connection();
+        reader->poll();
     });
     const auto result = restart_a();
     CAPTURE(result.text);
@@ -135,11 +143,11 @@ TEST_SUITE("e2e: readers") {
     let_a_lead("fast");
     testbed.change_plan("use: auto", "use: never");
     PullingClient fast(testbed, "fast", 100'000);
-    const auto publisher = publish([&] { fast.pull_if_new_connection(); });
+    const auto publisher = publish([&] { fast.poll(); });
     const auto result = restart_a();
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK(result.has("still stalled"));
+    CHECK(result.has("stalled with a backlog"));
     CHECK_FALSE((result.has(" is back") || result.has(" are back")));
     CHECK(fast.reconnects == 0);
   }
