@@ -262,8 +262,9 @@ std::vector<std::string> Analysis::untested_streams() const {
         (stream.is_written || requested.contains(stream.path)))
       keys.push_back(key);
   }
-  std::ranges::stable_partition(
-      keys, [&](const auto& key) { return requested.contains(streams_.at(key).path); });
+  std::stable_partition(keys.begin(), keys.end(), [&](const auto& key) {
+    return requested.contains(streams_.at(key).path);
+  });
   return keys;
 }
 
