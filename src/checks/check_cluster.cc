@@ -10,6 +10,7 @@
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
 
+#include <algorithm>
 #include <map>
 
 #include <fmt/core.h>
