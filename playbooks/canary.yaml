@@ -1,44 +1,44 @@
-# The number of canary nodes and the waiting time come from the plan (policy.canary). With on_failure: rollback, a failed
-# canary returns to its previous release.
+# The number of canary nodes and the soak time come from the plan (policy.canary). With on_failure: rollback, a failed
+# canary is rolled back to its previous release.
 apiVersion: natsctl/v1
 kind: Playbook
 name: canary
-summary: Upgrades one member, waits until it has been healthy for a while, then upgrades the others.
+summary: Upgrades one server, waits for it to stay healthy for a soak period, then upgrades the rest.
 
 order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-first]
 
 steps:
   - preflight
   - stage-release                                                  # copies the new binary to every node
-  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
-  - backup-streams                                                 # with policy.jetstream.backup
-  - verify-content                                                 # with policy.jetstream.verify_content
-  - add-replicas                                                   # keeps streams with one or two replicas online
+  - add-temp-node: { only_for: system-account, gate: access-joined } # serves no clients; gives natsctl access to every account
+  - backup-streams                                                 # only with policy.jetstream.backup
+  - verify-content                                                 # only with policy.jetstream.verify_content
+  - add-replicas                                                   # keeps R1 and R2 streams online
   - each-node:
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
-      - move-clients                                               # in batches, while the server still runs
-      - analyze-canary                                             # the clients and leaders that have just moved still work
+      - move-clients                                               # in batches, while the server is still running
+      - analyze-canary                                             # checks the clients and leaders that just moved
       - activate-release
-      - restart-node: { gate: node-healthy }                       # through lame duck mode; the platform completes it
+      - restart-node: { gate: node-healthy }                       # through lame duck mode; completes even if natsctl exits
       - wait-for-reconnects                                        # reports missing clients
       - lead-work-queues: { when: jetstream }                      # only in upgrades across 2.11
-      - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
-      - compare-interest                                           # messages reach the subscribers of every server
-      - analyze-canary                                             # applications work as well as on the old servers
+      - wait: { gate: jetstream-healthy, when: jetstream }         # a failure pauses the run without a rollback
+      - compare-interest                                           # checks that subscriptions reach every server
+      - analyze-canary                                             # compares applications on changed and unchanged servers
   - verify-content
   - restore-replicas
-  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
-  - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
+  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, because the steps below need the node
+  - rebalance-leaders: { when: jetstream }                         # only with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
-  - rebalance-clients                                              # members that restarted early have few clients
+  - rebalance-clients                                              # restarts leave clients unevenly distributed
 
-# After the first member: problems of a release may show only under real traffic.
+# Runs after the first server, because some problems only surface under real traffic.
 canary:
   - wait: { gate: canary-healthy }
 
-# Returns a node whose step failed to its previous release.
+# Rolls a failed node back to its previous release.
 recover:
   - revert-release
   - restart-node: { gate: node-recovered }
@@ -49,4 +49,4 @@ gates:
     all: [healthz-ok, full-mesh, route-pools-complete, routes-stable, gateways-connected, leafnodes-connected, no-new-auth-failures,
           jetstream-enabled, meta-leader-agreed, meta-peers-match, raft-groups-have-leader, replicas-complete, replicas-current,
           no-stream-data-lost, no-consumer-state-lost]
-    stable_for: 2m                                                 # default of policy.canary.soak
+    stable_for: 2m                                                 # default for policy.canary.soak

@@ -1,10 +1,10 @@
 # Older servers rebuild the JetStream store at their first start, which takes time in proportion to its size, and may lose
-# data silently: the first member is verified, and timeouts are long. `natsctl check` rejects downgrades that are known to
+# data silently, so the first server is verified, and timeouts are long. `natsctl check` rejects downgrades that are known to
 # lose data.
 apiVersion: natsctl/v1
 kind: Playbook
 name: downgrade
-summary: Downgrades one member after the other; verifies the first one and allows time to rebuild JetStream stores.
+summary: Downgrades one server at a time, verifying the first server and allowing time to rebuild JetStream stores.
 
 release_change: downgrade
 order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-first]
@@ -12,35 +12,35 @@ order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-fi
 steps:
   - preflight
   - stage-release                                                  # copies the new binary to every node
-  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
-  - backup-streams                                                 # with policy.jetstream.backup
-  - verify-content                                                 # with policy.jetstream.verify_content
-  - add-replicas                                                   # keeps streams with one or two replicas online
+  - add-temp-node: { only_for: system-account, gate: access-joined } # serves no clients; gives natsctl access to every account
+  - backup-streams                                                 # only with policy.jetstream.backup
+  - verify-content                                                 # only with policy.jetstream.verify_content
+  - add-replicas                                                   # keeps R1 and R2 streams online
   - each-node:
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
-      - move-clients                                               # in batches, while the server still runs
-      - analyze-canary                                             # the clients and leaders that have just moved still work
+      - move-clients                                               # in batches, while the server is still running
+      - analyze-canary                                             # checks the clients and leaders that just moved
       - activate-release
-      - restart-node: { gate: node-healthy }                       # through lame duck mode; the platform completes it
+      - restart-node: { gate: node-healthy }                       # through lame duck mode; completes even if natsctl exits
       - wait-for-reconnects                                        # reports missing clients
       - lead-work-queues: { when: jetstream }                      # only in downgrades across 2.11
-      - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
-      - compare-interest                                           # messages reach the subscribers of every server
-      - analyze-canary                                             # applications work as well as on the old servers
+      - wait: { gate: jetstream-healthy, when: jetstream }         # a failure pauses the run without a rollback
+      - compare-interest                                           # checks that subscriptions reach every server
+      - analyze-canary                                             # compares applications on changed and unchanged servers
   - verify-content
   - restore-replicas
-  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
-  - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
+  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, because the steps below need the node
+  - rebalance-leaders: { when: jetstream }                         # only with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
-  - rebalance-clients                                              # members that restarted early have few clients
+  - rebalance-clients                                              # restarts leave clients unevenly distributed
 
-# After the first member: verifies that no data was lost and no deleted data reappeared.
+# Runs after the first server to verify that no data was lost and no deleted data reappeared.
 canary:
   - wait: { gate: no-data-lost }
 
-# Returns a node whose step failed to its previous release.
+# Rolls a failed node back to its previous release.
 recover:
   - revert-release
   - restart-node: { gate: node-recovered }
@@ -51,6 +51,6 @@ gates:
     all: [healthz-ok, full-mesh, route-pools-complete, routes-stable, no-new-auth-failures,
           jetstream-enabled, meta-leader-agreed, meta-peers-match, raft-groups-have-leader, replicas-complete, replicas-current,
           no-stream-data-lost, no-consumer-state-lost]
-    stable_for: 1m                                                 # default of policy.canary.soak
+    stable_for: 1m                                                 # default for policy.canary.soak
   jetstream-healthy:
     timeout: 1h                                                    # the store is rebuilt

@@ -1,33 +1,33 @@
-# The playbook of `natsctl reload`. That command finds out which members need a reload and which a restart, and leaves out the others.
+# Used by `natsctl reload`, which determines whether each server needs a reload or a restart, and skips unchanged servers.
 apiVersion: natsctl/v1
 kind: Playbook
 name: reload
-summary: Applies changed configs and certificates, by a reload or, if a key requires it, by a restart.
+summary: Applies changed configs and certificates with a reload, or with a restart if a setting requires one.
 
-release_change: none                                               # release.version must be the running one
+release_change: none                                               # release.version must match the running version
 order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-first]
 
 steps:
   - preflight                                                      # every server validates its new files
-  - stage-release: { when: template }                              # tries the template of a StatefulSet in a trial Pod
-  - keep-config                                                    # records each server, and backs up its files
+  - stage-release: { when: template }                              # tests the StatefulSet's Pod template in a trial Pod
+  - keep-config                                                    # records each server's state and backs up its files
   - add-temp-node: { when: restart, only_for: system-account, gate: access-joined }
-  - backup-streams: { when: restart }                              # with policy.jetstream.backup
-  - add-replicas: { when: restart }                                # keeps streams with one or two replicas online
-  - reload-config: { when: together, gate: config-loaded }         # a new route password cannot be rolled
+  - backup-streams: { when: restart }                              # only with policy.jetstream.backup
+  - add-replicas: { when: restart }                                # keeps R1 and R2 streams online
+  - reload-config: { when: together, gate: config-loaded }         # a route password must change on all servers at once
   - each-node:
       - reload-config: { when: reload, gate: config-loaded }
       - wait: { when: restart, gate: safe-to-stop }
       - step-down: { when: restart }
       - move-clients: { when: restart }
       - analyze-canary: { when: restart }
-      - install-config: { when: restart }                          # with --config
+      - install-config: { when: restart }                          # only with --config
       - restart-node: { when: restart, gate: node-healthy }
       - verify-config: { when: restart }
       - wait-for-reconnects: { when: restart }
       - wait: { when: restart, gate: jetstream-healthy }
-      - compare-interest                                           # messages reach the subscribers of every server
-      - analyze-canary                                             # applications work as well as on the old servers
+      - compare-interest                                           # checks that subscriptions reach every server
+      - analyze-canary                                             # compares applications on changed and unchanged servers
   - restore-replicas: { when: restart }
   - remove-temp-node: { when: restart, only_for: system-account, gate: access-removed }
   - compare-interest

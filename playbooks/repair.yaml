@@ -1,20 +1,20 @@
-# The playbook of `natsctl repair`. It restarts no server.
+# Used by `natsctl repair`. No servers are restarted.
 apiVersion: natsctl/v1
 kind: Playbook
 name: repair
-summary: Rebuilds the damaged replicas of streams, and removes peers that are gone for good.
+summary: Rebuilds damaged stream replicas and removes permanently lost peers.
 
 release_change: none
 
 steps:
   - preflight
-  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
-  - remove-peers                                                   # with --remove-peer
+  - add-temp-node: { only_for: system-account, gate: access-joined } # serves no clients; gives natsctl access to every account
+  - remove-peers                                                   # only with --remove-peer
   - repair-streams
-  - restore-replicas                                               # completes what an earlier run has left
+  - restore-replicas                                               # cleans up after an earlier run
   - remove-temp-node: { only_for: system-account, gate: access-removed }
   - verify
 
 gates:
-  access-joined:                                                   # the meta group may still have the peer that is gone
+  access-joined:                                                   # the meta group may still list the lost peer
     all: [temp-node-joined, full-mesh, route-pools-complete]

@@ -1,14 +1,14 @@
-# The playbook of `natsctl replace`. It restarts no server.
+# Used by `natsctl replace`. No servers are restarted.
 apiVersion: natsctl/v1
 kind: Playbook
 name: replace
-summary: Moves the streams and clients of one server to others, and removes that server from the cluster.
+summary: Moves streams and clients off a server, then removes the server from the cluster.
 
 release_change: none
 
 steps:
   - preflight
-  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
+  - add-temp-node: { only_for: system-account, gate: access-joined } # serves no clients; gives natsctl access to every account
   - move-streams
   - lead-work-queues: { when: jetstream }                          # only if the successor brings the cluster across 2.11
   - wait: { gate: replicas-equal, when: jetstream }
@@ -17,7 +17,7 @@ steps:
   - verify
 
 gates:
-  access-joined:                                                   # the meta group may still have the server that has stopped
+  access-joined:                                                   # the meta group may still list the stopped server
     all: [temp-node-joined, full-mesh, route-pools-complete]
   replicas-equal:
     all: [jetstream-enabled, meta-leader-agreed, raft-groups-have-leader, replicas-complete, replicas-current, streams-caught-up,

@@ -1,40 +1,40 @@
-# For changed kernels, host limits, or settings that require a restart. The Pods of a StatefulSet get its template, with whatever is
-# pending in it, also another release.
+# Use after changing the kernel, host limits, or settings that require a restart. StatefulSet Pods are recreated from the current
+# template, including any pending changes, even a different version.
 apiVersion: natsctl/v1
 kind: Playbook
 name: restart
-summary: Restarts every member with its current release.
+summary: Restarts every server on its current version.
 
-release_change: none                                               # release.version must be the running one
+release_change: none                                               # release.version must match the running version
 order: [unhealthy-first, cluster-by-cluster, meta-leader-last, fewest-clients-first]
 
 steps:
   - preflight
-  - stage-release: { when: template }                              # tries the template of a StatefulSet in a trial Pod
-  - add-temp-node: { only_for: system-account, gate: access-joined } # takes no clients; gives natsctl access to every account
-  - backup-streams                                                 # with policy.jetstream.backup
-  - verify-content                                                 # with policy.jetstream.verify_content
-  - add-replicas                                                   # keeps streams with one or two replicas online
+  - stage-release: { when: template }                              # tests the StatefulSet's Pod template in a trial Pod
+  - add-temp-node: { only_for: system-account, gate: access-joined } # serves no clients; gives natsctl access to every account
+  - backup-streams                                                 # only with policy.jetstream.backup
+  - verify-content                                                 # only with policy.jetstream.verify_content
+  - add-replicas                                                   # keeps R1 and R2 streams online
   - each-node:
       - wait: { gate: safe-to-stop }
       - step-down: { when: jetstream }                             # transfers leadership to other servers
-      - move-clients                                               # in batches, while the server still runs
-      - analyze-canary                                             # the clients and leaders that have just moved still work
-      - restart-node: { gate: node-healthy }                       # through lame duck mode; the platform completes it
+      - move-clients                                               # in batches, while the server is still running
+      - analyze-canary                                             # checks the clients and leaders that just moved
+      - restart-node: { gate: node-healthy }                       # through lame duck mode; completes even if natsctl exits
       - wait-for-reconnects                                        # reports missing clients
       - lead-work-queues: { when: template }                       # only if the template brings an upgrade across 2.11
-      - wait: { gate: jetstream-healthy, when: jetstream }         # on failure the run pauses and the member keeps the release
-      - compare-interest                                           # messages reach the subscribers of every server
-      - analyze-canary                                             # applications work as well as on the old servers
+      - wait: { gate: jetstream-healthy, when: jetstream }         # a failure pauses the run without a rollback
+      - compare-interest                                           # checks that subscriptions reach every server
+      - analyze-canary                                             # compares applications on changed and unchanged servers
   - verify-content
   - restore-replicas
-  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, since the steps below use the access
-  - rebalance-leaders: { when: jetstream }                         # with policy.jetstream.rebalance_leaders
+  - remove-temp-node: { only_for: system-account, gate: access-removed }   # runs last, because the steps below need the node
+  - rebalance-leaders: { when: jetstream }                         # only with policy.jetstream.rebalance_leaders
   - compare-interest
   - verify
-  - rebalance-clients                                              # members that restarted early have few clients
+  - rebalance-clients                                              # restarts leave clients unevenly distributed
 
-# A node that did not start is started once more.
+# If the node fails to start, try once more.
 recover:
   - restart-node: { gate: node-recovered }
 

@@ -1,4 +1,4 @@
-# Ansible owns the version and the config of the servers in the group `nats`, and natsctl applies them safely.
+# Ansible defines the version and config for the servers in the `nats` group, and natsctl rolls them out safely.
 #   ansible-playbook -i inventory -e nats_version=2.14.7 -e nats_template=nats-server.conf.j2 nats.yml
 - name: NATS servers
   hosts: nats
@@ -10,7 +10,7 @@
     cluster: --ssh {{ groups.nats | join(',') }} --sudo {{ natsctl_options }}
 
   tasks:
-    # The release comes first, since the old one may reject the new config.
+    # Upgrade first, because the old version may reject the new config.
     - name: Upgrade one server at a time
       ansible.builtin.command: "{{ natsctl }} upgrade --to {{ nats_version }} {{ cluster }} --yes --output jsonl"
       delegate_to: localhost
@@ -28,8 +28,8 @@
         mode: "0640"
       register: config
 
-    # This takes the place of `service: state=restarted`, which restarts all servers at once. It is not a handler, since Ansible 2.14 may
-    # run one more than once despite run_once.
+    # This task replaces `service: state=restarted`, which would restart all servers at once. It is not a handler, because Ansible 2.14 may
+    # run a handler more than once despite run_once.
     - name: Reload one server at a time, or restart it if the change needs that
       ansible.builtin.command: "{{ natsctl }} reload {{ cluster }} --yes"
       delegate_to: localhost

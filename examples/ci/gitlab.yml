@@ -1,7 +1,7 @@
-# .gitlab-ci.yml: rehearses the upgrade of nats/plan.yaml whenever it changes.
+# .gitlab-ci.yml: rehearses the upgrade in nats/plan.yaml whenever a file under nats/ changes.
 rehearse:
   image:
-    name: registry.example.com/natsctl:0.1.0  # the image of `make image`, in your registry
+    name: registry.example.com/natsctl:0.1.0  # built with `make image` and pushed to your registry
     entrypoint: [""]
   timeout: 10 minutes
   rules:

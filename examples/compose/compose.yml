@@ -1,10 +1,10 @@
-# Three NATS servers as the Compose project shop; ./plan.yaml upgrades them. Fixed addresses keep the routes valid when a
+# A Compose project with three NATS servers, upgraded by ./plan.yaml. Fixed addresses keep the routes valid when a
 # container is recreated.
 name: shop
 x-nats: &nats
   command: [ -c, /etc/nats/nats.conf ]
   restart: unless-stopped
-  stop_signal: SIGUSR2                 # lame duck mode, also for `docker stop` and reboots
+  stop_signal: SIGUSR2                 # use lame duck mode for `docker stop` and reboots too
   stop_grace_period: 150s              # longer than lame_duck_duration, default 2m
 services:
   nats-a:

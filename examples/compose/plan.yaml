@@ -1,5 +1,5 @@
-# The three containers of ./compose.yml. `natsctl discover --compose shop --to 2.10.27 --image nats:2.10.27` writes such a
-# plan. natsctl runs on the host of the engine and needs access to its socket.
+# The three containers in ./compose.yml. `natsctl discover --compose shop --to 2.10.27 --image nats:2.10.27` generates a similar
+# plan. Run natsctl on the container host, with access to the engine's socket.
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: shop

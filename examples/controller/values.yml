@@ -1,12 +1,12 @@
-# Values for the official chart, with which `natsctl controller` replaces its Pods:
+# Values for the official NATS chart that let `natsctl controller` manage Pod replacement:
 #
 #   helm upgrade nats nats/nats -f your-values.yaml -f values.yml
 podTemplate:
-  configChecksumAnnotation: true                       # a changed config changes the template, and so is checked and rolled out
+  configChecksumAnnotation: true                       # config changes update the template, so they are checked and rolled out
 statefulSet:
   merge:
     metadata:
       labels: { natsctl/controller: "true" }
-      annotations: { natsctl/accept: config-edited }   # a config in Git is meant as it is
+      annotations: { natsctl/accept: config-edited }   # config changes from Git are intentional
     spec:
-      updateStrategy: { type: OnDelete }               # Kubernetes no longer replaces Pods by itself
+      updateStrategy: { type: OnDelete }               # stops Kubernetes from replacing Pods automatically

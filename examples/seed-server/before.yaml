@@ -1,5 +1,5 @@
 # The cluster before the upgrade.
-# A is the seed server: only B has a route, to A. The full mesh, including the temporary node, results from gossip.
+# A is the seed server, and B has a route to A. The full mesh, including the temporary node, forms through gossip.
 #
 #   export NATSCTL_RELEASES=$PWD/build/releases   # contains VERSION/nats-broker
 #   natsctl up examples/seed-server/before.yaml
@@ -27,7 +27,7 @@ nodes:
            --cluster, "nats://127.0.0.1:6533",
            --routes, "nats://127.0.0.1:6522"]
 
-# An additional server for the clients while A or B restarts.
+# A temporary server that clients can use while A or B restarts.
 temp_node:
   use: always
   name: C
@@ -37,5 +37,5 @@ temp_node:
 
 policy:
   playbook: temp-node
-  drain: { duration: 2m, grace: 10s }  # defaults of nats-server
+  drain: { duration: 2m, grace: 10s }  # the nats-server defaults
   gates: { stable_for: 2s, timeout: 1m }

@@ -1,17 +1,17 @@
-# Three hosts behind ssh, each with nats-server as a systemd unit. `natsctl discover --ssh h1,h2,h3 --sudo` writes such a plan.
-# natsctl uses your ssh configuration, agent and jump hosts; ./sudoers has the required rule.
+# Three ssh hosts that run nats-server as a systemd unit. `natsctl discover --ssh h1,h2,h3 --sudo` generates a plan like this one.
+# natsctl uses your ssh config, agent and jump hosts. See ./sudoers for the required sudo rule.
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: orders
 release:
-  version: 2.10.27                     # from apt, or else downloaded to this host and copied
+  version: 2.10.27                     # installed with apt if available, otherwise downloaded locally and copied
 defaults:
   config: /etc/nats-server.conf        # on the host
   executor:
     type: ssh
     sudo: true
-    service: nats-server               # the unit; its program becomes the new release
-    dir: /var/lib/natsctl/{node}       # natsctl creates it, and keeps the old binary there
+    service: nats-server               # the systemd unit whose binary is upgraded
+    dir: /var/lib/natsctl/{node}       # created by natsctl; stores the old binary
 nodes:
   - { name: A, client: 10.0.0.1:4222, route: 10.0.0.1:6222, monitor: 10.0.0.1:8222, executor: { host: h1 } }
   - { name: B, client: 10.0.0.2:4222, route: 10.0.0.2:6222, monitor: 10.0.0.2:8222, executor: { host: h2 } }

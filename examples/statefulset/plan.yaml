@@ -1,5 +1,5 @@
-# The StatefulSet of the official Helm chart's release "nats" in the namespace shop. `natsctl discover --statefulset nats
-# --namespace shop --to 2.10.27` writes such a plan.
+# The official Helm chart, installed as release "nats" in the shop namespace. `natsctl discover --statefulset nats
+# --namespace shop --to 2.10.27` generates a plan like this one.
 apiVersion: natsctl/v1
 kind: ClusterPlan
 cluster: nats
@@ -14,7 +14,7 @@ defaults:
   monitor: '{node}.nats-headless.shop.svc.cluster.local:8222'
   executor: { type: kubernetes, namespace: shop }
 nodes:
-  - { name: nats-0 }                   # name of server and Pod; if they differ: executor: { pod: NAME-0 }
+  - { name: nats-0 }                   # the server and Pod name; if they differ, add executor: { pod: NAME-0 }
   - { name: nats-1 }
   - { name: nats-2 }
 policy:

@@ -1,11 +1,11 @@
-# Lets natsctl start its temporary node, in addition to ./rbac.yml. Without it, streams with one replica are offline for a while. The
-# node's configuration is a Secret, and its name a Service. Both are called natsctl-STATEFULSET-temp. `create` cannot be restricted
-# to a name. Bind this Role like the other.
+# Lets natsctl start a temporary node. Bind this Role in addition to ./rbac.yml. Without it, R1 streams go offline during the upgrade.
+# The temporary node needs a Secret for its config and a Service for its DNS name, both named natsctl-STATEFULSET-temp.
+# Kubernetes cannot restrict `create` by resource name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: natsctl-temp-node }
 rules:
 - { apiGroups: [""], resources: [secrets, services], resourceNames: [natsctl-nats-temp], verbs: [get, update, delete] }
 - { apiGroups: [""], resources: [secrets, services], verbs: [create] }
-# Lame duck mode.
+# Trigger lame duck mode.
 - { apiGroups: [""], resources: [pods/exec], verbs: [create] }

@@ -1,5 +1,5 @@
 # The cluster before the upgrade.
-# Three official nats-servers with users and permissions.
+# Three nats-server processes with users and permissions.
 #
 #   export NATS_SERVERS=/opt/nats      # contains VERSION/nats-server; Debian 12 packages 2.9.10, Debian 13 2.10.27
 #   natsctl up examples/three-nodes-real/before.yaml
@@ -33,7 +33,7 @@ policy:
   drain: { duration: 30s, grace: 2s }  # as in conf/common.conf
   gates: { stable_for: 2s, timeout: 1m }
 
-# login of natsctl's own clients
+# Credentials for natsctl's own clients.
 auth: { user: probe, password_file: conf/probe.password }
 
 probe: { rate: 50, subscribers: 3 }

@@ -1,5 +1,5 @@
-# The upgrade: the same servers, the next release.
-# Two servers on this host with routes to each other, as in "Upgrading a Cluster" of the NATS documentation.
+# The upgrade plan: the same servers as before.yaml, with a newer version.
+# Two local servers with routes to each other, as in "Upgrading a Cluster" in the NATS documentation.
 #
 #   export NATSCTL_RELEASES=$PWD/build/releases   # contains VERSION/nats-broker
 #   natsctl up examples/two-nodes-local/before.yaml
@@ -31,10 +31,10 @@ nodes:
            --cluster, "nats://127.0.0.1:6333",
            --routes, "nats://127.0.0.1:6222,nats://127.0.0.1:6333"]
 
-# The system account: see servers.conf.
+# The system account user, defined in servers.conf.
 system_auth: { user: admin, password_file: admin.password }
 
-# An additional server for the clients while A or B restarts.
+# A temporary server that clients can use while A or B restarts.
 temp_node:
   use: always
   name: C
@@ -44,5 +44,5 @@ temp_node:
 
 policy:
   playbook: temp-node
-  drain: { duration: 2m, grace: 10s }  # defaults of nats-server
+  drain: { duration: 2m, grace: 10s }  # the nats-server defaults
   gates: { stable_for: 2s, timeout: 1m }

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: natsctl
-description: Replaces the Pods of a NATS cluster safely, in rollouts and in node drains.
+description: Safely replaces NATS Pods during rollouts and node drains.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,7 +1,7 @@
 image:
-  # A released chart names the image of its release. From a clone, push the result of `make image` to your registry.
+  # Preset in released charts. If you install from a clone, run `make image`, push the image to your registry, and set this value.
   repository: ""
-  # Defaults to the appVersion of the chart.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -9,26 +9,26 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-# All replicas serve the webhook. One of them is elected to run rollouts and drains.
+# All replicas serve the webhook. The elected leader runs rollouts and drains.
 replicaCount: 2
 
-# Restricts the Role to changing these StatefulSets, and the Secrets and Services of their temporary nodes. Empty: any.
+# Limits the Role's write access to these StatefulSets and their temporary nodes' Secrets and Services. An empty list allows all.
 statefulSets: []
 
 webhook:
-  # Prepares evictions, and refuses a scale-down that would remove streams. Installing it needs cluster-wide rights.
+  # Prepares Pods for eviction and rejects scale-downs that would remove streams. Installing it requires cluster-wide permissions.
   enabled: true
-  # After this time, an eviction is admitted whatever the state of the cluster. Keep it below your provider's drain timeout.
+  # After this timeout, an eviction is allowed regardless of cluster health. Keep it below your provider's drain timeout.
   evictionTimeout: 10m
-  # By default, Helm generates a certificate once. For Argo CD, use one of these two, with which rendering is deterministic.
+  # By default, Helm generates a certificate on first install. Argo CD needs deterministic rendering, so use one of these options.
   # Let cert-manager issue the certificate:
   certManager: false
-  # Or name a TLS Secret for FULLNAME.NAMESPACE.svc, and give its CA as PEM:
+  # Or specify a TLS Secret for FULLNAME.NAMESPACE.svc, and its CA certificate in PEM format:
   existingSecret: ""
   caBundle: ""
 
-# The webhook already delays the eviction of the last replica, but only up to evictionTimeout. A budget has no time limit, and
-# blocks the drain of a single-node cluster.
+# The webhook already delays eviction of the last controller replica for up to evictionTimeout. A PodDisruptionBudget has no timeout, so it
+# blocks draining a single-node cluster.
 podDisruptionBudget:
   enabled: false
 
@@ -36,14 +36,14 @@ serviceMonitor:
   enabled: false
   labels: {}
 
-# Restricts ingress. The lists have NetworkPolicyPeers, and an empty one allows every source.
+# Restricts ingress to the controller. Both lists contain NetworkPolicyPeers. An empty list allows all sources.
 networkPolicy:
   enabled: false
-  # The addresses of the API server, such as [{ ipBlock: { cidr: 10.0.0.0/28 } }].
+  # The API server's addresses, for example [{ ipBlock: { cidr: 10.0.0.0/28 } }].
   webhookFrom: []
   metricsFrom: []
 
-# Variables of the controller and its runs, such as NATSCTL_NOTIFY or NATS_SYSTEM_CREDS, and the files that they name.
+# Environment variables for the controller and its runs, such as NATSCTL_NOTIFY or NATS_SYSTEM_CREDS, and volumes for the files they refer to.
 env: []
 volumes: []
 volumeMounts: []
@@ -59,7 +59,7 @@ securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true
 
 nodeSelector: {}
 tolerations: []
-# Replaces the default, with which the replicas prefer different nodes.
+# Overrides the default affinity, which prefers to schedule the replicas on different nodes.
 affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""

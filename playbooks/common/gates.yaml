@@ -1,9 +1,9 @@
-# The gates that every playbook can use. A playbook may define others, or change these under the same name.
-# Gates without stable_for or timeout use those of the plan (policy.gates).
-# JetStream conditions are true, and say so, in a cluster without JetStream.
+# The gates that every playbook can use. A playbook may define additional gates, or override these by name.
+# Gates without stable_for or timeout inherit them from the plan (policy.gates).
+# In a cluster without JetStream, the JetStream conditions pass with a note to that effect.
 access-joined:
   all: [temp-node-joined, full-mesh, route-pools-complete, meta-peers-match]
-  stable_for: 500ms   # the gate before the first stop holds for longer
+  stable_for: 500ms   # the gate before the first stop waits longer
 access-removed:
   all: [temp-node-removed, full-mesh]
   stable_for: 500ms
@@ -16,7 +16,7 @@ node-healthy:
 jetstream-healthy:
   all: [jetstream-enabled, meta-leader-agreed, meta-peers-match, meta-peers-current, raft-groups-have-leader, replicas-complete,
         replicas-current, streams-caught-up, no-stream-data-lost, no-consumer-state-lost, sources-followed]
-  stable_for: 500ms   # the gate before the next stop holds for longer
+  stable_for: 500ms   # the gate before the next stop waits longer
 node-recovered:
   all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
         healthz-ok-or-catching-up, jetstream-enabled]

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action.h"
 
-#include "platform/one_look.h"
+#include "platform/fact_cache.h"
 
 #include <utility>
 
@@ -16,7 +16,7 @@ base::Result<bool> Context::wait_until(const base::Wait& wait,
   const auto is_done_in_time = [&]() -> base::Result<bool> {
     if (deadline && clock.now() >= *deadline)
       return base::Error(base::ErrorCode::canceled, "the deadline has passed");
-    if (std::exchange(has_waited, true)) platform::look_again();
+    if (std::exchange(has_waited, true)) platform::invalidate_cached_facts();
     return is_done();
   };
   return base::wait_until(wait, is_done_in_time, context);

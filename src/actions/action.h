@@ -21,9 +21,10 @@
 #include <string>
 #include <vector>
 
-// The action of a step: a row of action_table.h, implemented in its own file. `probe` returns
-// whether the action is already done; `apply` performs it. The step's gate verifies the effect; the
-// playbook's `recover` list undoes it with the same actions.
+// An action is the work that a playbook step performs. All actions are listed in action_table.h.
+// `probe` checks whether the action is already done, and `apply` performs it. The step's health
+// gate then verifies the result. The playbook's `recover` list uses the same actions to undo a
+// step.
 namespace canary {
 class Observer;
 }
@@ -32,7 +33,7 @@ namespace actions {
 
 enum class ActionStatus { no, partly, yes };
 
-// The input and the services that an action may use.
+// The inputs and services available to an action.
 struct Context {
   const plan::Plan& plan;
   const playbook::Step& step;
@@ -41,61 +42,62 @@ struct Context {
       executors;  // by node name, including the temporary node
   cluster::Poller& poller;
   base::Clock& clock;
-  std::stop_token stop;  // stop requested: return as soon as no change is incomplete
+  std::stop_token stop;  // when triggered, return as soon as no change is half done
   std::string run_id;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
-  bool has_node_failed = false;     // the step recovers its node, whose server is not worth a drain
-  // Adds a note to the result of the step, in the journal and in the report.
+  bool has_node_failed = false;     // the step is recovering a failed node, so skip the drain
+  // Adds a note to the step's result. Notes appear in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
-  // Reports the conditions for which the action waits, as a gate does.
+  // Reports the conditions that the action is waiting for, like a health gate does.
   std::function<void(const std::vector<gates::ConditionResult>&)> report_conditions =
       [](const auto&) {};
-  // Journals what the operator should know and what does not stop the run, such as a leaf node that
-  // stayed away. The report shows these notes, and the last lines of the run count them.
+  // Journals findings that the operator should see but that do not stop the run, such as a leaf
+  // node that did not reconnect. The report lists them, and the run summary counts them.
   std::function<void(const findings::Findings&)> record_findings = [](const findings::Findings&) {};
-  // State of the host of the step's node at the start of the step; see facts_of() in server.h.
+  // Cached state of the node's host, as of the start of the step; see facts_of() in server.h.
   std::optional<platform::Facts> facts = {};
-  std::optional<base::ProcessId> started = {};  // the server that the step has started
-  // Waits until the cluster can do without the step's server, by current data. It must be called
-  // directly before the stop: since the last gate, another server may have failed, or a stream may
-  // have been created on this one. After an error the server must keep running.
-  std::function<base::Result<void>()> wait_until_dispensable = [] { return base::Result<void>(); };
-  // Set by the action test-reconnect, and journaled with the end of its step.
+  std::optional<base::ProcessId> started = {};  // the server process that this step started
+  // Waits until fresh monitoring data shows that the step's server is safe to stop. Call it
+  // immediately before stopping the server: since the last health gate, another server may have
+  // failed, or a stream may have been created on this one. On error, leave the server running.
+  std::function<base::Result<void>()> wait_until_safe_to_stop = [] { return base::Result<void>(); };
+  // Set by the test-reconnect action, and journaled when the step finishes.
   std::optional<ReconnectVerdict> verdict = {};
   // All steps of the run; nullptr outside of a run.
   const playbook::Steps* steps = nullptr;
   std::filesystem::path run_directory = {};  // contains the journal
   // The streams and consumers that this run has scaled and not yet restored.
   ScaledGroups scaled = {};
-  // Writes a new value of `scaled` to the journal and to the record at the cluster.
+  // Writes a new value of `scaled` to the journal and to the run record in the cluster.
   std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
 
-  const findings::Findings* found = nullptr;  // of the run so far; nullptr outside of a run
+  const findings::Findings* found = nullptr;  // findings so far; nullptr outside of a run
 
-  // Of a step that is help (help.h), even within the turn of a node.
+  // Set for best-effort steps (best_effort.h), which stop at this time even if a node is in
+  // progress.
   std::optional<base::Time> deadline = {};
-  canary::Observer* canary = nullptr;  // unless the run changes neither the release nor the config
+  canary::Observer* canary = nullptr;  // nullptr if neither the version nor the config changes
 
-  // base::wait_until() with the clock and the stop token of this step. The deadline cancels it, too.
-  // After each pause, hosts are asked anew (platform/one_look.h).
+  // Calls base::wait_until() with this step's clock and stop token. `deadline` also cancels the
+  // wait. Cached host facts are discarded between polls.
   base::Result<bool> wait_until(const base::Wait& wait,
                                 const std::function<base::Result<bool>()>& is_done) const;
 
-  // Blocks for `duration`, to pace requests. ErrorCode::canceled: a stop was requested.
+  // Blocks for `duration`, to pace requests. Returns ErrorCode::canceled if a stop was requested.
   base::Result<void> pause(base::nanoseconds duration) const;
 };
 
 struct Manual;  // common/manual_commands.h
 
 struct Action {
-  std::string name;  // in playbook/action_type.h, which has its properties
+  std::string name;  // must match an entry in playbook/action_type.h
   // Returns whether the action is already done.
   std::function<base::Result<ActionStatus>(Context&)> probe = [](Context&) {
     return base::Result<ActionStatus>(ActionStatus::no);
   };
   std::function<base::Result<void>(Context&)> apply;
-  // Returns the commands that do this by hand, for a shell on the operator's host. The runbook adds
-  // the checks (playbook/runbook.h). None: an upgrade by hand does without the action.
+  // Returns the equivalent shell commands to run on the operator's host. The runbook adds the
+  // health checks (playbook/runbook.h). Empty if a manual upgrade skips the action.
   std::function<std::vector<std::string>(const Manual&, const playbook::Step&)> manual_commands =
       [](const Manual&, const playbook::Step&) { return std::vector<std::string>(); };
 };

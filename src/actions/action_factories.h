@@ -3,7 +3,7 @@
 
 #include "actions/action.h"
 
-// The entries of the action table; each is implemented in its own file.
+// Factory functions for the entries of the action table.
 namespace actions {
 
 Action preflight_action();

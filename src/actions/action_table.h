@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-// The table of all actions. The file of each action documents its effect and when it refuses to
-// run.
+// The table of all actions. Each action's source file documents what the action does and when it
+// refuses to run.
 namespace actions {
 
 const std::vector<Action>& action_table();

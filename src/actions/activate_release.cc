@@ -16,7 +16,8 @@ base::Result<ActionStatus> is_active(Context& context, const std::string& versio
   return facts.active_release == version ? ActionStatus::yes : ActionStatus::no;
 }
 
-// A server that an operator has upgraded with another binary needs none of natsctl.
+// If an operator has already upgraded the server with their own binary, there is nothing to
+// activate.
 base::Result<ActionStatus> probe_activation(Context& context) {
   const auto* node = TRY(node_of(context));
   if (TRY(is_active(context, context.plan.release.version)) == ActionStatus::yes)
@@ -46,7 +47,7 @@ base::Result<void> revert(Context& context) {
   const auto version = version_before(context);
   if (version.empty())
     return base::Error(base::ErrorCode::not_found,
-                       node->name + ": its previous release is unknown");
+                       node->name + ": the previous version is unknown");
   return executor->activate(version);
 }
 

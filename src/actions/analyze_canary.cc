@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// analyze-canary: brings real traffic to the changed servers, and stops the run at a regression (canary/analysis.h).
+// analyze-canary: sends real traffic to the canaries (the servers that are already updated), and
+// stops the run on a regression (canary/analysis.h).
 //
-// A playbook has it twice for each node. After the restart, it makes that server the leader of a few active streams. Before the
-// restart, it sees the clients and leaders that have just left. For the last node, these are all on changed servers while
-// an old one still runs.
+// A playbook runs this step twice per node. After the restart, it makes the server the leader of a
+// few active streams. Before the restart, it observes the clients and leaders that have just moved
+// away. For the last node, all of those are on canaries while one old server is still running.
 #include "actions/action_factories.h"
 #include "actions/common/client_drain.h"
 #include "actions/common/meta_leader.h"
@@ -30,14 +31,15 @@ using base::Result;
 const findings::Kind kNotExercised(
     {.id = "not-exercised",
      .severity = findings::Severity::note,
-     .why = "natsctl could not compare these with an old server.",
+     .why = "natsctl could not compare their behavior on updated and old servers.",
      .explanation =
-         "Before the last old server restarts, each application and each kind of leaf node should "
-         "have connected to a changed server, and each active stream should have had one as its "
-         "leader. natsctl avoids extra disconnects for this test, and it does not wait for rare "
-         "requests. Check these applications yourself after the run."});
+         "Before the last old server restarts, every application and every kind of leaf node "
+         "should have connected to an updated server, and every active stream should have had its "
+         "leader on one. natsctl avoids extra disconnects for this test and does not wait for "
+         "infrequent requests, so some may go untested. Check those yourself after the run."});
 
-// A healthy run waits for requests and leaf nodes at most so long in total. Half of it is kept for the last old server.
+// The total time that a healthy run may wait for requests. Half is reserved for the last old
+// server. Time spent on reconnects is deducted, but a reconnect is never cut short.
 constexpr base::nanoseconds kMaxHealthyWait = std::chrono::seconds(4);
 constexpr base::nanoseconds kMaxWaitAfterError = std::chrono::seconds(5);
 // A leaf node tries one server every second or two.
@@ -126,7 +128,7 @@ class CanaryStep {
     if (!requested || *requested == 0) return base::check_canceled();
     const auto started = context_.clock.now();
     TRY(wait_while(
-        "waiting for a changed server to lead the active streams", std::chrono::seconds(1), [&] {
+        "waiting for an updated server to lead the active streams", std::chrono::seconds(1), [&] {
           return std::ranges::any_of(analysis_.untested_streams(),
                                      [&](const auto& key) { return moves.contains(key); });
         }));
@@ -163,7 +165,7 @@ class CanaryStep {
   Result<void> reconnect_applications() {
     const auto& node = *context_.plan.find(context_.step.node);
     const auto all = list_connections(context_.poller, cluster::Poller::Subjects::list);
-    if (!all || !context_.plan.policy.drain.adaptive || are_rejected_logins_explained(context_))
+    if (!all || !context_.plan.policy.drain.adaptive || are_auth_failures_expected(context_))
       return {};
     auto untested = analysis_.untested_clients();
     std::vector<nats::ConnInfo> candidates;
@@ -196,14 +198,13 @@ class CanaryStep {
                             context_.plan.policy.accept)
              .empty();
     const auto started = context_.clock.now();
-    TRY(wait_while("waiting for applications to use a changed server",
+    TRY(wait_while("waiting for applications to use an updated server",
                    budget - observer_.time_waited,
                    [&] { return has_failed_before || analysis_.expects_requests(); }));
     observer_.time_waited += context_.clock.now() - started;
-    return wait_while(
-        "a JetStream request has failed on a changed server; waiting for the next ones",
-        kMaxWaitAfterError,
-        [&] { return analysis_.has_new_errors(); });
+    return wait_while("a JetStream request failed on an updated server; watching further requests",
+                      kMaxWaitAfterError,
+                      [&] { return analysis_.has_new_errors(); });
   }
 
   // Omits what the operator has accepted, under this or another name.
@@ -213,7 +214,7 @@ class CanaryStep {
     std::erase_if(failures, [&](const canary::Failure& failure) {
       if (!findings::blocks(failure.finding, policy.accept)) return true;
       if (failure.finding.id == canary::kLoginRejected.id)
-        return are_rejected_logins_explained(context_);
+        return are_auth_failures_expected(context_);
       return failure.stream.empty() && policy.accept.mentions("permission-revoked");
     });
     return failures;
@@ -249,9 +250,9 @@ class CanaryStep {
   Result<void> check_failures() {
     const auto suspects = open_failures();
     if (suspects.empty()) return {};
-    TRY(give_help(context_, {.failure = "a changed server still leads", .give = [&] {
-                               return return_leaders(suspects);
-                             }}));
+    TRY(run_best_effort(context_,
+                        {.failure = "could not move leaders back to an old server",
+                         .attempt = [&] { return return_leaders(suspects); }}));
     TRY(wait_while("checking whether the old servers have the same problem: " +
                        suspects.front().finding.subject,
                    kMaxWaitAfterError,

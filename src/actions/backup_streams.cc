@@ -127,12 +127,13 @@ Result<void> back_up_all_streams(Context& context) {
   };
   TRY(for_each_group(context, "backing up streams", selected, Concurrency::transfers, back_up));
   context.add_note(
-      fmt::format("verified backup of {}; to restore one, as a user of its account: nats stream rm "
-                  "STREAM, if it exists, then nats stream restore {}/[DOMAIN/]ACCOUNT/STREAM",
+      fmt::format("backed up and verified {}; to restore a stream, authenticate as a user of its "
+                  "account, run nats stream rm STREAM if it still exists, then nats stream restore "
+                  "{}/[DOMAIN/]ACCOUNT/STREAM",
                   base::count_of(streams, "stream"),
                   base::shell_word(directory.string())));
   if (!omitted.empty())
-    context.add_note("no backup, since in memory or unhealthy: " +
+    context.add_note("not backed up (in-memory or unhealthy): " +
                      base::first_few(omitted, kMaxNamedStreams));
   return {};
 }
@@ -183,7 +184,7 @@ Action backup_streams() {
           .manual_commands = [](const Manual& manual, const playbook::Step&) {
             Lines lines;
             for (const auto& [key, group] : manual.groups) {
-              // An account's name must not lead out of the directory.
+              // Encode the account name to prevent path traversal.
               const auto name = base::url_encode(group.account);
               const auto directory = manual.plan.policy.jetstream.backup / ("account-" + name);
               const auto line = fmt::format("nats account backup --check {}   # as a user of {}",

@@ -97,7 +97,7 @@ Result<std::pair<Missing, Subscriptions>> compare_all_members(
         members, [&](const auto& node) { return found.second.failed.contains(node.name); });
     if (silent == members.end()) return true;
     problem = silent->name + ": " + found.second.unchecked.at(silent->name);
-    wait.progress = "waiting for the subscriptions of " + silent->name;
+    wait.progress = "waiting for the subscription list from " + silent->name;
     return false;
   };
   if (!TRY(context.wait_until(wait, have_all_responded))) return Error(ErrorCode::refused, problem);
@@ -135,8 +135,8 @@ Result<void> apply(Context& context) {
   }
   if (moved.empty()) return {};
   context.add_note(
-      fmt::format("{}: messages published on some servers did not reach it, because they did not "
-                  "know its subscriptions; resolved by a leadership transfer",
+      fmt::format("{}: missed messages published on servers that did not have the stream's "
+                  "subscriptions; resolved by a leadership transfer",
                   name_streams(moved)));
   return {};
 }

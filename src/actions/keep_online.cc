@@ -24,17 +24,17 @@ using base::Result;
 using cluster::kOnlineReplicas;
 
 constexpr const char* kNotOnline = "not kept online";
-constexpr const char* kIncompleteCopy = "a new replica lacks messages";
+constexpr const char* kIncompleteCopy = "a new replica is missing messages";
 constexpr const char* kNotRestored = "replica count not restored";
 constexpr auto kCopyPatience =
     std::chrono::seconds(5);  // a copy that is current may still be writing
 
 // ---- restore-replicas
 
-// What remains in context.scaled is named in the last lines of the run.
-Result<void> help_restore(Context& context) {
-  return give_help(context,
-                   {.failure = kNotRestored, .give = [&] { return restore_groups(context); }});
+// Groups that remain in context.scaled are listed in the run summary.
+Result<void> try_restore_replicas(Context& context) {
+  return run_best_effort(
+      context, {.failure = kNotRestored, .attempt = [&] { return restore_groups(context); }});
 }
 
 // ---- add-replicas
@@ -49,7 +49,7 @@ class CandidateFilter {
   Result<std::string> find_obstacle(const cluster::RaftGroupView& group) {
     if (const auto permitted = access_.check(group); !permitted) return permitted.error().what;
     if (!group.consumer.empty() || TRY(fits_tier(group))) return std::string();
-    return std::string("three replicas do not fit the limits of its account's tier R3");
+    return std::string("three replicas would exceed the account's R3 tier limits");
   }
 
  private:
@@ -139,7 +139,7 @@ Result<Failures> scale_up(Context& context) {
   failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
   const auto kept = without_failed(context, keys_of(context.scaled), failures);
   note_failures(
-      context, "may deliver a message again", TRY(replicate_acknowledgments(context, kept)));
+      context, "messages may be redelivered", TRY(replicate_acknowledgments(context, kept)));
   return failures;
 }
 
@@ -159,7 +159,7 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
     const auto scaled = keys.contains(key) ? key : group.stream_key();
     if (keys.contains(scaled) && group.expected_replicas() == kOnlineReplicas &&
         (!group.leader() || group.leader()->node != context.scaled.at(scaled).leader))
-      failures.emplace(scaled, "its original server does not lead it");
+      failures.emplace(scaled, "the original server is not the leader");
   }
   note_failures(context, kNotRestored, TRY(return_counts(context, keys, now, failures)));
   return {};
@@ -171,28 +171,29 @@ Result<Failures> add_complete_replicas(Context& context) {
   auto incomplete = failures;
   std::erase_if(incomplete, [](const auto& one) { return one.second != kIncompleteCopy; });
   if (!incomplete.empty()) {
-    note_failures(context, "copied again", incomplete);
+    note_failures(context, "retrying the scale-up", incomplete);
     TRY(undo_scale_up(context, keys_of(incomplete)));
     TRY(wait_for_publishers(context));
     failures = TRY(scale_up(context));
   }
   if (const auto kept = without_failed(context, keys_of(context.scaled), failures); !kept.empty())
-    context.add_note("three replicas: " + name_groups(kept));
+    context.add_note("scaled to R3: " + name_groups(kept));
   return failures;
 }
 
-Result<void> help_stay_online(Context& context) {
+Result<void> try_add_replicas(Context& context) {
   const auto risk = [](const cluster::RaftGroupView& group,
                        const std::string& reason) -> std::optional<findings::Finding> {
     const auto* kind = cluster::restart_risk(group);
     if (kind == nullptr) return std::nullopt;
-    return kind->at(group.path(), "It cannot get more replicas: " + reason + ".");
+    return kind->at(group.path(), "Adding replicas failed: " + reason + ".");
   };
-  return give_help(context,
-                   {.failure = kNotOnline,
-                    .give = [&] { return add_complete_replicas(context); },
-                    .undo = [&](const GroupKeys& keys) { return undo_scale_up(context, keys); },
-                    .risk = risk});
+  return run_best_effort(
+      context,
+      {.failure = kNotOnline,
+       .attempt = [&] { return add_complete_replicas(context); },
+       .undo = [&](const GroupKeys& keys) { return undo_scale_up(context, keys); },
+       .risk = risk});
 }
 
 // ---- by hand
@@ -243,13 +244,13 @@ Lines commands_that_restore_replicas(const Manual& manual, const playbook::Step&
 
 Action add_replicas() {
   return {.name = "add-replicas",
-          .apply = help_stay_online,
+          .apply = try_add_replicas,
           .manual_commands = commands_that_add_replicas};
 }
 
 Action restore_replicas() {
   return {.name = "restore-replicas",
-          .apply = help_restore,
+          .apply = try_restore_replicas,
           .manual_commands = commands_that_restore_replicas};
 }
 

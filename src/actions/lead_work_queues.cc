@@ -27,8 +27,8 @@ bool is_upgraded(const cluster::Snapshot& now, const std::string& node) {
   return sample && sample->varz && rules::kLeaderOrdersRemovals.is_in(sample->varz->version);
 }
 
-// Returns the step's node. If that has gone back to an older release, returns another upgraded replica of
-// the stream, preferably its leader. Empty if there is none.
+// Returns the step's node or, if that was rolled back, another upgraded replica of the stream,
+// preferably its leader. Empty if there is none.
 std::string next_leader(const Context& context,
                         const cluster::Snapshot& now,
                         const cluster::RaftGroupView& stream) {
@@ -53,10 +53,12 @@ base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
   const auto is_possible = [&](const Round& round,
                                const cluster::RaftGroupView& group) -> base::Result<void> {
     if (cluster::has_old_majority(context.plan, group, now))
-      return base::Error(base::ErrorCode::invalid, "its servers cannot vote for the new release");
+      return base::Error(base::ErrorCode::invalid,
+                         "the old servers cannot vote for a leader on the new version");
     return round.access.check(group);
   };
-  failures = TRY(retry_for_groups(context, "finding queues", keys, kElectionTime, is_possible));
+  failures =
+      TRY(retry_for_groups(context, "finding work queues", keys, kElectionTime, is_possible));
   std::erase_if(keys, [&](const auto& key) { return failures.contains(key); });
   return keys;
 }
@@ -87,21 +89,21 @@ base::Result<Failures> lead_queues(Context& context) {
       moved[leader].push_back(key);
   }
   for (const auto& [node, keys] : moved) {
-    context.add_note(fmt::format("{} leads {}, so that all replicas remove acknowledged messages",
+    context.add_note(fmt::format("{} now leads {}, so that all replicas remove acked messages",
                                  node,
                                  cluster::count_of_groups(leaders, keys)));
   }
   return failures;
 }
 
-base::Result<void> help_queues(Context& context) {
-  return give_help(context,
-                   {.failure = "no upgraded leader",
-                    .give = [&] { return lead_queues(context); },
-                    .risk =
-                        [](const cluster::RaftGroupView& stream, const std::string& reason) {
-                          return cluster::queue_with_old_leader(stream, reason);
-                        }});
+base::Result<void> try_lead_queues(Context& context) {
+  return run_best_effort(context,
+                         {.failure = "leader not moved to an upgraded server",
+                          .attempt = [&] { return lead_queues(context); },
+                          .risk =
+                              [](const cluster::RaftGroupView& stream, const std::string& reason) {
+                                return cluster::queue_with_old_leader(stream, reason);
+                              }});
 }
 
 // Returns whether enough replicas of the stream can vote for the step's node, once that is upgraded.
@@ -132,7 +134,7 @@ Lines commands_that_lead_queues(const Manual& manual, const playbook::Step& step
 
 Action lead_work_queues() {
   return {.name = "lead-work-queues",
-          .apply = help_queues,
+          .apply = try_lead_queues,
           .manual_commands = commands_that_lead_queues};
 }
 

@@ -21,12 +21,12 @@ namespace actions {
 const findings::Kind kReleaseChanged(
     {.id = "release-changed",
      .severity = findings::Severity::error,
-     .why = "The rules between these releases have not been checked.",
-     .explanation =
-         "A package manager may upgrade nats-server, too. natsctl notices that after your command, "
-         "and touches no further host. `natsctl restart` then goes on as an upgrade to that "
-         "release, with its checks and its confirmation. To avoid that, hold the package, or use "
-         "`natsctl upgrade --to VERSION` with the same options."});
+     .why = "natsctl has not checked these versions for compatibility.",
+     .explanation = "A package manager may upgrade nats-server along with other packages. natsctl "
+                    "detects this after your command and stops before the next host. `natsctl "
+                    "restart` then continues as an upgrade to that version, with the usual "
+                    "preflight checks and confirmation. To avoid this, hold the package, or use "
+                    "`natsctl upgrade --to VERSION` with the same options."});
 
 namespace {
 
@@ -84,8 +84,7 @@ Result<void> check_release(Context& context, const plan::Node& node) {
         (before != context.before.end() && version == before->second.version))
       continue;
     const auto finding = kReleaseChanged.at(
-        version,
-        fmt::format("The command has installed nats-server {} for {}.", version, node.name));
+        version, fmt::format("The command installed nats-server {} on {}.", version, node.name));
     context.record_findings({finding});
     return Error(ErrorCode::refused, findings::to_line(finding));
   }
@@ -96,7 +95,7 @@ Result<void> run_commands(Context& context) {
   const auto* node = TRY(node_of(context));
   const auto& step = context.step;
   const auto host = step.argument(playbook::kHost);
-  TRY(context.wait_until_dispensable());  // a command may stop the server
+  TRY(context.wait_until_safe_to_stop());  // a command may stop the server
   if (const auto command = with_names(step.argument(playbook::kRunLocal), step); !command.empty()) {
     TRY(clear_machine_of_temp_node(context));
     const auto result = base::run_command(
@@ -113,12 +112,12 @@ Result<void> run_commands(Context& context) {
 
 // ---- reboot-host
 
-// Has the ID of the boot that a request of this run ends. It is written before that request (I13).
+// Holds the host's boot ID from before the reboot. Written before the reboot is requested (I13).
 base::fs::path boot_file(const Context& context) {
   return context.run_directory / ("boot-of-" + context.step.node);
 }
 
-// Waits until the host responds with another boot than `former`, which may be empty.
+// Waits until the host reports a boot ID other than `former`, which may be empty.
 Result<platform::Boot> wait_for_host(Context& context,
                                      const plan::Node& node,
                                      const std::string& former) {
@@ -134,19 +133,19 @@ Result<platform::Boot> wait_for_host(Context& context,
     if (facts && facts->running && !facts->is_restarting &&
         TRY(platform::read_boot(node)).id == former)
       return Error(ErrorCode::io,
-                   host + " has refused to reboot; `systemctl reboot` there says why");
+                   host + " failed to reboot; run `systemctl reboot` on the host to see why");
     return false;
   };
   if (TRY(context.wait_until(
           {"waiting for " + host + " to reboot", timeout, std::chrono::milliseconds(500)},
           has_booted)))
     return boot;
-  return Error(
-      ErrorCode::timeout,
-      fmt::format("{} is not back after {}: {}",
-                  host,
-                  base::format_duration(timeout),
-                  boot ? "it has not shut down" : "ssh cannot reach it; look at its console"));
+  return Error(ErrorCode::timeout,
+               fmt::format("{} did not come back within {}: {}",
+                           host,
+                           base::format_duration(timeout),
+                           boot ? "the host never shut down"
+                                : "the host is unreachable over ssh; check its console"));
 }
 
 // The other members of the host have had their turn, and may have leaders and clients again.
@@ -155,9 +154,9 @@ Result<void> relieve_neighbors(Context& context, const plan::Node& node) {
     if (other.name == node.name || other.executor.host_name() != node.executor.host_name())
       continue;
     const playbook::Step part{.id = context.step.id, .action = "move-clients", .node = other.name};
-    auto its = context_for(context, part);
-    TRY(step_down().apply(its));
-    TRY(move_clients_away(its, other));
+    auto node_context = context_for(context, part);
+    TRY(step_down().apply(node_context));
+    TRY(move_clients_away(node_context, other));
   }
   return findings::refusal(
       checks::check_quorum_without_host(context.plan, node, context.poller.poll_now()), {});
@@ -168,18 +167,18 @@ Result<void> request_reboot(Context& context, const plan::Node& node, const std:
   TRY(adopt(context, node));
   const auto server = verified_server(context, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
-  if (!server) TRY(context.wait_until_dispensable());
+  if (!server) TRY(context.wait_until_safe_to_stop());
   TRY(base::write_file(boot_file(context), boot));
   auto& executor = *context.executors.at(node.name);
   if (!server) return executor.restart({.server = {}, .reboots_host = true});
   bool is_confirmed = false;
-  context.wait_until_dispensable = [&, confirm = context.wait_until_dispensable] {
+  context.wait_until_safe_to_stop = [&, confirm = context.wait_until_safe_to_stop] {
     auto confirmed = confirm();
     is_confirmed = static_cast<bool>(confirmed);
     return confirmed;
   };
   auto stopped = stop_by_lame_duck_mode(context, node, *server);
-  context.wait_until_dispensable = [] { return Result<void>(); };
+  context.wait_until_safe_to_stop = [] { return Result<void>(); };
   // The host may be gone before natsctl has seen the exit of the server.
   const bool is_gone = !stopped && is_confirmed && stopped.error().code != ErrorCode::canceled;
   return is_gone ? Result<void>() : stopped;
@@ -191,12 +190,13 @@ Result<void> reboot_member(Context& context) {
   const auto boot =
       former.empty() ? TRY(platform::read_boot(*node)) : TRY(wait_for_host(context, *node, {}));
   if (former.empty() && context.step.args.contains(playbook::kIf) && !boot.is_requested) {
-    context.add_note(node->executor.host_name() + " needs no reboot");
+    context.add_note(node->executor.host_name() + " does not need a reboot");
     const auto restart = restart_node();
     auto part = context.step;
     part.action = restart.name;
-    auto its = context_for(context, part);
-    return TRY(restart.probe(its)) == ActionStatus::yes ? Result<void>() : restart.apply(its);
+    auto node_context = context_for(context, part);
+    return TRY(restart.probe(node_context)) == ActionStatus::yes ? Result<void>()
+                                                                 : restart.apply(node_context);
   }
   if (former.empty()) former = boot.id;
   if (boot.id == former && !TRY(facts_of(context, *node)).is_restarting)

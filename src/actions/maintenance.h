@@ -3,10 +3,12 @@
 
 #include "findings/finding.h"
 
-// maintain-host and reboot-host: the operator's own work on the machine of a member.
+// The maintain-host and reboot-host actions, which run the operator's maintenance commands for a
+// server's host and reboot the host.
 namespace actions {
 
-// A command has installed another release than the run expects. The subject is that release.
+// Reported when a maintenance command installs an unexpected nats-server version. The finding's
+// subject is that version.
 extern const findings::Kind kReleaseChanged;
 
 }  // namespace actions

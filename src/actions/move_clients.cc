@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/common/best_effort.h"
 #include "actions/common/for_each_group.h"
-#include "actions/common/help.h"
 #include "actions/common/lame_duck_mode.h"
 #include "actions/common/server.h"
+#include "cluster/consumer_watch.h"
 #include "cluster/io/stream_access.h"
-#include "cluster/reader_watch.h"
 
 #include <algorithm>
 #include <map>
 
-// move-clients: moves the clients of a member while its server still runs. Lame duck mode closes
-// those that remain. Ordered consumers follow, since a reconnect may create them anew.
+// move-clients: moves a server's clients while it is still running. Lame duck mode closes the rest.
+// Ordered consumers are moved afterwards, since a reconnect may recreate them.
 namespace actions {
 
 namespace {
 
 using base::Result;
 
-// Returns the ordered consumers of nats.go at which a client waits, by cluster::reader_key().
+// Returns the ordered consumers of nats.go at which a client waits, by cluster::stable_consumer_key().
 std::map<std::string, const cluster::RaftGroupView*> ordered_consumers(
     const cluster::RaftGroups& groups) {
   std::map<std::string, const cluster::RaftGroupView*> found;
   for (const auto& [key, group] : groups) {
     if (cluster::is_recreated_at_once(group) && group.replicas.front().consumer->num_waiting > 0)
-      found[cluster::reader_key(group)] = &group;
+      found[cluster::stable_consumer_key(group)] = &group;
   }
   return found;
 }
@@ -43,20 +43,20 @@ Result<cluster::Snapshot> wait_for_successors(const Context& context, const Grou
       "waiting for ordered consumers", std::chrono::seconds(1), std::chrono::milliseconds(50)};
   cluster::Snapshot now;
   TRY(context.wait_until(wait, [&] {
-    context.poller.renew_jetstream();
+    context.poller.refresh_jetstream();
     now = context.poller.poll_now();
     const auto groups = cluster::raft_groups(now);
     const auto successors = ordered_consumers(groups);
     return std::ranges::all_of(restarted, [&](const auto* group) {
-      const auto next = successors.find(cluster::reader_key(*group));
+      const auto next = successors.find(cluster::stable_consumer_key(*group));
       return next != successors.end() && next->second->consumer != group->consumer;
     });
   }));
   return now;
 }
 
-// Such a consumer ends with its server, and its client would notice that only after 10 to 30 s. The servers
-// choose the place of its successor at random. Scaling it to move it fails (seen with 2.12.15).
+// An ordered consumer is lost when its server stops, and the client takes 10 to 30 s to notice. Its
+// replacement is placed at random. Moving it by scaling does not work (seen with 2.12.15).
 Result<Failures> move_ordered_consumers(Context& context) {
   constexpr int kMaxRounds = 8;
   cluster::StreamAccess access(context.plan, context.poller);
@@ -78,7 +78,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
     }
     if (moved.empty()) break;
     for (const auto* group : moved)
-      tried_readers.insert(cluster::reader_key(*group));
+      tried_readers.insert(cluster::stable_consumer_key(*group));
     TRY(for_each_group(context,
                        "moving ordered consumers",
                        moved,
@@ -100,9 +100,9 @@ Result<void> move_before_restart(Context& context) {
   if (!server && server.error().code != base::ErrorCode::not_found) return server.error();
   if (!server || is_in_lame_duck_mode(*server, *node)) return {};
   TRY(move_clients_away(context, *node));
-  return give_help(context, {.failure = "ordered consumers end with the server", .give = [&] {
-                               return move_ordered_consumers(context);
-                             }});
+  return run_best_effort(context,
+                         {.failure = "could not move ordered consumers before the restart",
+                          .attempt = [&] { return move_ordered_consumers(context); }});
 }
 
 }  // namespace

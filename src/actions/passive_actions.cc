@@ -25,14 +25,14 @@ using base::Result;
 
 // ---- wait
 
-// A stream that the run has scaled up has elections that it would not have by hand. They must not leave
-// it without its origin (I29).
+// A scaled-up stream goes through elections that a manual upgrade would not cause. They must not
+// stall its mirror or sources (I29).
 Result<void> keep_scaled_streams_flowing(Context& context) {
   const auto& gate = context.step.gate;
   if (!gate || !base::contains(gate->conditions, "sources-followed")) return {};
-  return give_help(context, {.failure = "may receive nothing", .give = [&] {
-                               return ensure_flow(context, keys_of(context.scaled));
-                             }});
+  return run_best_effort(context, {.failure = "mirror or source may be stalled", .attempt = [&] {
+                                     return ensure_flow(context, keys_of(context.scaled));
+                                   }});
 }
 
 // ---- soak: observes the upgraded nodes before the next change
@@ -96,7 +96,7 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) 
   }
   for (auto& result : evaluate(comparisons, context.step))
     results.push_back(std::move(result));
-  if (!operation.takes_turns) return results;
+  if (!operation.is_rolling) return results;
   for (auto& result : evaluate({"on-target-version"}, context.step))
     results.push_back(std::move(result));
   for (const auto& node : context.plan.nodes) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
+#include "actions/common/best_effort.h"
 #include "actions/common/client_drain.h"
-#include "actions/common/help.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
 #include "clients/applications.h"
@@ -34,10 +34,10 @@ constexpr int kMaxRounds = 30;
 // Consecutive rounds without an improvement: one per server that a client may visit, within limits.
 constexpr std::size_t kMinStalledRounds = 3;
 constexpr std::size_t kMaxStalledRounds = 8;
-// So many more clients may come back to their server than move to another one.
+// How many more clients may reconnect to the same server than move to another one.
 constexpr int kMaxFutileMoves = 2;
 
-// Balances one cluster. The upgrade does not need that, so it ends at the first sign of harm.
+// Balances one cluster. This is optional, so it stops at the first sign of disruption.
 class Rebalance {
  public:
   Rebalance(const Context& context, std::string cluster)
@@ -55,7 +55,7 @@ class Rebalance {
     for (int round = 1; total_excess(load) > 0; ++round) {
       TRY(check_can_move_clients());
       if (stalled == max_stalled || round > kMaxRounds)
-        return Error(ErrorCode::refused, "further rounds bring no improvement");
+        return Error(ErrorCode::refused, "further rounds are not improving the balance");
       base::report_progress(fmt::format("round {}: {}", round, clients::describe_load(load)));
       TRY(run_round(load, previous));
       previous = std::exchange(load, TRY(count_on_members()));
@@ -71,7 +71,7 @@ class Rebalance {
     for (const auto* node : context_.plan.nodes_of_cluster(cluster_)) {
       const auto* sample = now.find(node->name);
       if (sample && sample->varz && !playbook::can_disconnect_clients(sample->varz->version))
-        return Error(ErrorCode::refused, "servers before 2.10 cannot move single clients");
+        return Error(ErrorCode::refused, "servers before 2.10 cannot move individual clients");
     }
     if (context_.poller.system()) return {};
     return Error(ErrorCode::not_found, "natsctl has no access to the system account");
@@ -89,7 +89,7 @@ class Rebalance {
         const auto drained = drain_server(context_, temp->node, IfNotMoved::retry);
         if (!drained.incomplete_reason.empty())
           return Error(ErrorCode::refused, drained.incomplete_reason).in(temp->node.name);
-        TRY(wait_for_reconnects(context_));  // only then do its applications count as back
+        TRY(wait_for_reconnects(context_));  // marks its applications as reconnected
       }
     }
     return clients::clients_by_node(context_.poller, context_.plan, cluster_);
@@ -106,7 +106,7 @@ class Rebalance {
       disconnected += TRY(move_from(node, count, load.at(node) > previous.at(node), closed));
     if (disconnected > 0) return {};
     return Error(ErrorCode::refused,
-                 "the other clients are short-lived, or the only subscribers of a subject");
+                 "the remaining clients are short-lived or the only subscribers of a subject");
   }
 
   // Libraries try their servers in turn, a restarted one last. So if the node `has_arrivals` from the
@@ -118,12 +118,13 @@ class Rebalance {
                         const std::vector<nats::ConnInfo>& closed) {
     int disconnected = 0;
     while (disconnected < count) {
-      if (context_.clock.now() >= end_) return Error(ErrorCode::timeout, "the clients move slowly");
+      if (context_.clock.now() >= end_)
+        return Error(ErrorCode::timeout, "clients are moving too slowly");
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       const auto expected = TRY(load_expected_clients(context_.run_directory));
       // The oldest are first.
       auto candidates =
-          clients::find_dispensable(node, all, closed, expected, context_.clock.wall());
+          clients::find_safe_to_disconnect(node, all, closed, expected, context_.clock.wall());
       if (has_arrivals) std::ranges::reverse(candidates);
       const auto batch =
           mover_.choose(clients::quietest_first(std::move(candidates)), all, count - disconnected);
@@ -146,13 +147,13 @@ class Rebalance {
     if (!arrivals) return Error(arrivals.error()).in(node);
     if (!arrivals->missing.empty()) {
       return Error(ErrorCode::timeout,
-                   "no reconnect yet of " + clients::describe_applications(arrivals->missing));
+                   "not yet reconnected: " + clients::describe_applications(arrivals->missing));
     }
     TRY(confirm_reconnects(context_, batch));
     futile_moves_ += arrivals->returned - arrivals->moved;
     if (futile_moves_ <= kMaxFutileMoves) return {};
     return Error(ErrorCode::refused,
-                 "clients reconnect to the same server, for example if they know only that one");
+                 "clients reconnect to the same server, possibly because they have no other URL");
   }
 
   const Context& context_;
@@ -162,7 +163,8 @@ class Rebalance {
   int futile_moves_ = 0;
 };
 
-// A client whose login is rejected after its move is evidence of harm, and no failure of the help.
+// Rebalancing is best effort, but a moved client that fails to authenticate is real impact and
+// fails the step.
 Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
   const auto name = context.plan.clusters().size() > 1 ? "Clients of " + cluster : "Clients";
   const auto balance = [&]() -> Result<Failures> {
@@ -173,7 +175,7 @@ Result<void> rebalance_cluster(Context& context, const std::string& cluster) {
     if (load && clients::total_of(*load) > 0) context.add_note(name + ": " + text);
     return Failures();
   };
-  TRY(give_help(context, {.failure = name + " not balanced", .give = balance}));
+  TRY(run_best_effort(context, {.failure = name + " not balanced", .attempt = balance}));
   return wait_for_reconnects(context);
 }
 

@@ -49,11 +49,11 @@ Result<Failures> balance(const Context& context) {
   cluster::Snapshot now;
   cluster::RaftGroups all;  // points into `now`
   for (int round = 0;; ++round) {
-    context.poller.renew_jetstream();
+    context.poller.refresh_jetstream();
     now = context.poller.poll_now();
     all = cluster::raft_groups(now);
     if (round == kMaxRounds || !TRY(move_surplus(context, now, all))) break;
-    base::report_progress(fmt::format("round {}: waiting for the elections", round + 1));
+    base::report_progress(fmt::format("round {}: waiting for leader elections", round + 1));
     TRY(context.pause(kElectionDuration));
   }
   for (const auto& [kind, groups] : by_kind(context.plan, all)) {
@@ -66,8 +66,8 @@ Result<Failures> balance(const Context& context) {
 }
 
 Result<void> apply(Context& context) {
-  return give_help(context,
-                   {.failure = "leaders not balanced", .give = [&] { return balance(context); }});
+  return run_best_effort(
+      context, {.failure = "leaders not balanced", .attempt = [&] { return balance(context); }});
 }
 
 }  // namespace

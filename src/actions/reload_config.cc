@@ -12,8 +12,8 @@
 #include "gates/conditions.h"
 #include "net/certificate.h"
 #include "net/dialer.h"
+#include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
-#include "platform/one_look.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -79,7 +79,7 @@ Result<void> change_files(Context& context,
                           const playbook::FileSource& source) {
   if (source.empty()) return {};
   if (!source.path.empty() && TRY(config::identify_change(context.plan, source)) != source.change)
-    return Error(ErrorCode::refused, source.path + " was edited after the checks");
+    return Error(ErrorCode::refused, source.path + " was edited after the preflight checks");
   return on_each_host(
       context, members_of_step(context), [&](const auto& node, auto& executor) -> Result<void> {
         const auto config = TRY(config::read_server_config(node, source));
@@ -201,9 +201,9 @@ Result<void> wait_for_mesh(Context& context) {
                         {context.plan, context.step, now, context.before, context.clock.now()});
     return gates::all_met(results);
   };
-  if (TRY(context.wait_until({"waiting for the routes", kMeshTimeout}, is_complete))) return {};
-  return Error(ErrorCode::refused,
-               "the routes have not returned: " + gates::main_cause(results).text);
+  if (TRY(context.wait_until({"waiting for routes to reconnect", kMeshTimeout}, is_complete)))
+    return {};
+  return Error(ErrorCode::refused, "routes did not reconnect: " + gates::main_cause(results).text);
 }
 
 Result<void> load_new_config(Context& context) {
@@ -252,10 +252,10 @@ Result<void> refuse_if_store_is_converted(const Context& context, const plan::No
   const auto present = TRY(config::read_server_config(node)).jetstream();
   const auto previous = TRY(config::read_server_config(node, previous_files(context))).jetstream();
   if (present.key == previous.key || present.store_dir != previous.store_dir) return {};
-  return Error(
-      ErrorCode::refused,
-      node.name +
-          " may have converted its store to the new key, so the previous config would lock it");
+  return Error(ErrorCode::refused,
+               node.name +
+                   " may have re-encrypted its store with the new key, so the previous config "
+                   "could not open it");
 }
 
 Result<void> restore_previous_config(Context& context) {
@@ -264,7 +264,7 @@ Result<void> restore_previous_config(Context& context) {
     TRY(refuse_if_store_is_converted(context, *node));
   TRY(install_files(context));
   // A supervisor may have started the server with the new files a moment ago.
-  platform::look_again();
+  platform::invalidate_cached_facts();
   const auto state = TRY(observe_server(context, *node));
   if (state == ServerState::original || state == ServerState::down ||
       state == ServerState::restarting)
@@ -283,7 +283,7 @@ Lines reload_commands(const Manual& manual, const playbook::Step& step) {
   const auto* runbook = manual.runbook_of(step);
   if (!runbook) return {};
   return {runbook->signal(platform::Signal::reload),
-          "get varz | jq -r '.data // . | .config_load_time'   # it is new, or the log names what "
+          "get varz | jq -r '.data // . | .config_load_time'   # if unchanged, the log shows what "
           "needs a restart"};
 }
 

@@ -5,17 +5,17 @@
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
 #include "base/text.h"
-#include "cluster/gone_peers.h"
 #include "cluster/io/orphaned_streams.h"
+#include "cluster/offline_peers.h"
 #include "playbook/repair.h"
 
 #include <algorithm>
 
 #include <fmt/core.h>
 
-// remove-peers: removes servers that are gone for good from the JetStream meta group, which then places
-// their replicas on other servers. Source: nats-server server/jetstream_api.go,
-// jsLeaderServerRemoveRequest.
+// remove-peers: removes permanently lost servers from the JetStream meta group, which then places
+// their replicas on other servers.
+// Source: nats-server server/jetstream_api.go, jsLeaderServerRemoveRequest.
 namespace actions {
 
 namespace {
@@ -36,13 +36,13 @@ std::vector<cluster::MetaPeer> named_peers(const Context& context, const cluster
 }
 
 Result<void> remove_peer(Context& context, const cluster::MetaPeer& gone) {
-  if (!gone.is_silent()) return Error(ErrorCode::refused, "it has returned");
+  if (!gone.is_silent()) return Error(ErrorCode::refused, "the server is online again");
   const auto now = context.poller.latest();
   const auto orphaned =
       cluster::find_orphaned_streams(context.plan, context.poller, now, gone.domain);
   TRY(remove_meta_peer(context, gone));
   if (!orphaned.names.empty())
-    context.add_note("lost with it: " + base::join(orphaned.names, ", "));
+    context.add_note("streams lost with the server: " + base::join(orphaned.names, ", "));
   return {};
 }
 

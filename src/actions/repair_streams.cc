@@ -17,16 +17,18 @@
 
 #include <fmt/core.h>
 
-// repair-streams rebuilds the replicas of a damaged stream from a good one.
+// repair-streams rebuilds the replicas of a damaged stream from a good one:
 //
-// 1. It reads all replicas. A good one has every message of the others, and the majority has every
-//    message of it. One that the operator names may lack as many as the operator has accepted.
-// 2. It backs that replica up, and gives each durable consumer a leader on its server.
-// 3. It scales the stream down to that replica, and up again. A scale-down keeps the leader's replica.
-// 4. It reads all replicas again.
+// 1. Read all replicas. A good replica has every message of the others, and a majority has each of
+//    its messages. A replica chosen by the operator may be missing as many messages as they have
+//    accepted.
+// 2. Back up that replica, and move each durable consumer's leader to its server.
+// 3. Scale the stream down to that replica, and back up. Scaling down keeps the leader's replica.
+// 4. Read all replicas again.
 //
-// No stream is changed before all have a good replica. The replica counts are recorded first, so that any
-// run restores them. Source: nats-server issues 3767 and 4710; observed on 2.10.27, 2.12.15 and 2.15.1.
+// No stream is changed until all have a good replica. The replica counts are recorded first, so
+// that any run can restore them. Source: nats-server issues 3767 and 4710; observed on 2.10.27,
+// 2.12.15 and 2.15.1.
 namespace actions {
 
 namespace {
@@ -54,7 +56,7 @@ class StreamRebuilder {
     if (!groups.contains(stream_.key())) return {};
     const auto readings = TRY(read_replicas(context_, groups.at(stream_.key()), good_));
     if (auto equal = check_equal(readings); !equal)
-      return Error(ErrorCode::protocol, "its replicas still differ: " + equal.error().what);
+      return Error(ErrorCode::protocol, "the replicas still differ: " + equal.error().what);
     return require_success(ensure_flow(context_, keys));
   }
 
@@ -145,7 +147,7 @@ class StreamRebuilder {
     const auto stream = remaining.find(stream_.key());
     if (stream == remaining.end() || stream->second.replica_on(good_)) return {};
     return Error(ErrorCode::protocol,
-                 "the servers kept another replica than that on " + good_ + "; restore the backup");
+                 "scaling down did not keep the replica on " + good_ + "; restore the backup");
   }
 
   Context& context_;
@@ -162,8 +164,8 @@ Result<std::string> establish_good_replica(Context& context,
   const auto checked = check_candidate(readings);
   if (checked) return candidate;
   return Error(ErrorCode::refused,
-               fmt::format("{}. These may be lost messages, or deleted or rejected ones. Name the "
-                           "server of the good replica with --good {}",
+               fmt::format("{}. These messages may have been lost, deleted or rejected. Specify "
+                           "which server has the good replica with --good {}",
                            checked.error().what,
                            base::shell_word(stream.path() + "=SERVER")));
 }

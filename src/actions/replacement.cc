@@ -10,10 +10,10 @@
 #include "actions/common/server.h"
 #include "base/first_few.h"
 #include "base/text.h"
-#include "cluster/dependence.h"
-#include "cluster/gone_peers.h"
+#include "cluster/affected_groups.h"
 #include "cluster/io/orphaned_streams.h"
-#include "cluster/judge.h"
+#include "cluster/offline_peers.h"
+#include "cluster/replica_comparison.h"
 #include "platform/machine.h"
 
 #include <algorithm>
@@ -86,7 +86,7 @@ class Evacuation {
 
   // Requests the moves that are due. Returns whether the server holds nothing.
   Result<bool> advance(std::string& progress) {
-    context_.poller.renew_jetstream();
+    context_.poller.refresh_jetstream();
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
     const auto streams = cluster::streams_on(groups, server_);
@@ -135,7 +135,7 @@ class Evacuation {
     const auto [last, is_first] = requested_.try_emplace(stream.key(), time - kRepeatAfter);
     if (is_moving(stream) || !stream.replica_on(server_) || time - last->second < kRepeatAfter)
       return;
-    if (const auto damage = cluster::judge(now, groups, stream).damage;
+    if (const auto damage = cluster::compare_replicas(now, groups, stream).damage;
         damage || !stream.leader()) {
       refusal_ = stream.path() + (damage ? ": " + damage->describe() : " has no leader");
       return;
@@ -186,14 +186,13 @@ Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
   TRY(Evacuation(context, name).run());
   auto part = context.step;
   part.node = name;
-  auto its = context_for(context, part);
+  auto node_context = context_for(context, part);
   std::optional<cluster::MetaPeer> peer;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
-    TRY(step_down().apply(its));
+    TRY(step_down().apply(node_context));
     TRY(Evacuation(context, name).run());  // it may have got a new stream
     peer = cluster::find_follower(context.poller.latest(), name);
-    return peer ? Result<void>()
-                : Error(ErrorCode::timeout, "waiting for another leader of the meta group");
+    return peer ? Result<void>() : Error(ErrorCode::timeout, "waiting for a new meta leader");
   }));
   return remove_meta_peer(context, *peer);
 }
@@ -207,12 +206,12 @@ Result<void> move_all_streams(Context& context) {
 
 // ---- cancel-moves
 
-// A move whose new server has died never ends, and a stream with one replica has no leader meanwhile.
-// That server may be down, so this does not wait for the reports of all.
+// A move never completes if its target server dies, which leaves an R1 stream without a leader.
+// That server may be down, so this does not wait for all servers to report.
 Result<void> cancel_moves_from(Context& context, const std::string& server) {
   GroupKeys canceled;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
-    context.poller.renew_jetstream();
+    context.poller.refresh_jetstream();
     const auto now = context.poller.poll_now();
     Result<void> result;
     for (const auto& [key, stream] : cluster::raft_groups(now)) {
@@ -222,7 +221,7 @@ Result<void> cancel_moves_from(Context& context, const std::string& server) {
         const auto requested = request_move(context, "CANCEL_MOVE", stream);
         if (requested) canceled.insert(key);
         result = requested
-                     ? Error(ErrorCode::timeout, "it is still being moved").in(stream.path())
+                     ? Error(ErrorCode::timeout, "the move is still in progress").in(stream.path())
                      : Error(requested.error()).in("cannot cancel the move of " + stream.path());
       } else if (canceled.contains(key) && !stream.leader()) {
         result = Error(ErrorCode::timeout, stream.path() + " has no leader");
@@ -245,7 +244,7 @@ Result<void> cancel_all_moves(Context& context) {
 
 // Returns the server that leaves as a peer of its meta group, once it does not respond.
 std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::string& name) {
-  context.poller.renew_jetstream();
+  context.poller.refresh_jetstream();
   for (auto& peer : cluster::peers_outside_of(context.poller.poll_now())) {
     if (peer.is_named(name)) return std::move(peer);
   }
@@ -257,14 +256,14 @@ std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::
 Result<std::optional<std::string>> wait_for_meta_group(Context& context, const std::string& name) {
   std::optional<std::string> domain;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
-    context.poller.renew_jetstream();
+    context.poller.refresh_jetstream();
     const auto now = context.poller.poll_now();
     for (const auto* node : context.plan.nodes_of_cluster(context.plan.cluster_of(name))) {
       const auto* sample = now.find(node->name);
       if (sample && cluster::has_jetstream(*sample)) domain = cluster::domain_of(*sample);
     }
     if (!domain || cluster::has_meta_leader(now, *domain)) return {};
-    return Error(ErrorCode::timeout, "waiting for a leader of the meta group");
+    return Error(ErrorCode::timeout, "waiting for a meta leader");
   }));
   return domain;
 }
@@ -278,7 +277,7 @@ Result<std::optional<platform::Removal>> removal_by_owner(const Context& context
 // The server stays in the meta group for as long as it runs. Once removed, it would fail its probes, be
 // restarted, and rejoin after five minutes. So it may get new streams, which are moved as well.
 Result<void> wait_for_removal(Context& context,
-                              Context& its,
+                              Context& node_context,
                               const plan::Node& node,
                               const std::string& request) {
   const auto has_begun = [&]() -> Result<bool> {
@@ -288,7 +287,7 @@ Result<void> wait_for_removal(Context& context,
   const auto keep_empty = [&]() -> Result<bool> {
     if (TRY(has_begun())) return true;
     auto emptied = move_all_streams(context);
-    if (emptied) emptied = step_down().apply(its);
+    if (emptied) emptied = step_down().apply(node_context);
     if (!emptied && !TRY(has_begun())) return emptied.error();
     return false;
   };
@@ -299,34 +298,34 @@ Result<void> wait_for_removal(Context& context,
   for (const auto& name : servers.all()) {
     const auto* pod = context.plan.find(name);
     const auto server = pod != nullptr ? TRY(facts_of(context, *pod)).running : std::nullopt;
-    if (server) TRY(wait_for_exit(its, *pod, server->id, drain_limit(context.plan, *pod)));
+    if (server) TRY(wait_for_exit(node_context, *pod, server->id, drain_limit(context.plan, *pod)));
   }
   return {};
 }
 
-Result<void> stop_for_good(Context& context, const plan::Node& node) {
+Result<void> stop_permanently(Context& context, const plan::Node& node) {
   auto part = context.step;
   part.node = node.name;
-  auto its = context_for(context, part);
+  auto node_context = context_for(context, part);
   if (const auto removal = TRY(removal_by_owner(context, node)))
-    return wait_for_removal(context, its, node, removal->request);
-  const auto server = verified_server(its, node);
+    return wait_for_removal(context, node_context, node, removal->request);
+  const auto server = verified_server(node_context, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
   if (server && !is_in_lame_duck_mode(*server, node)) {
-    TRY(step_down().apply(its));
-    TRY(move_clients_away(its, node));
-    TRY(refuse_if_clients_stay_away(its));
+    TRY(step_down().apply(node_context));
+    TRY(move_clients_away(node_context, node));
+    TRY(refuse_if_clients_missing(node_context));
   }
   if (!server) return platform::retire_unit(node);
-  TRY(adopt(its, node));  // so that it can be started again
-  its.wait_until_dispensable = [&]() -> Result<void> {
+  TRY(adopt(node_context, node));  // so that it can be started again
+  node_context.wait_until_safe_to_stop = [&]() -> Result<void> {
     TRY(move_all_streams(context));
-    TRY(context.wait_until_dispensable());
+    TRY(context.wait_until_safe_to_stop());
     return platform::retire_unit(node);
   };
-  TRY(stop_by_lame_duck_mode(its, node, *server));
-  TRY(wait_for_reconnects(its));
-  return refuse_if_clients_stay_away(its);
+  TRY(stop_by_lame_duck_mode(node_context, node, *server));
+  TRY(wait_for_reconnects(node_context));
+  return refuse_if_clients_missing(node_context);
 }
 
 Result<void> check_holds_nothing(Context& context, const cluster::MetaPeer& peer) {
@@ -337,14 +336,14 @@ Result<void> check_holds_nothing(Context& context, const cluster::MetaPeer& peer
     names.push_back(stream->path());
   if (names.empty()) return {};
   return Error(ErrorCode::refused,
-               fmt::format("{} got {} while it stopped, and so was not removed",
+               fmt::format("{} was not removed because it was assigned {} while shutting down",
                            peer.label(),
                            base::first_few(names, 3)));
 }
 
 Result<void> retire(Context& context) {
   const auto name = playbook::replacement_of(context.step).leaving;
-  if (const auto* node = context.plan.find(name)) TRY(stop_for_good(context, *node));
+  if (const auto* node = context.plan.find(name)) TRY(stop_permanently(context, *node));
   if (!TRY(wait_for_meta_group(context, name))) return {};
   for (const auto& server : playbook::replacement_of(context.step).all()) {
     const auto peer = find_stopped_peer(context, server);
@@ -363,17 +362,17 @@ Result<void> reinstate(Context& context) {
   if (node == nullptr || TRY(removal_by_owner(context, *node))) return {};
   auto part = context.step;
   part.node = node->name;
-  auto its = context_for(context, part);
-  if (const auto server = TRY(facts_of(its, *node)).running) {
+  auto node_context = context_for(context, part);
+  if (const auto server = TRY(facts_of(node_context, *node)).running) {
     if (!is_in_lame_duck_mode(*server, *node)) return platform::reinstate_unit(*node);
-    TRY(stop_with_escalation(its, *node, server->id));
+    TRY(stop_with_escalation(node_context, *node, server->id));
   }
   if (TRY(wait_for_meta_group(context, node->name)) && !find_stopped_peer(context, node->name)) {
-    context.add_note(node->name + " has already left the meta group, and stays down");
+    context.add_note(node->name + " has already left the meta group and will stay down");
     return {};
   }
   TRY(platform::reinstate_unit(*node));
-  return start_and_wait(its, *node);
+  return start_and_wait(node_context, *node);
 }
 
 }  // namespace

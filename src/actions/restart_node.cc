@@ -34,12 +34,12 @@ Result<ActionStatus> probe_restart(Context& context) {
 Result<void> check_started_release(Context& context, const plan::Node& node) {
   if (context.step.is_undo()) return {};
   auto* executor = TRY(executor_of(context, node.name));
-  auto change = executor->find_foreign_change();
+  auto change = executor->find_external_change();
   if (change.empty() || TRY(probe_restart(context)) == ActionStatus::yes) return {};
   return base::Error(base::ErrorCode::refused, std::move(change));
 }
 
-Result<void> restart_gently(Context& context, const plan::Node& node) {
+Result<void> restart_gracefully(Context& context, const plan::Node& node) {
   const auto server = verified_server(context, node);
   if (!server && server.error().code != base::ErrorCode::not_found) return server.error();
   if (server) TRY(stop_by_lame_duck_mode(context, node, *server));
@@ -53,7 +53,8 @@ Result<void> replace_server(Context& context, const plan::Node& node) {
     if (!context.step.is_undo() || TRY(probe_restart(context)) == ActionStatus::yes) return started;
   }
   TRY(adopt(context, node));
-  return context.has_node_failed ? restart_at_once(context, node) : restart_gently(context, node);
+  return context.has_node_failed ? restart_at_once(context, node)
+                                 : restart_gracefully(context, node);
 }
 
 Result<void> restart_member(Context& context) {
@@ -63,7 +64,7 @@ Result<void> restart_member(Context& context) {
   return restart_if_raft_responses_lost(context, *node);
 }
 
-// If natsctl deleted the Pod, `kubectl drain` would go on to evict its successor.
+// If natsctl deleted the Pod, `kubectl drain` would then evict its replacement.
 // Source: kubernetes PR 138555.
 Result<void> wait_for_eviction(Context& context) {
   const auto* node = TRY(node_of(context));

@@ -64,11 +64,10 @@ base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
     return std::move(staged).error().in(node.name);
   const auto binary = TRY(executor->program(release.version));
   auto rejection = config::find_rejection(*executor, node, binary);
-  if (!rejection)
-    return std::move(rejection).error().in(node.name + ": its config cannot be tested");
+  if (!rejection) return std::move(rejection).error().in(node.name + ": cannot test the config");
   if (rejection->empty()) return {};
   return base::Error(base::ErrorCode::refused,
-                     node.name + ": " + release.version + " rejects its config: " + *rejection);
+                     node.name + ": " + release.version + " rejects the config: " + *rejection);
 }
 
 // Returns the temporary node if a later step starts it with a binary that is known now.
@@ -81,7 +80,7 @@ const plan::Node* temp_node_to_stage(const Context& context) {
   return &temp->node;
 }
 
-// That step repeats this, and reports a failure.
+// Errors are ignored, because add-temp-node stages the release again and reports them.
 void stage_ahead(const Context& context, const plan::Node& temp) {
   const auto release = release::release_of_temp(context.plan);
   if (release && release::is_complete(*release, temp))

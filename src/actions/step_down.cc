@@ -28,13 +28,13 @@ using base::Result;
 const findings::Kind kNotKeptOnline(
     {.id = "not-kept-online",
      .severity = findings::Severity::note,
-     .why =
-         "An application has created or scaled it during the run, with fewer than three replicas.",
+     .why = "An application created or scaled the stream or consumer during the run, leaving it "
+            "with fewer than three replicas.",
      .explanation = "natsctl adds replicas only before the first restart. It does not stop a run "
                     "for a stream or consumer that appears later, unless stored messages would be "
                     "lost."});
 
-// Returns the members that restart after the node of the step. A rollback has another order than the
+// Returns the members that restart after the node of the step. A rollback has a different order than the
 // steps of the run, so that they are unknown.
 std::vector<std::string> later_members(const Context& context) {
   if (!context.steps || !base::contains(context.steps->list, context.step)) return {};
@@ -78,8 +78,7 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     const auto* risk = group.replica_on(node) ? cluster::restart_risk(group) : nullptr;
     if (risk && !context.plan.policy.accept.covers(risk->id, group.path()))
-      notes.push_back(
-          kNotKeptOnline.at(group.path(), "It is offline while " + node + " restarts."));
+      notes.push_back(kNotKeptOnline.at(group.path(), "Offline while " + node + " restarts."));
   }
   if (!notes.empty()) context.record_findings(notes);
 }
@@ -88,15 +87,15 @@ Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
   context.poller.poll_now();  // the steps since the gate may have taken long
   note_unprotected_streams(context, node->name);
-  TRY(give_help(context,
-                {.failure = "the remaining leaders are transferred by lame duck mode",
-                 .give = [&] { return move_leaders(context); }}));
-  return give_help(context,
-                   {.failure = "the meta leadership is transferred by lame duck mode",
-                    .give = [&]() -> Result<Failures> {
-                      TRY(transfer_meta_leadership(context, *node));
-                      return Failures();
-                    }});
+  TRY(run_best_effort(context,
+                      {.failure = "lame duck mode will transfer the remaining leaders",
+                       .attempt = [&] { return move_leaders(context); }}));
+  return run_best_effort(context,
+                         {.failure = "lame duck mode will transfer the meta leadership",
+                          .attempt = [&]() -> Result<Failures> {
+                            TRY(transfer_meta_leadership(context, *node));
+                            return Failures();
+                          }});
 }
 
 }  // namespace

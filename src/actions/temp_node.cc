@@ -38,10 +38,11 @@ using base::Result;
 const findings::Kind kTempNodeUnreachable(
     {.id = "temp-node-unreachable",
      .severity = findings::Severity::note,
-     .why = "Lame duck mode then moves the clients and leaders, which they notice more.",
-     .explanation = "The temporary node has started, but natsctl cannot log in at its client port. "
-                    "A firewall may block that port. The run stops before the first restart if a "
-                    "stream depends on this access."});
+     .why =
+         "Clients and leaders will be moved by lame duck mode instead, which is more disruptive.",
+     .explanation = "The temporary node started, but natsctl cannot connect and authenticate on "
+                    "its client port. A firewall may be blocking the port. If a stream depends on "
+                    "this access, the run stops before the first restart."});
 
 Result<const plan::TempNode*> temp_of(const Context& context) {
   if (!context.plan.temp_node) return Error(ErrorCode::invalid, "the plan has no temporary node");
@@ -97,8 +98,8 @@ Result<std::string> stage_temp_release(Context& context, const plan::Node& node)
   return sample->varz->version;
 }
 
-// Returns the context of the member whose user and rights the temporary node gets. The user can read the
-// keys that the config names.
+// Returns the context of the cluster member whose user and privileges the temporary node inherits.
+// That user can read the key files in the config.
 Result<platform::ServerContext> model_context(const Context& context) {
   const auto* model = platform::neighbor_of_temp_node(context.plan);
   if (!model) return platform::ServerContext();
@@ -122,8 +123,8 @@ Result<void> write_files(platform::Executor& executor,
   return executor.write_file(cluster::access_certificate_file(temp), certificate, true);
 }
 
-// The checks took the access for granted. A run can do without it, unless a work queue needs a new
-// leader. The other steps that need it come before the first restart, and fail by themselves.
+// The preflight checks assumed this access. A run needs it only if a work queue needs a new leader.
+// Other steps that use it come before the first restart and fail on their own.
 Result<void> verify_access(Context& context) {
   constexpr auto kAccessTimeout = std::chrono::seconds(10);
   auto access = retry(context, kAccessTimeout, [&]() -> Result<void> {
@@ -135,13 +136,13 @@ Result<void> verify_access(Context& context) {
   context.record_findings({kTempNodeUnreachable.at(
       context.step.node,
       "natsctl has no access to the system account: " + access.error().what + ".",
-      "Open its client port, or add `system_auth` to the plan.")});
+      "Open the temporary node's client port, or add `system_auth` to the plan.")});
   findings::Findings found;
   const auto now = context.poller.latest();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (cluster::needs_upgraded_leader(context.plan, group, now))
       found.push_back(cluster::kAcknowledgedMessages.at(
-          group.path(), "Its leader cannot be moved: " + access.error().what + "."));
+          group.path(), "The stream leader cannot be moved: " + access.error().what + "."));
   }
   return findings::refusal(found, context.plan.policy.accept);
 }
@@ -155,11 +156,12 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
   if (!facts.running || !base::contains(facts.running->listens, address.port) ||
       !net::is_out_of_reach(net::qualified(address, node.executor)))
     return {};
-  return Error(ErrorCode::refused,
-               fmt::format("{}: {} is closed to this host, and its host forbids tunnels; open the "
-                           "ports of temp_node, or set `temp_node: {{ use: never }}` in a plan",
-                           node.name,
-                           address.text()));
+  return Error(
+      ErrorCode::refused,
+      fmt::format("{}: {} is unreachable from here, and its host does not allow tunnels; open the "
+                  "temp_node ports, or set `temp_node: {{ use: never }}` in a plan",
+                  node.name,
+                  address.text()));
 }
 
 Result<void> add(Context& context) {

@@ -45,7 +45,7 @@ class ReconnectTest {
       const auto reconnect = TRY(disconnect_and_follow(connection));
       if (!reconnect) {
         return ReconnectVerdict{"no-reconnect",
-                                fmt::format("{} is not back with its subscriptions after {}",
+                                fmt::format("{} did not reconnect and resubscribe within {}",
                                             client,
                                             base::format_duration(timeout_))};
       }
@@ -59,7 +59,8 @@ class ReconnectTest {
               "{} in {:.1f}s", way, std::chrono::duration<double>(reconnect->absent_for).count())};
     }
     return ReconnectVerdict{
-        "same-server", fmt::format("{} returned to {} {} times", client, from, kMaxReconnectTests)};
+        "same-server",
+        fmt::format("{} reconnected to {} {} times", client, from, kMaxReconnectTests)};
   }
 
  private:
@@ -90,7 +91,8 @@ class ReconnectTest {
         if (!oldest || connection.client.start < oldest->client.start) oldest = connection;
       }
     }
-    if (!oldest) return Error(ErrorCode::not_found, "it has no connection to a member");
+    if (!oldest)
+      return Error(ErrorCode::not_found, "the application is not connected to a cluster member");
     return *oldest;
   }
 
@@ -118,7 +120,7 @@ class ReconnectTest {
       const clients::Connection& connection) const {
     const auto before = TRY(connections_like(connection.client));
     if (!contains(before, connection))
-      return Error(ErrorCode::not_found, "the connection closed by itself");
+      return Error(ErrorCode::not_found, "the connection closed before the test");
     TRY(disconnect(context_, connection.node, {connection.client}));
     const auto start = context_.clock.now();
     base::nanoseconds absent_for{};
@@ -138,7 +140,7 @@ class ReconnectTest {
                             is_decided));
     if (reconnect) return reconnect;
     if (context_.plan.has_unmonitored_servers())
-      return Error(ErrorCode::not_found, "it may be on a server that the plan excludes");
+      return Error(ErrorCode::not_found, "the client may be on a server that the plan excludes");
     return std::optional<Reconnect>();
   }
 

@@ -43,7 +43,7 @@ Result<ReplicaContent> load_content(const base::fs::path& file) {
   const bool has_start = static_cast<bool>(lines >> content.last_sequence);
   for (ReplicaContent::Message message; lines >> message.sequence >> message.digest;)
     content.messages.push_back(message);
-  if (!has_start || !lines.eof()) return Error(ErrorCode::invalid, file.string() + " is damaged");
+  if (!has_start || !lines.eof()) return Error(ErrorCode::invalid, file.string() + " is corrupt");
   return content;
 }
 
@@ -99,12 +99,13 @@ class ContentVerifier {
   }
 
   std::string summary() const {
-    auto text = fmt::format("{} of {} are identical on all replicas",
+    auto text = fmt::format("{} in {} are identical on all replicas",
                             base::count_of(messages_, "message"),
                             base::count_of(streams_, "stream"));
     if (unchanged_ + removed_ == 0) return text;
     return fmt::format(
-        "{}; of those before, {} are unchanged and {} were removed from streams with limits",
+        "{}; of the pre-upgrade messages, {} are unchanged and {} were removed from streams with "
+        "limits",
         text,
         unchanged_.load(),
         removed_.load());
@@ -143,7 +144,7 @@ class ContentVerifier {
     auto next = TRY(read(stream, comparison.nodes[round], comparison.content.last_sequence));
     const auto removed = TRY(compare_content(comparison.content, next));
     comparison.content = std::move(next);
-    // What the other replicas lack must have been removed from the first one, too.
+    // Messages missing from the other replicas must have been removed from the first one too.
     auto& nodes = comparison.nodes;
     if (removed > 0 && nodes.back() != nodes.front()) nodes.push_back(nodes.front());
     return {};
@@ -172,8 +173,8 @@ class ContentVerifier {
         removed -
         std::min(removed, removable(stream.replicas.front().stream->config, before, content));
     if (lost > 0) {
-      const auto what =
-          fmt::format("It lacks {} that it had before.", base::count_of(lost, "message"));
+      const auto what = fmt::format("The stream is missing {} that it had before the upgrade.",
+                                    base::count_of(lost, "message"));
       TRY(findings::refusal({cluster::kDeletedMessages.at(stream.path(), what)}, accepted));
     }
     removed_ += removed;
@@ -185,7 +186,7 @@ class ContentVerifier {
     if (stream.expected_replicas() == 1 ||
         TRY(access_.info(stream))["cluster"]["leader"].text() == node)
       return {};
-    return Error(ErrorCode::timeout, node + " lost the leadership while its replica was read");
+    return Error(ErrorCode::timeout, node + " lost leadership while its replica was being read");
   }
 
   Result<ReplicaContent> read(const cluster::RaftGroupView& stream,
@@ -220,7 +221,7 @@ class ContentVerifier {
       if (!response) return response.error();
       const auto& message = (*response)["message"];
       if (message["seq"].unsigned_integer() < sequence)
-        return Error(ErrorCode::protocol, "the server returned another message than requested");
+        return Error(ErrorCode::protocol, "the server returned a different message than requested");
       sequence = message["seq"].unsigned_integer();
       if (sequence > content.last_sequence) break;
       std::string text;

@@ -9,7 +9,7 @@
 
 namespace actions {
 
-// The messages of one replica of a stream, up to a sequence. Takes 16 bytes per message.
+// Digests of the messages in one stream replica, up to `last_sequence`. Uses 16 bytes per message.
 struct ReplicaContent {
   struct Message {
     std::uint64_t sequence = 0;
@@ -21,9 +21,8 @@ struct ReplicaContent {
   std::vector<Message> messages = {};  // ascending
 };
 
-// Compares two contents in the order in which they were read, up to the last sequence of the earlier
-// one. In between, messages can be removed, but neither change nor appear: that is an error.
-// Returns the number of removed messages. Pure.
+// Compares two readings of a stream up to `earlier.last_sequence`, and returns the number of
+// messages removed in between. Returns an error if a message has changed or appeared. No I/O.
 base::Result<std::size_t> compare_content(const ReplicaContent& earlier,
                                           const ReplicaContent& later);
 

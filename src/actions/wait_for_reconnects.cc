@@ -12,9 +12,9 @@ namespace {
 base::Result<void> wait_before_next_member(const Context& context) {
   const auto are_back = wait_for_reconnects(context);
   if (!are_back && are_back.error().code == base::ErrorCode::refused)
-    TRY(refuse_if_release_rejects_logins(context));
+    TRY(refuse_if_release_rejects_clients(context));
   TRY(are_back);
-  return refuse_if_clients_stay_away(context);
+  return refuse_if_clients_missing(context);
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-// Base64 encoding and decoding (RFC 4648). Pure functions.
+// Base64 encoding and decoding (RFC 4648).
 namespace base {
 
 std::string to_base64(std::string_view bytes);  // with padding

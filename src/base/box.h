@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-// NaCl `box`: authenticated public-key encryption. Keys are 32 bytes of Curve25519. Implemented
-// with libsodium.
+// NaCl `box`: authenticated public-key encryption with 32-byte Curve25519 keys. Implemented with
+// libsodium.
 namespace base {
 
 inline constexpr std::size_t kBoxNonceBytes = 24;

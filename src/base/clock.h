@@ -28,13 +28,14 @@ class Clock {
   // Blocks for `duration`. Returns false if `stop` is requested first.
   virtual bool wait(nanoseconds duration, const std::stop_token& stop) = 0;
 
-  // A simulated clock advances when all threads wait. For that, it must know the threads and their waits.
-  // The defaults are those of the operating system.
+  // A simulated clock advances only when all threads are blocked, so it has to track threads and
+  // waits through the methods below. The default implementations use the operating system.
 
-  // Runs `work` concurrently, and returns the function that joins it. Use it through base::Thread.
+  // Runs `work` on a new thread and returns a function that joins it. Use base::Thread instead of
+  // calling this directly.
   virtual std::function<void()> start_thread(std::function<void()> work);
 
-  // Like std::condition_variable_any::wait_until(). Time::max() is no deadline.
+  // Like std::condition_variable_any::wait_until(). Pass Time::max() to wait without a deadline.
   virtual void wait_on(std::condition_variable_any& condition,
                        std::unique_lock<std::mutex>& lock,
                        const std::stop_token& stop,
@@ -42,10 +43,11 @@ class Clock {
                        const std::function<bool()>& is_done);
 };
 
-// Returns the clock of the operating system, unless another one is injected (injected.h).
+// Returns the system clock, unless a different clock has been injected (injected.h).
 Clock& current_clock();
 
-// Like std::jthread, but known to the current clock: the destructor requests a stop and joins.
+// Like std::jthread, but registered with the current clock. The destructor requests a stop and
+// joins.
 class Thread {
  public:
   explicit Thread(std::function<void(const std::stop_token&)> work);
@@ -53,7 +55,7 @@ class Thread {
   Thread(const Thread&) = delete;
   Thread& operator=(const Thread&) = delete;
 
-  // Waits for the end of the work without requesting a stop.
+  // Waits for the thread to finish without requesting a stop.
   void join();
 
  private:

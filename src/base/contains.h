@@ -6,7 +6,8 @@
 
 namespace base {
 
-// Returns whether an element equals `value`, like std::ranges::contains of C++23. Linear time.
+// Returns whether `range` contains `value`, like C++23's std::ranges::contains. Runs in linear
+// time.
 template <class Range, class T>
 bool contains(const Range& range, const T& value) {
   return std::find(std::begin(range), std::end(range), value) != std::end(range);

@@ -27,8 +27,9 @@ std::string sha256(std::string_view bytes) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
-// A binary is verified before each use, and that takes a tenth of a second. The kernel sets the time of
-// the last change, with a resolution of milliseconds. So a file that has rested for longer is read only once.
+// Binaries are verified before each use, which takes about 100 ms, so digests are cached. The
+// kernel's change time has only millisecond resolution, so a file that has just changed is not
+// cached.
 Result<std::string> sha256_of_file(const std::filesystem::path& file) {
   const auto stamp_of_file = [&] {
     struct stat status {};

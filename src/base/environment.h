@@ -5,8 +5,8 @@
 
 namespace base {
 
-// Returns the value of an environment variable of this process; empty if it is not set. Safe in
-// threads, because natsctl never changes its environment.
+// Returns the value of an environment variable, or an empty string if it is not set. Thread-safe,
+// because natsctl never modifies its environment.
 std::string environment_variable(const char* name);
 
 }  // namespace base

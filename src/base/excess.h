@@ -5,7 +5,7 @@
 
 namespace base {
 
-// Returns by how much `value` exceeds `other`, and zero if it does not.
+// Saturating subtraction: returns `value - other`, or zero if `other` is larger.
 constexpr std::uint64_t excess(std::uint64_t value, std::uint64_t other) {
   return value > other ? value - other : 0;
 }

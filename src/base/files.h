@@ -36,12 +36,13 @@ Result<void> write_file(const fs::path& file,
 // Copies a binary to `to` with the same guarantees as write_file().
 Result<void> copy_file(const fs::path& from, const fs::path& to, FileMode mode);
 
-// Removes temporary files of write_file() whose process no longer exists.
+// Removes temporary files that write_file() left behind in processes that have since exited.
 void remove_stale_files(const fs::path& directory);
 
 Result<void> create_directory(const fs::path& directory);
 
-// Returns the free bytes of the file system that holds `path` or its nearest existing parent.
+// Returns the free space, in bytes, on the file system that holds `path` or its nearest existing
+// parent.
 Result<std::uint64_t> free_space(const fs::path& path);
 
 // An append-only file.

@@ -7,8 +7,8 @@
 
 namespace base {
 
-// Formats at most `max_names` names and the number of omitted ones: "a, b and 3 more". `total` is the
-// number of all names, for callers that hold only the first ones.
+// Formats up to `max_names` names, followed by a count of the rest: "a, b and 3 more". Pass the
+// full count as `total` if `names` is already truncated.
 std::string first_few(const std::vector<std::string>& names,
                       std::size_t max_names,
                       std::size_t total);

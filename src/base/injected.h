@@ -5,9 +5,10 @@
 
 namespace base {
 
-// Replaces one of the process's interfaces to the outside world for as long as this object lives. Only
-// cli::EnvironmentScope creates such objects, and only the function behind which the real implementation
-// sits calls get(). Thread-safe, but no thread may still use the replacement when its scope ends.
+// Overrides a process-wide interface, such as the clock or the network, for the lifetime of this
+// object. Only cli::EnvironmentScope creates these objects, and only the interface's entry point
+// calls get(). Thread-safe, but all threads must stop using the replacement before this object is
+// destroyed.
 template <class Interface>
 class Injected {
  public:
@@ -18,7 +19,7 @@ class Injected {
   Injected(const Injected&) = delete;
   Injected& operator=(const Injected&) = delete;
 
-  // Returns null if the real implementation applies.
+  // Returns the injected replacement, or null if there is none.
   static Interface* get() { return slot(); }
 
  private:

@@ -32,7 +32,7 @@ class Json {
   using Field = std::pair<std::string, Json>;
   using Object = std::vector<Field>;
 
-  // Not inline: they are large, and nearly every file needs them.
+  // Defined out of line, because these are large and used by nearly every file.
   Json();
   Json(const Json& other);
   Json(Json&& other) noexcept;

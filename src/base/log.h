@@ -9,24 +9,25 @@
 
 #include <fmt/core.h>
 
-// The log of natsctl. It goes to stderr, and during a run also to the run's natsctl.log:
+// Logging. Messages go to stderr and, during a run, to the run's natsctl.log:
 //
 //   11:42:07.193 debug run ssh h1 sh -c ... natsctl own facts /var/lib/natsctl 4222
 //
-// The level `debug` shows every command and request. A line never contains a secret (I21), so log
-// no input, output, body or environment, and pass command lines through redacted_line().
+// The `debug` level shows every command and request. Logs must never contain secrets (I21): do not
+// log input, output, bodies or environment variables, and pass command lines through
+// redacted_line().
 //
 // Thread-safe.
 namespace base::log {
 
 enum class Level { debug, info, warning, error };
 
-// Drops the lines below `level`. The default is `info`.
+// Sets the minimum level to log. The default is `info`.
 void set_level(Level level);
 bool is_enabled(Level level);
 
-// Also appends the following lines to `file`, in place of an earlier one. Only this user can read a
-// new file. A line that cannot be written is dropped.
+// Appends all subsequent messages to `file` as well, replacing any previous log file destination. A
+// new file is readable only by the current user. Messages that cannot be written are dropped.
 Result<void> copy_to_file(const std::filesystem::path& file);
 
 void write(Level level, std::string_view text);

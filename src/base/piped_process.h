@@ -12,9 +12,9 @@ namespace base {
 
 // A command whose stdin and stdout are pipes.
 struct PipedProcess {
-  int pid = 0;                       // the caller reaps it
+  int pid = 0;                       // the caller must reap the process
   Descriptor input = Descriptor();   // the command's stdin
-  Descriptor output = Descriptor();  // its stdout; reading does not block
+  Descriptor output = Descriptor();  // the command's stdout, non-blocking
 };
 
 // Starts a command in its own process group. Appends its stderr to `errors`. `environment` is added

@@ -7,18 +7,19 @@
 
 namespace base {
 
-// Escapes control characters other than tabs and line ends as "\u001b", which is also valid in JSON
-// and YAML. Use it for untrusted text in terminals and files. Pure.
+// Escapes control characters other than tabs and newlines in the form "\u001b", which is also valid
+// in JSON and YAML. Use it when writing untrusted text to a terminal or file.
 std::string printable(std::string_view text);
 
-// As printable(), but also escapes tabs and line ends. Pure.
+// Like printable(), but also escapes tabs and newlines.
 std::string printable_line(std::string_view text);
 
-// Returns one line of Markdown that shows the text, and has no link, image, HTML or end of a table
-// cell in it. Pure.
+// Escapes text as a single line of Markdown, so that it cannot inject links, images, HTML or table
+// cell separators.
 std::string markdown_text(std::string_view text);
 
-// Cuts a longer text after at most `max_bytes`, between two UTF-8 characters, and appends "…". Pure.
+// If the text is longer than `max_bytes`, truncates it at a UTF-8 character boundary and appends
+// "…".
 std::string shortened(std::string_view text, std::size_t max_bytes);
 
 }  // namespace base

@@ -6,7 +6,7 @@
 
 namespace base {
 
-// An error in a user-written file. Readers collect all errors of a file before they fail:
+// An error in a user-written file. Parsers collect all errors in a file before failing:
 //
 //   plan.yaml:12:5: nodes[1]: unknown key 'clinet'; did you mean 'client'?
 struct Problem {

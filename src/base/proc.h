@@ -18,7 +18,8 @@ namespace base {
 // Identifies a process by PID and start time, because PIDs are reused.
 struct ProcessId {
   int pid = 0;
-  // Field 22 of /proc/PID/stat. For a container: the time of its start in ns since 1970.
+  // Field 22 of /proc/PID/stat. For a container, the start time in nanoseconds since the Unix
+  // epoch.
   std::uint64_t start_ticks = 0;
 
   bool operator==(const ProcessId&) const = default;

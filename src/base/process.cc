@@ -193,7 +193,7 @@ class PipeReader {
   bool has_ended_ = false;
 };
 
-// Like wait_until(), for a condition that the handlers of `io` bring about.
+// Like wait_until(), for a condition that is set by the handlers of `io`.
 Result<bool> run_until(asio::io_context& io,
                        std::string progress,
                        nanoseconds timeout,

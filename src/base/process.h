@@ -32,25 +32,25 @@ struct CommandResult {
 struct Command {
   std::vector<std::string> argv;  // path of the binary, or a name that is looked up in PATH
   nanoseconds timeout = std::chrono::seconds(30);
-  // in addition to the inherited variables
+  // Added to the inherited environment.
   std::vector<std::pair<std::string, std::string>> environment = {};
   std::string input = {};        // text for stdin,
   fs::path input_file = {};      // or a file for stdin,
   std::uint64_t input_at = 0;    // starting at this offset
   bool separate_stderr = false;  // returns stderr in CommandResult::errors
-  // Executor::run(): use the environment and directory of the node's server
+  // If true, Executor::run() uses the environment and working directory of the node's server.
   bool as_server = false;
-  std::string progress = {};   // reported while it runs, see Wait::progress
-  std::string logged_as = {};  // replaces the command line in the log, and has no secrets
+  std::string progress = {};   // shown while the command runs; see Wait::progress
+  std::string logged_as = {};  // logged instead of the command line; must not contain secrets
 };
 
-// Runs a command and waits for it. stdin is empty unless specified. After the timeout, kills the
-// command's process group and returns ErrorCode::timeout with its last lines. Returns
-// ErrorCode::not_found if the binary does not exist. The WaitContext of the thread applies: a
-// cancellation also kills the process group, and returns ErrorCode::canceled.
+// Runs a command and waits for it to exit. stdin is empty unless specified. On timeout, kills the
+// command's process group and returns ErrorCode::timeout with the tail of its output. Returns
+// ErrorCode::not_found if the binary does not exist. Canceling the thread's WaitContext also kills
+// the process group, and returns ErrorCode::canceled.
 Result<CommandResult> run_command(const Command& command);
 
-// What run_command() calls instead if it is injected (injected.h).
+// Interface for replacing run_command() in tests (injected.h).
 class Commands {
  public:
   virtual ~Commands() = default;
@@ -64,22 +64,21 @@ Result<bool> run_interactively(const std::vector<std::string>& argv);
 struct Detached {
   std::vector<std::string> argv;  // absolute path of the binary, and arguments
   fs::path log;                   // receives stdout and stderr, appended
-  fs::path directory;             // working directory; empty: that of natsctl
-  std::optional<std::vector<std::string>> environment;  // "NAME=value"; absent: that of natsctl
+  fs::path directory;             // working directory; inherited if empty
+  std::optional<std::vector<std::string>> environment;  // "NAME=value"; inherited if unset
 };
 
 // Starts a process that outlives natsctl: with its own session, empty stdin and no inherited
 // descriptors. Returns the PID. If the process exits first, it remains a zombie until it is reaped.
 Result<int> start_detached(const Detached& server);
 
-// A command that runs as long as this object. It also stops when natsctl is killed, because its
-// stdin is a pipe that is then closed. Therefore the command must exit at the end of stdin, like
-// cat.
+// A child process tied to the lifetime of this object. The command must exit on EOF on stdin, as
+// cat does. This ensures that it also stops if natsctl is killed, which closes the stdin pipe.
 class ScopedProcess {
  public:
-  // Starts the command and waits until it writes a line with `marker`. Ignores previous output, for
-  // example of a login shell. Returns ErrorCode::io with its stderr if it exits before that, or
-  // ErrorCode::timeout.
+  // Starts the command and waits until it prints a line containing `marker`. Earlier output, such
+  // as a shell banner, is ignored. Returns ErrorCode::io with the command's stderr if it exits
+  // first, or ErrorCode::timeout.
   static Result<std::unique_ptr<ScopedProcess>> start(const std::vector<std::string>& argv,
                                                       const std::string& marker,
                                                       nanoseconds timeout);
@@ -104,7 +103,7 @@ class ScopedProcess {
 // Reaps a child process. Returns whether it had exited.
 bool reap(int pid);
 
-// Reaps all processes of start_detached() that have exited, but no other children. Thread-safe.
+// Reaps exited processes that were started by start_detached(), and no other children. Thread-safe.
 void reap_detached();
 
 }  // namespace base

@@ -21,7 +21,7 @@ bool names_secret(std::string_view name) {
 }
 
 std::string redacted_word(const std::string& word) {
-  // Nothing tells which part of a script or a document is secret.
+  // There is no way to know which part of a script or document is secret.
   if (word.find_first_of(" \t\r\n\"'{$;") != std::string::npos) return kRedacted;
   const auto equals = word.find('=');
   if (equals != std::string::npos && names_secret(word.substr(0, equals)))

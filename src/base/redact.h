@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-// Removes what may be a secret from the texts that are logged (I21). Pure.
+// Removes potential secrets from text before it is logged (I21).
 namespace base {
 
 // Removes the credentials and the query: https://ann:secret@host/a?sig=1 -> https://...@host/a?...
@@ -16,8 +16,8 @@ std::string redacted_url(std::string_view url);
 // the values that nats-server quotes in its errors. File names, line numbers and keys remain.
 std::string redacted_output(std::string_view text);
 
-// Joins the words of a command line. It replaces with "..." every script or document, the value of
-// an option or variable whose name suggests a secret, and the credentials in URLs:
+// Joins a command line for logging. Inline scripts and documents, URL credentials, and the values
+// of options or variables with secret-sounding names are replaced with "...":
 //
 //   "sh", "-c", "echo hello", "--pass", "x", "TOKEN=y" -> sh -c ... --pass ... TOKEN=...
 std::string redacted_line(const std::vector<std::string>& words);

@@ -15,7 +15,7 @@ namespace base {
 Result<void> reserve_space(const fs::path& file, std::uint64_t bytes) {
   const auto failed = [&](int reason) {
     return Error(ErrorCode::io,
-                 fmt::format("{}: cannot reserve {} KiB: {}; free disk space",
+                 fmt::format("{}: cannot reserve {} KiB: {}; free up disk space",
                              file.string(),
                              bytes / 1024,
                              std::generic_category().message(reason)));

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-// Compression of single S2 blocks: the Snappy format, extended by copies that repeat the last
-// distance. Pure functions. Source: github.com/klauspost/compress/s2 (README), google/snappy
-// format_description.txt
+// Compresses and decompresses individual S2 blocks. S2 extends the Snappy format with copies that
+// reuse the previous offset.
+// Source: github.com/klauspost/compress/s2 (README), google/snappy format_description.txt
 namespace base {
 
 inline constexpr std::size_t kMaxBlockBytes = 64 * 1024;  // max uncompressed size of written blocks

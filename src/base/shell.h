@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-// Quoting for POSIX shells. Pure.
+// Quoting for POSIX shells.
 namespace base {
 
 // Quotes a word if necessary: it's -> 'it'\''s'.

@@ -5,8 +5,9 @@
 
 #include <string>
 
-// Tar archives: the format in which engines transfer files of a container, and that of
-// nats-server's releases. Pure. Source: POSIX.1-2017 pax, "ustar Interchange Format".
+// In-memory tar archives, as used by container engines for file transfers and by nats-server
+// releases.
+// Source: POSIX.1-2017 pax, "ustar Interchange Format".
 namespace base {
 
 struct TarFile {
@@ -19,8 +20,8 @@ struct TarFile {
 // ErrorCode::protocol if there is none, for example for a directory or invalid data.
 Result<TarFile> read_tar(const std::string& archive, const std::string& name = {});
 
-// Returns the entry for a file that everybody may read. `path` is relative, and has at most 99 bytes. An
-// archive is a sequence of entries, followed by end_of_tar().
+// Returns the archive entry for a world-readable file. `path` must be relative and at most 99 bytes
+// long. An archive is a sequence of entries followed by end_of_tar().
 std::string tar_entry(const std::string& path, const std::string& text);
 std::string end_of_tar();
 

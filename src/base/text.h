@@ -9,16 +9,17 @@
 #include <string_view>
 #include <vector>
 
-// String utilities missing from the standard library. All functions are pure.
+// String utilities missing from the standard library.
 namespace base {
 
-// "a,b,,c" at ',' -> a, b, "", c. An empty text yields one empty piece.
+// Splits `text` at each separator: "a,b,,c" -> "a", "b", "", "c". An empty string yields one empty
+// piece.
 std::vector<std::string> split(std::string_view text, char separator);
 
-// Removes leading and trailing spaces, tabs and line ends.
+// Removes leading and trailing spaces, tabs and newlines.
 std::string_view trim(std::string_view text);
 
-// "a", "b" with ", " -> "a, b"
+// Joins the pieces with a separator: {"a", "b"} and ", " -> "a, b".
 std::string join(const std::vector<std::string>& pieces, std::string_view separator);
 
 // Replaces each occurrence of `from`, which must not be empty.
@@ -46,10 +47,11 @@ std::string quoted(std::string_view text);
 // Percent-encodes all but letters, digits, "-._~" and `keep`: "a b/c" -> "a%20b%2Fc".
 std::string url_encode(std::string_view text, std::string_view keep = {});
 
-// Returns the byte of the escape at the start of `text` ("%2F..." -> '/'); nothing if there is none.
+// Decodes the percent escape at the start of `text` ("%2F..." -> '/'). Returns nullopt if there is
+// none.
 std::optional<char> url_escape_at(std::string_view text);
 
-// "1 node", "2 nodes"
+// Formats a count with a pluralized noun: "1 node", "2 nodes".
 std::string count_of(std::size_t count, std::string_view singular);
 
 // Returns the message for an errno in the lower-case form that nats-server uses: "no such file or

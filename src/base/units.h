@@ -43,7 +43,7 @@ using WallTime = std::chrono::sys_time<nanoseconds>;
 std::string format_time(WallTime time);
 Result<WallTime> parse_time(std::string_view text);
 
-// Returns the time of the current clock (clock.h).
+// Returns the wall-clock time according to current_clock() (clock.h).
 WallTime wall_now();
 
 }  // namespace base

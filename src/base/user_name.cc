@@ -13,7 +13,7 @@ namespace base {
 
 namespace {
 
-// The static program knows only /etc/passwd, and a container may run with an ID that has no name.
+// The static binary reads only /etc/passwd, and a container may run with a UID that has no name.
 std::string effective_user_name() {
   passwd entry{};
   passwd* found = nullptr;

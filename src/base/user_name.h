@@ -5,7 +5,8 @@
 
 namespace base {
 
-// Returns who runs this process: "alice@laptop", and behind sudo "alice@laptop (as root)".
+// Returns the user running this process, e.g. "alice@laptop", or "alice@laptop (as root)" under
+// sudo.
 std::string user_at_host();
 
 }  // namespace base

@@ -10,19 +10,20 @@
 #include <stop_token>
 #include <string>
 
-// Waiting. A wait says what it waits for, can be canceled, and keeps the leases of the run alive:
+// Polling with timeouts. Every wait reports its progress, can be canceled, and keeps the run's
+// leases alive:
 //
 //   const auto is_running = [&]() -> Result<bool> { return TRY(pod()).running; };
 //   if (!TRY(wait_until({"waiting for Pod nats-0", kStartTimeout}, is_running)))
 //     return Error(ErrorCode::timeout, "Pod nats-0 did not start");
 //
-// The code that knows how to cancel and where to report is far above the code that waits. Each
-// thread therefore has a WaitContext, which also applies to its child processes and requests.
+// Cancellation and progress reporting are set up far up the call stack from the code that waits.
+// Each thread therefore has a WaitContext, which also applies to its child processes and requests.
 namespace base {
 
-// The surroundings of a wait. Several threads may call the functions at the same time.
+// The clock, stop tokens and callbacks that a wait uses. The callbacks may be invoked concurrently.
 struct WaitContext {
-  Clock* clock = nullptr;             // null: the current clock
+  Clock* clock = nullptr;             // defaults to current_clock()
   std::stop_token stop = {};          // cancels waits, commands and requests
   std::stop_token stop_cleanup = {};  // replaces `stop` in a CleanupScope
   std::function<void(const std::string& sentence)> on_progress = [](const std::string&) {};
@@ -32,8 +33,8 @@ struct WaitContext {
 // Returns the context of this thread's innermost WaitScope, or else the defaults.
 const WaitContext& wait_context();
 
-// Sets the context of this thread until the end of the scope. A new thread has the default context.
-// To pass a context on, open a scope with it in that thread.
+// Sets the current thread's context until the end of the scope. New threads start with the default
+// context; to propagate a context, open a WaitScope in the new thread.
 class WaitScope {
  public:
   explicit WaitScope(WaitContext context);
@@ -46,7 +47,7 @@ class WaitScope {
   const WaitContext* const outer_;
 };
 
-// A scope for work that must also happen after a cancellation, such as releasing a lease.
+// A scope for work that must run even after cancellation, such as releasing a lease.
 class CleanupScope {
  public:
   CleanupScope();
@@ -67,24 +68,24 @@ class ProgressScope {
 struct Wait {
   static constexpr nanoseconds kForever = nanoseconds::max();
 
-  std::string progress = {};  // "B: waiting for the server to exit". An empty text is not reported.
+  std::string progress = {};  // e.g. "B: waiting for the server to exit"; not reported if empty
   nanoseconds timeout = kForever;
-  nanoseconds interval = milliseconds(250);  // the pause between two polls
+  nanoseconds interval = milliseconds(250);  // delay between polls
 };
 
-// Polls `is_done` until it returns true. The first poll is immediate, and the last one is at the
-// timeout. A wait that lasts for a second reports its progress after each poll. `is_done` may change
-// `wait`, for example to say what is still missing.
+// Polls `is_done` until it returns true. The first poll is immediate, and the last happens at the
+// timeout. After one second, progress is reported after every poll. `is_done` may modify `wait`,
+// for example to update the progress message.
 //
-// Returns false after the timeout. Errors: those of `is_done`, and ErrorCode::canceled.
+// Returns false on timeout, ErrorCode::canceled on cancellation, or any error from `is_done`.
 Result<bool> wait_until(const Wait& wait,
                         const std::function<Result<bool>()>& is_done,
                         const WaitContext& context = wait_context());
 
-// Reports progress to the context of this thread, as a wait does.
+// Reports progress through the current thread's WaitContext.
 void report_progress(const std::string& sentence);
 
-// Returns ErrorCode::canceled if the context of this thread is canceled.
+// Returns ErrorCode::canceled if the current thread's WaitContext has been canceled.
 Result<void> check_canceled();
 
 }  // namespace base

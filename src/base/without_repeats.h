@@ -9,8 +9,8 @@
 
 namespace base {
 
-// Returns a function that passes a sentence on to `print`, unless it equals the previous one. A wait
-// reports its progress at every poll. The function is thread-safe.
+// Wraps `print` to suppress consecutive duplicate messages, such as the progress that a wait
+// reports on every poll. The returned function is thread-safe.
 inline auto without_repeats(std::function<void(const std::string&)> print) {
   struct Previous {
     std::mutex mutex;

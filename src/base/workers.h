@@ -13,11 +13,11 @@
 
 namespace base {
 
-// Calls `work` once for each index from 0 to `count` - 1, on up to `max_threads` threads. The calls
-// begin in the order of their indexes. The threads have the WaitContext of the caller.
+// Calls `work` once for each index in [0, count), on up to `max_threads` threads. Calls start in
+// index order, and inherit the caller's WaitContext.
 class Workers {
  public:
-  // Returns at once. The destructor waits until all calls have returned.
+  // Starts the work and returns immediately. The destructor waits for all calls to finish.
   Workers(std::size_t count, std::size_t max_threads, std::function<void(std::size_t)> work);
 
   // Returns the number of calls that have returned.
@@ -30,7 +30,7 @@ class Workers {
   std::list<Thread> threads_;  // last, so that the threads are joined first
 };
 
-// Returns the result of `work` for each item, in their order. Calls it as Workers does.
+// Applies `work` to each item concurrently using Workers, and returns the results in input order.
 template <class Item, class Work>
 auto map_concurrently(const std::vector<Item>& items, std::size_t max_threads, const Work& work) {
   using Outcome = decltype(work(items.front()));

@@ -203,7 +203,7 @@ std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
     if (duplicate != result.end()) {
       field.add_problem(
           fmt::format("duplicate key '{}'", key),
-          fmt::format("first defined in line {}", duplicate->second.node_->mark.line + 1));
+          fmt::format("first defined on line {}", duplicate->second.node_->mark.line + 1));
     } else {
       result.emplace_back(key, std::move(field));
     }
@@ -237,7 +237,7 @@ void YamlMap::finish() {
       Yaml at = field;
       at.path_ = yaml_.path_;
       at.add_problem(fmt::format("unknown key '{}'", name),
-                     fmt::format("move it below `{}:`, as `{}`", first, name.substr(dot + 1)));
+                     fmt::format("move it under `{}:`, as `{}`", first, name.substr(dot + 1)));
       continue;
     }
     const auto suggestion = nearest(name, known_);

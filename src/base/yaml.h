@@ -58,12 +58,12 @@ class Yaml {
   double fraction() const;
   bool flag() const;  // accepts only true and false
   nanoseconds duration() const;
-  // a list of scalars; a single scalar counts as a list of one
+  // Returns a list of scalars. A single scalar is treated as a one-element list.
   std::vector<std::string> texts() const;
 
-  std::vector<Yaml> items() const;  // of a list
+  std::vector<Yaml> items() const;  // list elements
   std::vector<std::pair<std::string, Yaml>> fields()
-      const;  // of a map, in file order; reports duplicate keys
+      const;  // map entries in file order; reports duplicate keys
 
  private:
   friend class YamlMap;

@@ -21,7 +21,7 @@ namespace base {
 // with `#` in front of each line.
 std::string to_yaml(const Json& value, const std::map<std::string, std::string>& comments = {});
 
-// Returns a list in one line, as for an operator to copy: [A, "*", "4222"].
+// Formats a single-line YAML list that an operator can paste into a file: [A, "*", "4222"].
 std::string yaml_list(const std::vector<std::string>& items);
 
 }  // namespace base

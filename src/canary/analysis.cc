@@ -2,8 +2,9 @@
 #include "canary/analysis.h"
 
 #include "base/first_few.h"
-#include "canary/logins.h"
+#include "canary/locked_out.h"
 #include "clients/applications.h"
+#include "clients/client_balance.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "findings/acceptances.h"
@@ -17,24 +18,23 @@ namespace canary {
 const findings::Kind kRegression(
     {.id = "regression",
      .severity = findings::Severity::risk,
-     .why = "This works on the old servers, and would fail everywhere after the last one.",
+     .why = "This works on the old servers and would fail everywhere once the last one is updated.",
      .explanation =
-         "natsctl compares the applications on the changed servers with those on the old ones: "
-         "their JetStream API requests, their subscriptions, and the progress of streams and "
-         "consumers. After a regression, it rolls back an upgrade if that is safe. Otherwise it "
-         "moves the leaders back to an old server, and pauses.\n\n"
-         "Fix the application or the config, and try again. For example, error 10025 from 2.12 or "
-         "later means that a request has an unknown field. A newer client library fixes that, and "
-         "so does `jetstream { strict: false }`."});
+         "natsctl compares how applications behave on updated and old servers: their JetStream API "
+         "requests, their subscriptions, and the progress of streams and consumers. If it finds a "
+         "regression, it rolls back the upgrade where that is safe. Otherwise it moves the leaders "
+         "back to an old server and pauses.\n\nFix the application or the config, and try again. "
+         "For example, error 10025 from 2.12 or later means that a request has an unknown field. "
+         "To fix it, upgrade the client library or set `jetstream { strict: false }`."});
 
 const findings::Kind kLoginRejected(
     {.id = "login-rejected",
      .severity = findings::Severity::risk,
-     .why = "After the last restart, no server would accept them.",
-     .explanation = "A changed server rejects clients or leaf nodes that the old servers accept. "
-                    "natsctl rolls back an upgrade if that is safe. Otherwise the run pauses.\n\n"
-                    "The log of that server says why it rejects them. Correct their credentials or "
-                    "the config, and upgrade again."});
+     .why = "After the last restart, no server would accept these clients.",
+     .explanation =
+         "An updated server rejects clients or leaf nodes that the old servers accept. natsctl "
+         "rolls back the upgrade if that is safe. Otherwise the run pauses.\n\nThe server log "
+         "shows why they were rejected. Fix their credentials or the config, and upgrade again."});
 
 namespace {
 
@@ -78,12 +78,11 @@ std::string kind_of(const nats::LeafInfo& leaf) {
 
 findings::Finding login_rejected(const cluster::Sample& node,
                                  const std::vector<std::string>& instances) {
-  return kLoginRejected.at(
-      node.node,
-      fmt::format("With {}, it rejects the login of {}: Authentication Failure.",
-                  node.varz->version,
-                  base::first_few(instances, kMaxNames)),
-      "See its log.");
+  return kLoginRejected.at(node.node,
+                           fmt::format("On {}, the server rejects {}: Authentication Failure.",
+                                       node.varz->version,
+                                       base::first_few(instances, kMaxNames)),
+                           "Check the server log.");
 }
 
 void Analysis::observe(const cluster::Snapshot& now,
@@ -196,9 +195,7 @@ void Analysis::observe_clients(const cluster::Snapshot& now) {
 
 void Analysis::add_connections(const clients::Connections& all) {
   for (const auto& [node, client] : all) {
-    if (!cluster::has_tried_login(client) || cluster::is_natsctl_client(client) ||
-        cluster::is_leaf_node(client))
-      continue;
+    if (!clients::is_application(client)) continue;
     // The temporary node is neither old nor a member, and runs the new release.
     const bool is_old = old_servers_.contains(node);
     (is_old ? untested_clients_ : tested_clients_).insert(cluster::application_name(client));
@@ -225,7 +222,7 @@ void Analysis::add_connections(const clients::Connections& all) {
                                     base::first_few(lost, kMaxNames));
       if (subscriber.is_exempt || (subscriber.loss && subscriber.loss->is_regression)) continue;
       subscriber.loss =
-          Failure{.finding = kRegression.at(name, what, "See the log of " + node + "."),
+          Failure{.finding = kRegression.at(name, what, "Check the server log on " + node + "."),
                   .is_regression = false,
                   .client = {{node, client}}};
     }
@@ -278,14 +275,14 @@ void Analysis::add_stalls(const std::vector<cluster::Stall>& stalls) {
         !old_servers_.contains(stall.flowing_leader))
       continue;
     const auto& group = groups_->at(stall.key);
-    const auto what = fmt::format("It {} no messages while {} was its leader.",
+    const auto what = fmt::format("No messages were {} while {} was the leader.",
                                   stall.cause == no_messages ? "stored" : "delivered",
                                   leader);
-    stalls_.try_emplace(
-        stall.key,
-        Failure{.finding = kRegression.at(group.path(), what, "See the log of " + leader + "."),
-                .stream = cluster::path_of(group.stream_key()),
-                .is_regression = false});
+    stalls_.try_emplace(stall.key,
+                        Failure{.finding = kRegression.at(
+                                    group.path(), what, "Check the server log on " + leader + "."),
+                                .stream = cluster::path_of(group.stream_key()),
+                                .is_regression = false});
   }
   for (auto& [key, failure] : stalls_)
     failure.is_regression |= !ongoing.contains(key) && old_servers_.contains(leader_of(key));
@@ -307,7 +304,7 @@ std::vector<Failure> Analysis::failures() const {
     const bool is_regression =
         requests.is_confirmed || (requests.old_successes > 0 && time_ - call.time < kFrequent);
     if (requests.is_dismissed && !is_regression) continue;
-    const auto what = fmt::format("{} rejects its {}{} requests: {} (error {}).",
+    const auto what = fmt::format("{} rejects this application's {}{} requests: {} (error {}).",
                                   call.server,
                                   kind.operation,
                                   kind.stream.empty() ? "" : "." + kind.stream,

@@ -12,49 +12,57 @@
 
 namespace canary {
 
-// Canary analysis (I33): compares what applications experience on the servers that a run has changed, the canaries, with
-// what they experience on the old ones. It needs no knowledge of a release. Pure.
+// Canary analysis (I33) compares how applications behave on the servers that a run has already
+// updated (the canaries) and on the old servers. It needs no version-specific knowledge and does no
+// I/O.
 //
-// | Signal | A regression is |
-// |---|---|
-// | logins | a client or leaf node that only canaries reject (logins.h) |
-// | JetStream API | a request that succeeds on an old server, and that canaries only ever answer with a new error |
-// | subscriptions | an application with a fixed set of subjects that has only a part of them on a canary |
-// | progress | a stream or consumer that stalls under a canary, and resumes under an old leader |
+// These count as regressions:
+// - Authentication: only canaries reject a client or leaf node (locked_out.h).
+// - JetStream API: a request succeeds on an old server, but always fails with a new error on
+//   canaries.
+// - Subscriptions: an application with a fixed set of subjects is missing some of them on a canary.
+// - Progress: a stream or consumer stalls with a canary as its leader, and resumes with an old
+//   server.
 //
-// Applications also break by themselves, as in a deployment (I23). So actions/analyze_canary.cc first returns the leaders
-// or the client to an old server. Only a failure that ends there is a regression.
+// Applications also break for unrelated reasons, such as a deployment (I23).
+// actions/analyze_canary.cc therefore moves the leaders or the client back to an old server first,
+// and reports a regression only if the failure goes away. If no old server can take over, an API
+// request that used to succeed and keeps failing counts as a regression without that confirmation.
 
 extern const findings::Kind kRegression;     // subject: an application, stream or consumer
-extern const findings::Kind kLoginRejected;  // subject: the node that rejects them
+extern const findings::Kind kLoginRejected;  // subject: the node that rejects the clients
 
-// Returns whether an entry for --accept belongs to one of these two.
+// Returns whether an --accept entry refers to kRegression or kLoginRejected.
 bool is_regression(const std::string& risk);
 
-// Something that fails on a canary.
+// A failure observed on a canary.
 struct Failure {
   findings::Finding finding;
   std::string stream = {};  // "ACCOUNT/STREAM", if its leaders may be the cause
   bool involves_meta_leader = false;
-  bool is_regression = true;                       // an old server has ended it
-  std::optional<clients::Connection> client = {};  // that an old server should serve for comparison
+  bool is_regression = true;                       // the failure went away on an old server
+  std::optional<clients::Connection> client = {};  // the client to retry on an old server
 };
 
-// Returns "leaf node APP/edge-*". The leaf nodes of one kind probably share their config.
+// Returns the name under which similar leaf nodes are grouped, e.g. "leaf node APP/edge-*". Leaf
+// nodes of one kind probably share a config.
 std::string kind_of(const nats::LeafInfo& leaf);
 
-// Not thread-safe.
+// Accumulates observations during a run and reports failures on canaries. Not thread-safe.
 class Analysis {
  public:
-  // `release`: the version of the canaries. Empty: the run keeps the version, and a canary is a server that has
-  // restarted or reloaded since `before`.
+  // Updates the analysis from a new snapshot. `release` is the version that canaries run. If it is
+  // empty, the version does not change, and any server that has restarted or reloaded since
+  // `before` is a canary.
   void observe(const cluster::Snapshot& now,
                const cluster::Baseline& before,
                const std::string& release);
-  // These refer to the last observe(). The connections need their subjects.
+  // These two add data to the most recent observe() call. The connections must include their
+  // subjects.
   void add_connections(const clients::Connections& all);
   void add_stalls(const std::vector<cluster::Stall>& stalls);
-  // The call counts once observe() has seen a later sample of its server, which shows what that server was then.
+  // Queues an API call. It is counted once observe() sees a later sample of its server, which shows
+  // whether the server was a canary at the time.
   void add_call(ApiCall call);
 
   bool is_canary(const std::string& node) const { return canaries_.contains(node); }
@@ -64,33 +72,37 @@ class Analysis {
   const std::set<std::string>& old_servers() const { return old_servers_; }
 
   std::vector<Failure> failures() const;
-  // Forgets the failures that an old server has not ended either.
+  // Discards the failures that did not go away on an old server.
   void dismiss_unconfirmed();
 
-  // Returns whether a request has just begun to fail, so that its next attempts will tell more.
+  // Returns whether a request has only just started failing, so that it is worth waiting for more
+  // attempts.
   bool has_new_errors() const;
-  // Returns whether a canary has yet to answer a request that is frequent, and that it would get now.
+  // Returns whether a frequent request is now routed to a canary, but no canary has handled it yet.
   bool expects_requests() const;
 
-  // Returns the keys of the active streams that no canary has led, beginning with those that get API requests.
+  // Returns the keys of the active streams that no canary has led. Streams that receive API
+  // requests come first.
   std::vector<std::string> untested_streams() const;
 
-  // The applications and kinds of leaf nodes that are connected, and have never been connected to a canary.
+  // Returns the connected applications and kinds of leaf nodes that have never connected to a
+  // canary.
   const std::set<std::string>& untested_clients() const { return untested_clients_; }
 
-  // Returns "STREAM.INFO by console" for each kind of request that only old servers have answered.
+  // Returns the kinds of requests that only old servers have handled, e.g. "STREAM.INFO by
+  // console".
   std::set<std::string> untested_requests() const;
 
  private:
   struct Requests {
     int old_successes = 0;
     base::WallTime last_old_success{};
-    base::nanoseconds interval = base::nanoseconds::max();  // between the last two of these
+    base::nanoseconds interval = base::nanoseconds::max();  // between the last two successes
     std::set<int> old_errors = {};
-    bool has_succeeded = false;  // on a canary, as are the next two
+    bool has_succeeded = false;  // this and the next two fields refer to canaries
     int errors = 0;
     std::optional<ApiCall> last_error = {};
-    bool is_confirmed = false;  // by a success on an old server after these errors
+    bool is_confirmed = false;  // succeeded on an old server after failing on canaries
     bool is_dismissed = false;
 
     bool is_failing() const {
@@ -102,7 +114,7 @@ class Analysis {
 
   struct Stream {
     std::string path;
-    std::uint64_t first_seen = 0;  // its last sequence
+    std::uint64_t first_seen = 0;  // the last sequence when first observed
     bool is_written = false;
     bool is_tested = false;
   };
@@ -121,7 +133,7 @@ class Analysis {
 
   std::set<std::string> canaries_;
   std::set<std::string> old_servers_;
-  base::WallTime time_;  // by the clocks of the servers
+  base::WallTime time_;  // server time
   bool is_meta_leader_canary_ = false;
   cluster::RaftGroupCache cache_;
   std::shared_ptr<const cluster::RaftGroups> groups_;
@@ -135,7 +147,7 @@ class Analysis {
   std::set<std::string> untested_clients_;
 };
 
-// Returns the finding for clients that a node rejects.
+// Builds the kLoginRejected finding for the client `instances` that `node` rejects.
 findings::Finding login_rejected(const cluster::Sample& node,
                                  const std::vector<std::string>& instances);
 

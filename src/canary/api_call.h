@@ -10,11 +10,13 @@
 
 namespace canary {
 
-// In each account, a server publishes every response of the JetStream API on this subject, as long as somebody subscribes.
-// Pull requests, direct gets and publishes are not included. Source: nats-server server/jetstream_api.go, sendAPIResponse.
+// The per-account subject on which servers publish every JetStream API response, as long as there
+// is a subscriber. Pull requests, direct gets and publishes are not included.
+// Source: nats-server server/jetstream_api.go, sendAPIResponse.
 inline constexpr const char* kApiAdvisorySubject = "$JS.EVENT.ADVISORY.API";
 
-// What makes two requests comparable. It omits the consumer, whose name is often generated.
+// The key by which similar requests are grouped. It omits the consumer name, which is often
+// generated.
 struct RequestKind {
   std::string account;
   std::string application;  // cluster::application_name()
@@ -24,17 +26,19 @@ struct RequestKind {
   auto operator<=>(const RequestKind&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
-// One request. Its payload and its response may contain user data, and are not kept.
+// One JetStream API request and its outcome. Payloads may contain user data and are not stored.
 struct ApiCall {
   RequestKind kind;
-  std::string server;   // that responded
+  std::string server;   // the server that responded
   base::WallTime time;  // by that server's clock
   int error_code = 0;   // 0: the request succeeded
   std::string error = {};
 };
 
-// Returns nothing for natsctl's and the servers' own requests, and for errors that say nothing about a release:
-// "not found", conflicts, exhausted limits and elections. Any client of the account can publish such a message. Pure.
+// Parses a JetStream API advisory. Returns nullopt for requests from natsctl or the servers
+// themselves, and for routine errors that do not indicate a regression: "not found", conflicts,
+// exhausted limits and elections. The input is untrusted, since any client in the account can
+// publish it.
 std::optional<ApiCall> parse_api_advisory(const std::string& account, std::string_view advisory);
 
 }  // namespace canary

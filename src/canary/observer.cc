@@ -21,7 +21,8 @@ base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& 
     apis_.emplace(stream.domain, cluster::open_api(plan_, poller_, servers, stream.domain));
   auto& api = apis_.at(stream.domain);
   if (!api) return api.error();
-  if (!TRY(api->has(stream))) return base::Error(base::ErrorCode::refused, "another account");
+  if (!TRY(api->has(stream)))
+    return base::Error(base::ErrorCode::refused, "the stream is in a different account");
   return api->subscribe(stream.account,
                         kApiAdvisorySubject,
                         [inbox = inbox_, account = stream.account](const net::Message& message) {
@@ -41,7 +42,7 @@ void Observer::subscribe(const std::string& busy_node) {
   apis_.clear();
   unobserved_.clear();
   auto servers = now;
-  // A server logs an error for each rejected login.
+  // A server logs an error for each failed authentication.
   std::erase_if(servers.nodes, [&](const auto& entry) {
     const auto& [node, sample] = entry;
     if (has_temp_node)

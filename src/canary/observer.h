@@ -8,26 +8,28 @@
 
 namespace canary {
 
-// Collects the input of the analysis during a run. It only reads, and has no thread of its own. Not thread-safe.
+// Collects data for the canary analysis during a run. Never changes the cluster, and starts no
+// threads. Not thread-safe.
 class Observer {
  public:
-  // The arguments must outlive it.
+  // The arguments must outlive the observer.
   Observer(const plan::Plan& plan, const cluster::Poller& poller, const cluster::FlowWatch& flows)
       : plan_(plan), poller_(poller), flows_(flows) {}
 
-  // Subscribes to the API advisories of each account with streams, unless it already does. Without a temporary node
-  // it connects to a member other than `busy_node`, whose lame duck mode it would prolong.
+  // Subscribes to the API advisories of each account with streams. Idempotent. Without a temporary
+  // node, it connects to any server except `busy_node`, where the connection would prolong lame
+  // duck mode.
   void subscribe(const std::string& busy_node);
   void unsubscribe();
 
-  // The accounts to which natsctl has no access.
+  // Returns the accounts that natsctl cannot access.
   const std::set<std::string>& unobserved_accounts() const { return unobserved_; }
 
   // Passes the latest samples, advisories and stalls to the analysis. See Analysis::observe() for the arguments.
   void update(const cluster::Baseline& before, const std::string& release);
 
   Analysis analysis;
-  base::nanoseconds time_waited{};  // by the steps of this run, for requests that had not failed
+  base::nanoseconds time_waited{};  // total time this run has waited for canary traffic
 
  private:
   struct Inbox {
@@ -41,8 +43,7 @@ class Observer {
   const plan::Plan& plan_;
   const cluster::Poller& poller_;
   const cluster::FlowWatch& flows_;
-  const std::shared_ptr<Inbox> inbox_ =
-      std::make_shared<Inbox>();      // filled by the threads of the connections
+  const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();  // filled by connection threads
   std::optional<std::string> route_;  // the ID of the temporary node, or else the busy node
   std::map<std::string, base::Result<cluster::JetStreamApi>> apis_;  // by domain
   std::set<std::string> unobserved_;

@@ -16,32 +16,32 @@
 #include <string>
 #include <vector>
 
-// A check finds problems that can be known before a change. It is a function
+// A preflight check detects problems before a change is made. Each check is a function
 //
 //   findings::Findings check_something(const Input& input);
 //
-// with a row in check_table.cc. It changes nothing. It returns its risks whether or not they are
-// accepted. It stays silent about a server, host or config that cannot be read, since another check
-// reports that.
+// registered in check_table.cc. Checks have no side effects, and report risks whether or not they
+// have been accepted. They skip any server, host or config that cannot be read, because a dedicated
+// check reports those failures.
 namespace checks {
 
 using playbook::Occasion;
 
-// All that a check may look at. It is collected once for all checks.
+// The data available to a check. Collected once and shared by all checks.
 struct Input {
   Occasion occasion;
-  const plan::Plan& plan;  // with the release that the nodes are to run
+  const plan::Plan& plan;  // includes the target release
   const playbook::Steps& steps;
-  playbook::ReleaseChange release_change;  // what the playbook requires of the release
-  // The members to check: all before a run, otherwise those that are about to change.
+  playbook::ReleaseChange release_change;  // the version change the playbook expects
+  // The nodes to check: all of them before a run, otherwise only those about to change.
   std::vector<const plan::Node*> nodes;
   const cluster::Snapshot& now;
-  const cluster::Baseline& before;       // the nodes before the run; empty before a run
-  const config::ServerConfigs& configs;  // of `nodes`
+  const cluster::Baseline& before;       // node state at the start of the run, if started
+  const config::ServerConfigs& configs;  // one entry for each of `nodes`
 
-  // A recorded snapshot of the cluster has only the free space of hosts, no executors and no poller.
-  // Only the checks whose row has Needs::snapshot run then.
-  const std::map<std::string, base::Result<platform::Facts>>& hosts;  // of `nodes`
+  // When checking a recorded snapshot, `hosts` contains only free disk space, and there are no
+  // executors and no poller. Only checks marked Needs::snapshot run in that case.
+  const std::map<std::string, base::Result<platform::Facts>>& hosts;  // by node name
   platform::Executors& executors;
   cluster::Poller* poller;
 

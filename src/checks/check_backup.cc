@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-// The checks of the two protections that read whole streams: the backup, and verify_content.
+// Checks for the two safeguards that read entire streams: the backup and verify_content.
 namespace checks {
 
 namespace {
@@ -15,44 +15,45 @@ namespace {
 const findings::Kind kStreamUnreadable(
     {.id = "stream-unreadable",
      .severity = findings::Severity::error,
-     .why = "The run cannot back up or verify the streams as the plan asks.",
-     .explanation = "policy.jetstream.backup and policy.jetstream.verify_content read streams "
-                    "through the JetStream API of their account. natsctl reaches the account of "
-                    "its `auth`, or every account through a temporary node that gives access."});
+     .why = "The run cannot back up or verify the streams as the plan requires.",
+     .explanation = "policy.jetstream.backup and policy.jetstream.verify_content read each stream "
+                    "through its account's JetStream API. natsctl can access the account of the "
+                    "`auth` user, or every account through a temporary node."});
 
 const findings::Kind kBackupSpace(
     {.id = "backup-space",
      .severity = findings::Severity::error,
      .why = "The backup would fail before the first restart.",
-     .explanation = "natsctl writes a snapshot of every stream to policy.jetstream.backup on "
-                    "this host. It requires as much free space as the streams take before "
-                    "compression."});
+     .explanation =
+         "natsctl writes a snapshot of every stream to the policy.jetstream.backup directory on "
+         "this host. This requires free space equal to the uncompressed size of the streams."});
 
 const findings::Kind kNotBackedUp(
     {.id = "not-backed-up",
      .severity = findings::Severity::note,
-     .why = "The backup will lack this stream.",
-     .explanation = "Servers before 2.15 cannot take a snapshot of a stream in memory."});
+     .why = "The backup will not include this stream.",
+     .explanation = "Servers before 2.15 cannot snapshot memory streams."});
 
 const findings::Kind kUnusedStreamPolicy(
     {.id = "unused-stream-policy",
      .severity = findings::Severity::note,
-     .why = "The plan asks for a protection that the run will not give.",
-     .explanation = "A key of policy.jetstream has an effect only if the playbook has its step, "
-                    "and if its patterns match a stream. The built-in playbooks for upgrades "
-                    "have the steps backup-streams and verify-content."});
+     .why = "The plan enables a safeguard that will have no effect.",
+     .explanation = "A policy.jetstream setting takes effect only if the playbook includes the "
+                    "corresponding step and the setting's patterns match a stream. The built-in "
+                    "upgrade playbooks include the backup-streams and verify-content steps."});
 
 void add_if_unreadable(findings::Findings& found,
                        PlannedAccess& access,
                        const cluster::RaftGroupView& stream) {
   if (const auto obstacle = access.obstacle(stream); !obstacle.empty())
-    found.push_back(kStreamUnreadable.at(stream.path(), "It cannot be read: " + obstacle + "."));
+    found.push_back(
+        kStreamUnreadable.at(stream.path(), "The stream cannot be read: " + obstacle + "."));
 }
 
 findings::Finding missing_step(const std::string& key, const std::string& step) {
   return kUnusedStreamPolicy.at("policy.jetstream." + key,
                                 "The playbook does not have the step " + step + ".",
-                                "Add it to the playbook.");
+                                "Add the step to the playbook.");
 }
 
 cluster::RaftGroups streams_in(const cluster::Snapshot& now) {
@@ -80,17 +81,16 @@ findings::Findings check_backup(const Input& input) {
     if (cluster::supports_backup(stream, input.now)) {
       bytes += stream.replicas.front().stream->state.bytes;
     } else {
-      found.push_back(
-          kNotBackedUp.at(stream.path(), "It is in memory, so it cannot be backed up."));
+      found.push_back(kNotBackedUp.at(stream.path(), "This memory stream cannot be backed up."));
     }
   }
   const auto size =
-      fmt::format("The backup takes about {} in {}", base::format_bytes(bytes), directory.string());
+      fmt::format("The backup needs about {} in {}", base::format_bytes(bytes), directory.string());
   const auto available = base::free_space(directory);
-  // A recorded snapshot may be checked on another host than the upgrade runs on.
+  // A recorded snapshot may be checked on a different host from the one that runs the upgrade.
   if (input.poller && !(available && *available > bytes)) {
     found.push_back(kBackupSpace.at("",
-                                    size + ", which is not available.",
+                                    size + ", which is more than is available.",
                                     "Free disk space, or change policy.jetstream.backup."));
   }
   return found;
@@ -115,7 +115,7 @@ findings::Findings check_content_verification(const Input& input) {
     if (!matches)
       found.push_back(kUnusedStreamPolicy.at("policy.jetstream.verify_content",
                                              "'" + pattern + "' matches no stream.",
-                                             "Correct or remove it."));
+                                             "Fix or remove the pattern."));
   }
   return found;
 }

@@ -13,18 +13,18 @@ findings::Findings check_binary(const Input& input) {
   const auto version = release::version_of(release.binary, release.sha256);
   if (!version && version.error().code == base::ErrorCode::refused) {
     return {platform::kWrongRelease.at(
-        "", version.error().what + ".", "Correct the file or release.sha256.")};
+        "", version.error().what + ".", "Replace the file, or fix release.sha256.")};
   }
   if (!version) {
     return {platform::kWrongRelease.at(
         "",
-        fmt::format("release.binary does not run: {}.", version.error().what),
-        "Set it to a nats-server binary for this host.")};
+        fmt::format("release.binary failed to run: {}.", version.error().what),
+        "Point release.binary at a nats-server binary built for this host.")};
   }
   if (*version == release.version) return {};
   return {platform::kWrongRelease.at(
       "",
-      fmt::format("release.binary has version {}, not {}.", *version, release.version),
+      fmt::format("release.binary is version {}, not {}.", *version, release.version),
       "Correct release.version or release.binary.")};
 }
 

@@ -24,20 +24,20 @@ using config::TlsOptions;
 const findings::Kind kCertificateInvalid(
     {.id = "certificate-invalid",
      .severity = findings::Severity::risk,
-     .why = "New connections would fail after the server has loaded it.",
+     .why = "New connections would fail once the server loads this certificate.",
      .explanation =
-         "natsctl compares each certificate on disk with the one that the server presents, and "
-         "with the authorities that its peers trust as far as they are known. No gate would "
-         "notice a bad certificate after a reload, because open connections stay open."});
+         "natsctl compares each certificate on disk with the one the server currently presents "
+         "and, where known, with the CAs that its peers trust. Health gates would not catch a bad "
+         "certificate after a reload, because existing connections stay open."});
 
 const findings::Kind kCertificateChange(
     {.id = "certificate-change",
      .severity = findings::Severity::risk,
-     .why = "Peers with a certificate of that authority would be rejected.",
+     .why = "Peers with a certificate signed by that CA would be rejected.",
      .explanation =
-         "In a TLS handshake, a server names the authorities that it trusts. One of them is "
-         "missing in its ca_file, and natsctl does not know which peers depend on it. This is "
-         "expected when you remove an old authority in the last step of a rotation."});
+         "During the TLS handshake, a server lists the CAs it trusts. One of them is missing from "
+         "the ca_file on disk, and natsctl cannot tell which peers depend on it. This is expected "
+         "when you remove the old CA in the last step of a rotation."});
 
 // Returns whether the server also connects to its peers with the listener's certificate.
 bool connects_to_peers(Listener listener) {
@@ -55,7 +55,7 @@ class CertificateCheck {
       if (!tls) continue;
       for (const auto& file : tls->certificates)
         check_certificate(listener, *tls, file);
-      check_authorities(listener, *tls);
+      check_ca_file(listener, *tls);
     }
     for (auto tls : running_.config.tls_of_remotes()) {
       tls.certificates.push_back(tls.ca_file);
@@ -73,16 +73,17 @@ class CertificateCheck {
     const auto next = net::certificate_in(*pem);
     if (!next) return;
     if (!next->is_current)
-      report_invalid(file, "or its chain is not valid now. It ends on " + next->expires_at);
+      report_invalid(
+          file, "or its chain is expired or not yet valid. The expiry date is " + next->expires_at);
     // Servers of a cluster verify each other with the same ca_file.
-    if (listener == Listener::cluster) report_invalid(file, find_server_objection(tls, *pem));
+    if (listener == Listener::cluster) report_invalid(file, find_ca_mismatch(tls, *pem));
     // A server logs an error for each handshake without a client certificate.
     if ((listener != Listener::clients || tls.verifies) && !may_be_another_certificate(file))
       return;
     // It presents its first certificate to peers that ask for no host name.
     if (file != tls.certificates.front()) {
       if (may_be_another_certificate(file))
-        report_not_compared(file, "only the first of `certs` can be compared");
+        report_not_compared(file, "only the first entry in `certs` can be compared");
     } else if (const auto served = served_tls(listener, tls)) {
       if (served->certificate == *next) return;
       const auto loss = find_loss(listener, served->certificate, *next);
@@ -94,22 +95,23 @@ class CertificateCheck {
     }
   }
 
-  // Returns what peers may need of the present certificate and the next one lacks.
+  // Describes a host name or key usage that the current certificate has and the new one is missing.
   static std::string find_loss(Listener listener,
                                const net::Certificate& present,
                                const net::Certificate& next) {
     for (const auto& host : present.hosts) {
-      if (!next.hosts.contains(host)) return "lacks " + host + ", which the present one has";
+      if (!next.hosts.contains(host))
+        return "is missing " + host + ", which the current certificate has";
     }
     for (const auto& purpose : present.purposes) {
       const bool is_needed = purpose == "serverAuth" || connects_to_peers(listener);
       if (is_needed && !next.purposes.contains(purpose))
-        return "lacks the key usage " + purpose + ", which the present one has";
+        return "is missing the key usage " + purpose + ", which the current certificate has";
     }
     return {};
   }
 
-  // Returns why peers that trust the present certificate may not trust the one in `pem`.
+  // Returns why peers that trust the current certificate may not trust the one in `pem`.
   std::string find_distrust(Listener listener,
                             const TlsOptions& tls,
                             const std::string& pem,
@@ -117,28 +119,29 @@ class CertificateCheck {
     if (listener == Listener::cluster && !tls.ca_file.empty()) return {};
     if (listener == Listener::clients && !auth_.ca.empty()) {
       if (net::is_signed_by(pem, base::read_or_empty(auth_.ca))) return {};
-      return "is not signed by an authority in " + auth_.ca.string();
+      return "is not signed by a CA in " + auth_.ca.string();
     }
     if (has_same_issuer || is_trusted_already(tls, pem) || net::is_signed_by(pem, std::nullopt))
       return {};
-    return fmt::format("is signed by another authority than the present one, or lacks its chain{}",
-                       listener == Listener::clients
-                           ? ". If clients trust it, pass their authorities with --tlsca"
-                           : "");
+    return fmt::format(
+        "is signed by a different CA than the current certificate, or is missing its chain{}",
+        listener == Listener::clients
+            ? ". If clients trust the new CA, pass their CA bundle with --tlsca"
+            : "");
   }
 
   // Returns why a server with these options rejects the certificate of a client or another server.
-  std::string find_server_objection(const TlsOptions& tls, const std::string& pem) const {
+  std::string find_ca_mismatch(const TlsOptions& tls, const std::string& pem) const {
     if (tls.ca_file.empty() || tls.insecure) return {};
     const auto authorities = read(tls.ca_file);
     if (!authorities || net::is_signed_by(pem, *authorities)) return {};
-    return "is not signed by an authority in " + tls.ca_file;
+    return "is not signed by a CA in " + tls.ca_file;
   }
 
-  void check_authorities(Listener listener, const TlsOptions& tls) {
+  void check_ca_file(Listener listener, const TlsOptions& tls) {
     if (tls.ca_file.empty() || (!tls.verifies && !connects_to_peers(listener))) return;
     if (listener == Listener::clients && !auth_.cert.empty())
-      report_invalid(auth_.cert, find_server_objection(tls, base::read_or_empty(auth_.cert)));
+      report_invalid(auth_.cert, find_ca_mismatch(tls, base::read_or_empty(auth_.cert)));
     // The peers are the members, and check_certificate() compares the certificate of each with this file.
     if (listener == Listener::cluster && running_.input.plan.excluded_servers.empty() &&
         std::ranges::none_of(tls.certificates,
@@ -153,8 +156,8 @@ class CertificateCheck {
     if (std::ranges::includes(net::subjects_in(*pem), served->authorities)) return;
     found_.push_back(
         kCertificateChange.at(running_.node.name,
-                              tls.ca_file + " lacks an authority that the server trusts now.",
-                              "Restore it, unless no peer uses it any more."));
+                              tls.ca_file + " is missing a CA that the server currently trusts.",
+                              "Restore the CA unless all peers have stopped using it."));
   }
 
   base::Result<std::string> read(const std::string& file) const {
@@ -167,7 +170,7 @@ class CertificateCheck {
                {running_.node, running_.varz, running_.executor}, running_.config, file);
   }
 
-  // In the rotation of an authority, the server has loaded the new one before it gets a certificate of that.
+  // During a CA rotation, the server loads the new CA before it gets a certificate signed by it.
   bool is_trusted_already(const TlsOptions& tls, const std::string& pem) const {
     if (tls.ca_file.empty() || may_have_changed(tls.ca_file)) return false;
     const auto authorities = read(tls.ca_file);
@@ -185,7 +188,7 @@ class CertificateCheck {
                {running_.node, running_.varz, running_.executor, &running_.host}, *current);
   }
 
-  // An edited config may name another file than before.
+  // An edited config may point to a different file.
   bool may_be_another_certificate(const std::string& file) {
     if (may_have_changed(file)) return true;
     if (!may_be_edited_) may_be_edited_ = may_have_other_tls_options();
@@ -200,9 +203,9 @@ class CertificateCheck {
     if (listener == Listener::clients) return net::served_tls(net::client_address(node), handshake);
     const auto bound = running_.config.address(listener);
     if (bound.port <= 0 || platform::traits_of(node.executor).has_own_network) {
-      return base::Error(
-          base::ErrorCode::not_found,
-          fmt::format("the address of its {} port is unknown", config::block_of(listener)));
+      return base::Error(base::ErrorCode::not_found,
+                         fmt::format("the address of the server's {} port is unknown",
+                                     config::block_of(listener)));
     }
     const bool is_wildcard = bound.host == "0.0.0.0" || bound.host == "::";
     const bool is_local = bound.host == "127.0.0.1" || bound.host == "localhost";

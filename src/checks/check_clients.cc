@@ -25,10 +25,11 @@ namespace {
 const findings::Kind kSingleUrlClients(
     {.id = "single-url-clients",
      .severity = findings::Severity::note,
-     .why = "Those with a single URL are disconnected while their server restarts.",
-     .explanation = "A client reconnects to the URLs that it was given, and to those that its "
-                    "server advertises. Some libraries and settings ignore advertised servers, "
-                    "and MQTT has none. No server can see which URLs a client was given."});
+     .why = "Clients with a single URL stay disconnected while their server restarts.",
+     .explanation =
+         "A client reconnects using its configured URLs and the URLs its server advertises. Some "
+         "libraries and settings ignore advertised servers, and MQTT does not support them. "
+         "Servers cannot see which URLs a client was configured with."});
 
 const findings::Kind kUnreachableAdvertisedAddress(
     {.id = "unreachable-advertised-address",
@@ -43,9 +44,9 @@ const findings::Kind kUnmonitoredServers(
     {.id = "unmonitored-servers",
      .severity = findings::Severity::note,
      .why = "The run would report such clients as missing.",
-     .explanation = "natsctl expects the clients that it disconnects on the servers that it "
-                    "monitors. An excluded server is monitored only if it is also under `nodes`. "
-                    "If that is not possible, accept missing-clients."});
+     .explanation = "natsctl expects the clients it disconnects to reconnect to a monitored "
+                    "server. An excluded server is monitored only if it is also listed under "
+                    "`nodes`. If you cannot list it, accept missing-clients."});
 
 constexpr auto kAddressTimeout = std::chrono::milliseconds(500);
 constexpr auto kAddressesTimeout = std::chrono::seconds(3);  // for all addresses together
@@ -65,7 +66,7 @@ void check_single_url_clients(findings::Findings& found,
       if (connections.empty()) continue;
       found.push_back(kSingleUrlClients.at(
           node,
-          "It advertises no other server to these clients: " +
+          "The server does not advertise other servers to these clients: " +
               clients::describe_applications(connections) + ".",
           "Give the clients at least two server URLs, or remove cluster.no_advertise."));
     } else {
@@ -77,7 +78,7 @@ void check_single_url_clients(findings::Findings& found,
   if (ignoring.empty()) return;
   found.push_back(
       kSingleUrlClients.at("",
-                           "The library of these clients may ignore advertised servers: " +
+                           "These clients use a library that may ignore advertised servers: " +
                                clients::describe_applications(ignoring) + ".",
                            "Give the clients at least two server URLs."));
 }
@@ -115,9 +116,9 @@ void check_advertised_addresses(findings::Findings& found,
       continue;
     found.push_back(kUnreachableAdvertisedAddress.at(
         node.name,
-        "This host cannot reach it at an advertised address. There is no response from " +
+        "This host cannot reach the server at any advertised address. There is no response from " +
             base::first_few(unreachable, kMaxAddresses) + ".",
-        "Set client_advertise in its config to the address that clients use."));
+        "Set client_advertise in the server config to the address that clients use."));
   }
 }
 
@@ -131,10 +132,10 @@ findings::Findings check_auth_callouts(const Input& input) {
   for (const auto& [account, instances] : *services) {
     const auto& node = instances.begin()->first;
     if (instances.size() > 1 || !is_restarted(input, node)) continue;
-    found.push_back(
-        clients::kAuthCallout.at(account,
-                                 "Its auth callout service is connected only to " + node + ".",
-                                 "Connect a second instance to another server."));
+    found.push_back(clients::kAuthCallout.at(
+        account,
+        "The account's auth callout service is connected only to " + node + ".",
+        "Connect a second instance to another server."));
   }
   return found;
 }
@@ -169,7 +170,7 @@ findings::Findings check_clients(const Input& input) {
     found.push_back(
         kUnmonitoredServers.at("",
                                "natsctl cannot see the clients that move to an excluded server.",
-                               "Add the excluded servers to `nodes`, too."));
+                               "List the excluded servers under `nodes` as well."));
   }
   if (has_others) {
     check_single_url_clients(found, plan, not_advertising, by_node);

@@ -20,78 +20,78 @@ namespace checks {
 const findings::Kind kTunnelFailed(
     {.id = "tunnel-failed",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot watch a server that it does not reach.",
-     .explanation = "If this host does not reach a server's ports, natsctl connects through ssh to "
-                    "its host, or through the Kubernetes API server. sshd must allow TCP "
-                    "forwarding, which is its default. Kubernetes must grant the permission "
-                    "`create pods/portforward`."});
+     .why = "natsctl cannot monitor a server that it cannot reach.",
+     .explanation =
+         "If a server's ports are not directly reachable from this host, natsctl tunnels through "
+         "ssh or the Kubernetes API server. For ssh, sshd must allow TCP forwarding (the default). "
+         "For Kubernetes, you need the `create pods/portforward` permission."});
 
 namespace {
 
 const findings::Kind kServerUnreachable(
     {.id = "server-unreachable",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot tell whether the cluster can spare a server.",
-     .explanation = "natsctl stops a server only while it sees that all others are healthy. It "
-                    "reads /varz from the monitoring port of each node, or through the system "
+     .why = "natsctl cannot tell whether it is safe to stop a server.",
+     .explanation = "natsctl stops a server only after confirming that all the others are healthy. "
+                    "It reads /varz from each node's monitoring port, or through the system "
                     "account if the node has no `monitor`."});
 
 const findings::Kind kWrongServer(
     {.id = "wrong-server",
      .severity = findings::Severity::error,
-     .why = "natsctl could stop another server than the plan means.",
-     .explanation = "The name, the cluster and the client port that a server reports must be "
-                    "those of its node in the plan, and no two nodes may be the same server. The "
-                    "node's `executor` must lead to the same server as its addresses. "
-                    "Correct the plan instead of renaming the server, because JetStream treats a "
-                    "renamed server as a new peer."});
+     .why = "natsctl could stop the wrong server.",
+     .explanation =
+         "The name, cluster and client port that a server reports must match its node in the plan, "
+         "and no two nodes may refer to the same server. A node's `executor` and addresses must "
+         "point to the same server. Fix the plan rather than renaming the server, because "
+         "JetStream treats a renamed server as a new peer."});
 
 const findings::Kind kDuplicateServerName(
     {.id = "duplicate-server-name",
      .severity = findings::Severity::error,
      .why = "Servers with the same name disconnect each other.",
-     .explanation = "Each server of a cluster needs a server_name of its own. natsctl and "
-                    "JetStream both identify servers by it."});
+     .explanation = "Every server in a cluster needs a unique server_name, which both natsctl and "
+                    "JetStream use to identify it."});
 
 const findings::Kind kServerUnhealthy(
     {.id = "server-unhealthy",
      .severity = findings::Severity::error,
-     .why = "The other servers could not take over from a server that restarts.",
-     .explanation = "Every gate requires that /healthz of the servers returns ok, so the run "
-                    "would stop at the first one. The log of the server usually names the cause."});
+     .why = "An unhealthy server cannot take over while another one restarts.",
+     .explanation = "Every health gate requires /healthz to return ok, so the run would stop at "
+                    "the first gate. The server log usually shows the cause."});
 
 const findings::Kind kMissingRoutes(
     {.id = "missing-routes",
      .severity = findings::Severity::error,
      .why = "Clients that move to another server would miss messages.",
-     .explanation = "A server forwards a message only over one route, so each server needs a "
-                    "route to every other server of its cluster. /healthz returns ok even on a "
-                    "server without routes."});
+     .explanation =
+         "Messages travel at most one hop between servers, so each server needs a route to every "
+         "other server in its cluster. /healthz returns ok even on a server with no routes."});
 
 const findings::Kind kClientCapacity(
     {.id = "client-capacity",
      .severity = findings::Severity::risk,
-     .why = "The run waits before this server until there is room for its clients.",
-     .explanation = "max_connections of the other servers is too low for the clients of this "
-                    "one. This is only a note, since the number of clients changes and the "
-                    "temporary node takes some of them."});
+     .why = "The run will wait until the other servers have room for these clients.",
+     .explanation = "max_connections on the other servers is too low to absorb this server's "
+                    "clients. This is not an error, because client counts change and the temporary "
+                    "node takes some of the clients."});
 
 const findings::Kind kGeneratedClusterName(
     {.id = "generated-cluster-name",
      .severity = findings::Severity::note,
      .why = "Messages between servers can be lost for a second after each restart.",
-     .explanation = "A server without cluster.name generates one when it starts. If that name "
-                    "sorts higher than the current one, the other servers drop their routes to "
-                    "adopt it. With a message every 10 ms, 100 messages were lost between two "
-                    "servers that had not been changed.",
+     .explanation = "A server without cluster.name generates a name at startup. If that name sorts "
+                    "higher than the current one, the other servers drop their routes to adopt it. "
+                    "In a test that published every 10 ms, 100 messages were lost between two "
+                    "servers that were not being changed.",
      .source = "seen with 2.15.1"});
 
 const findings::Kind kTempNodeNotAdvertised(
     {.id = "temp-node-not-advertised",
      .severity = findings::Severity::error,
-     .why = "Its clients could not find the temporary node.",
-     .explanation = "Clients learn the address of the temporary node from the server to which "
-                    "they are connected. A server with cluster.no_advertise does not tell them."});
+     .why = "The server's clients would not discover the temporary node.",
+     .explanation = "Clients learn the temporary node's address from the server they are connected "
+                    "to. A server with cluster.no_advertise does not announce it."});
 
 const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);
@@ -105,11 +105,11 @@ findings::Finding unreachable_server(const plan::Node& node, const cluster::Samp
     return kServerUnreachable.at(node.name,
                                  "There is no monitoring data: " + reason + ".",
                                  "Start the server, or set its `monitor` in the plan.");
-  return kServerUnreachable.at(
-      node.name,
-      fmt::format(
-          "Its monitoring at {} does not respond: {}.", cluster::describe_monitoring(node), reason),
-      "Start the server, or correct its `monitor` in the plan.");
+  return kServerUnreachable.at(node.name,
+                               fmt::format("The monitoring endpoint {} is not responding: {}.",
+                                           cluster::describe_monitoring(node),
+                                           reason),
+                               "Start the server, or correct its `monitor` in the plan.");
 }
 
 void check_identity(findings::Findings& found, const Input& input) {
@@ -123,19 +123,21 @@ void check_identity(findings::Findings& found, const Input& input) {
       if (host && !host->running && (!tunnel.empty() || (sample && sample->refused))) {
         found.push_back(kServerUnreachable.at(
             node.name,
-            fmt::format("It is down: {} does not respond, and no server runs.",
-                        cluster::describe_monitoring(node)),
+            fmt::format(
+                "The server is down: {} is not responding, and no server process is running.",
+                cluster::describe_monitoring(node)),
             "Start the server, or correct its addresses in the plan."));
       } else if (tunnel.empty()) {
         found.push_back(unreachable_server(node, sample));
       } else if (!is_host_reported) {
-        found.push_back(
-            kTunnelFailed.at(node.name, "No direct connection, and no tunnel: " + tunnel + "."));
+        found.push_back(kTunnelFailed.at(
+            node.name, "Cannot connect directly or through a tunnel: " + tunnel + "."));
       }
     } else if (const auto difference = cluster::mismatch(input.plan, node, *varz);
                !difference.empty()) {
-      found.push_back(kWrongServer.at(
-          node.name, "It does not match the plan: " + difference + ".", "Correct the plan."));
+      found.push_back(kWrongServer.at(node.name,
+                                      "The server does not match the plan: " + difference + ".",
+                                      "Correct the plan."));
     }
   }
 }
@@ -150,9 +152,10 @@ void check_duplicates(findings::Findings& found, const Input& input) {
     if (!varz) continue;
     const auto [same_id, first_id] = by_id.emplace(varz->server_id, node.name);
     if (!first_id) {
-      found.push_back(kWrongServer.at(node.name,
-                                      "It is the same server as node " + same_id->second + ".",
-                                      "Give each node its own `monitor` in the plan."));
+      found.push_back(
+          kWrongServer.at(node.name,
+                          "This node refers to the same server as node " + same_id->second + ".",
+                          "Give each node its own `monitor` in the plan."));
       continue;
     }
     const auto [same_name, first_name] = by_name.emplace(varz->server_name, node.name);
@@ -179,7 +182,7 @@ void add_health_problem(findings::Findings& found,
                         const cluster::Snapshot& now) {
   const auto& sample = *now.find(result.node);
   if (!sample.healthz || sample.healthz->ok())
-    return found.push_back(to_finding(kServerUnhealthy, result, "Check again."));
+    return found.push_back(to_finding(kServerUnhealthy, result, "Run the check again."));
   const auto& error = sample.healthz->error;
   const auto assets = gates::find_unhealthy_assets(*sample.healthz);
   for (const auto& asset : assets) {
@@ -187,22 +190,22 @@ void add_health_problem(findings::Findings& found,
       found.push_back(gates::kAccountUnhealthy.at(
           asset,
           "The servers cannot load the account " + gates::name_of_account(asset, now) + ".",
-          "Renew its JWT if it is still in use."));
+          "Renew the account JWT if the account is still in use."));
       continue;
     }
-    const auto repair = gates::repair_of(asset);
-    found.push_back(
-        cluster::kStreamUnhealthy.at(asset,
-                                     "It makes /healthz of " + result.node + " fail.",
-                                     repair.empty() ? "Wait, and check again." : repair));
+    const auto repair = gates::repair_hint_for(asset);
+    found.push_back(cluster::kStreamUnhealthy.at(
+        asset,
+        "This stream or consumer causes /healthz on " + result.node + " to fail.",
+        repair.empty() ? "Wait, then check again." : repair));
   }
   if (!assets.empty()) return;
   const bool is_draining = error.find("failed to be ready for connections") != std::string::npos;
   found.push_back(kServerUnhealthy.at(
       result.node,
-      "Its /healthz fails: " + error + ".",
-      is_draining ? "It is starting or in lame duck mode. Wait, and check again."
-                  : "See its log."));
+      "/healthz is failing: " + error + ".",
+      is_draining ? "The server is starting up or in lame duck mode. Wait, then check again."
+                  : "Check the server log."));
 }
 
 // Checks conditions that every gate requires and that waiting does not fix. Servers that do not
@@ -235,7 +238,7 @@ void check_cluster_name(findings::Findings& found, const Input& input) {
     const auto* varz = varz_of(input.now, node.name);
     if (varz && config::is_generated_cluster_name(varz->cluster.name))
       found.push_back(kGeneratedClusterName.at(node.name,
-                                               "Its config does not set cluster.name.",
+                                               "The config does not set cluster.name.",
                                                "Set the same cluster.name in every config."));
   }
 }
@@ -253,7 +256,7 @@ void check_advertising(findings::Findings& found, const Input& input) {
       continue;
     found.push_back(
         kTempNodeNotAdvertised.at(node->name,
-                                  "It does not advertise other servers.",
+                                  "The server does not advertise its peers to clients.",
                                   "Remove cluster.no_advertise, or set `temp_node.use: never`."));
   }
 }
@@ -269,11 +272,11 @@ void check_single_servers(findings::Findings& found, const Input& input) {
     const bool is_only_server = sample && sample->varz && cluster::route_peers(*sample).empty() &&
                                 plan.nodes_of_cluster(cluster).size() == 1;
     if (is_only_server && !gets_temp && is_restarted(input, node.name))
-      found.push_back(
-          cluster::kSingleServer.at(node.name,
-                                    "It is the only server of its cluster.",
-                                    "Choose a quiet time. Do not add a cluster block to a server "
-                                    "with streams, which it would delete."));
+      found.push_back(cluster::kSingleServer.at(
+          node.name,
+          "This is the only server in its cluster.",
+          "Schedule the restart for a quiet period. Do not add a cluster block to a server with "
+          "streams: the server would delete them."));
   }
 }
 
@@ -296,21 +299,20 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
         node_with(input.poller->poll_now(node.name), &nats::Varz::server_id, *id) == node.name)
       return {};
     const auto other = node_with(input.now, &nats::Varz::server_id, *id);
-    return {kWrongServer.at(
-        node.name,
-        fmt::format("Its host {} runs {}, and not the server at its addresses.",
-                    node.executor.host_name(),
-                    other.empty() ? "another server" : "the server of node " + other),
-        "Correct executor.host or the addresses in the plan.")};
+    return {kWrongServer.at(node.name,
+                            fmt::format("Host {} runs {}, not the server at this node's addresses.",
+                                        node.executor.host_name(),
+                                        other.empty() ? "a different server" : "node " + other),
+                            "Correct executor.host or the addresses in the plan.")};
   }
-  // Without an answer, the config tells. It cannot be meant to take the name of a running server.
+  // Fall back to the config. Taking the name of another running server is never intended.
   const auto config = input.configs.find(node.name);
   const auto name = config != input.configs.end() && config->second ? config->second->name() : "";
   const auto other = node_with(input.now, &nats::Varz::server_name, name);
   if (name.empty() || name == watched->server_name || other.empty()) return {};
   return {kWrongServer.at(node.name,
-                          fmt::format("Its config has the server_name of node {}.", other),
-                          "Correct that config, or `executor` and `config` in the plan.")};
+                          fmt::format("This node's config has the server_name of node {}.", other),
+                          "Fix the config file, or `executor` and `config` in the plan.")};
 }
 
 }  // namespace

@@ -31,20 +31,21 @@ namespace {
 const findings::Kind kConfigChange(
     {.id = plan::kConfigChangeRisk,
      .severity = findings::Severity::risk,
-     .why = "The change can cost data, quorum or clients.",
+     .why = "The change can cause data loss, quorum loss or client disconnects.",
      .explanation =
-         "A server loads its config file at every start, so an upgrade also activates every edit "
-         "that was made since, by anybody. natsctl compares the file with the settings, accounts, "
-         "imports, mappings and clients that the running server shows.\n\n"
-         "The subject is the setting, for example `config-change:max_payload`. Imports and "
-         "mappings have the subject `imports_and_mappings`."});
+         "A server reads its config file at every start, so an upgrade also activates any edits "
+         "made since the config was last loaded. natsctl compares the file with the settings, "
+         "accounts, imports, mappings and clients that the running server reports.\n\nThe subject "
+         "of the finding is the setting, for example `config-change:max_payload`. Imports and "
+         "mappings use the subject `imports_and_mappings`."});
 
 const findings::Kind kHarmlessConfigChange(
     {.id = "harmless-config-change",
      .severity = findings::Severity::note,
      .why = "The server will load this change.",
-     .explanation = "The config on disk differs from the running server in a way that is not known "
-                    "to cost data, quorum or clients, such as a higher limit."});
+     .explanation =
+         "The config on disk differs from the running config, but the change is not known to "
+         "affect data, quorum or clients. A raised limit is a typical example."});
 
 const findings::Kind kConfigNotCompared(
     {.id = "config-not-compared",
@@ -55,7 +56,7 @@ const findings::Kind kConfigNotCompared(
 
 // Returns whether a change loses data, quorum, clients or authentication, limits what clients may
 // do, or makes servers incompatible.
-using HarmFunction = bool (*)(const std::string& running, const std::string& on_disk);
+using IsDisruptive = bool (*)(const std::string& running, const std::string& on_disk);
 
 bool always(const std::string&, const std::string&) {
   return true;
@@ -111,56 +112,70 @@ bool when_moved(const std::string& running, const std::string& on_disk) {
   return running != config::kOff && !stays;
 }
 
-struct HarmfulChange {
+struct DisruptiveChange {
   std::string_view key;
-  HarmFunction applies;
-  std::string_view harm;
+  IsDisruptive applies;
+  std::string_view impact;
 };
 
-constexpr std::string_view kClientsLoseAddress = "Clients use the present address.";
+constexpr std::string_view kClientsLoseAddress = "Clients use the current address.";
 
 // Changes of keys that are not listed are harmless.
-constexpr auto kHarmfulChanges = std::to_array<HarmfulChange>({
-    {"server_name", always, "JetStream takes it for a new server and waits for the previous one."},
+constexpr auto kDisruptiveChanges = std::to_array<DisruptiveChange>({
+    {"server_name",
+     always,
+     "JetStream would treat it as a new server and keep waiting for the old one."},
     {"listen", when_moved, kClientsLoseAddress},
-    {"client_advertise", always, "Clients that discover this server must reach the new address."},
-    {"http", when_moved, "Your monitoring and natsctl use the present address."},
-    {"https", when_moved, "Your monitoring uses the present address."},
+    {"client_advertise",
+     always,
+     "Clients that discover this server must be able to reach the new address."},
+    {"http", when_moved, "Your monitoring and natsctl use the current address."},
+    {"https", when_moved, "Your monitoring uses the current address."},
     {"tls", always, "Servers with TLS reject clients without it, and vice versa."},
-    {"tls.verify", when_on, "Clients without a certificate are rejected."},
-    {"tls.verify", when_off, "Clients no longer need a certificate."},
+    {"tls.verify", when_on, "Clients without a certificate would be rejected."},
+    {"tls.verify", when_off, "Clients would no longer need a certificate."},
     {"cluster.name", always, "Servers with different cluster names do not connect to each other."},
-    {"cluster.listen", when_moved, "The other servers use the present address."},
+    {"cluster.listen", when_moved, "The other servers use the current address."},
     {"cluster.tls", always, "Servers with and without TLS do not connect to each other."},
-    {"cluster.routes", when_none, "It joins the cluster only if the other servers connect to it."},
+    {"cluster.routes",
+     when_none,
+     "The server would join the cluster only if its peers connect to it."},
     {"cluster.no_advertise", when_on, "Clients with a single URL cannot reconnect elsewhere."},
-    {"gateway.name", always, "Other clusters use the present name."},
-    {"gateway.listen", when_moved, "Other clusters use the present address."},
-    {"leafnodes.listen", when_moved, "Leaf nodes use the present address."},
-    {"leafnodes.remotes", when_fewer, "Messages no longer flow to and from the removed remote."},
+    {"gateway.name", always, "Other clusters use the current name."},
+    {"gateway.listen", when_moved, "Other clusters use the current address."},
+    {"leafnodes.listen", when_moved, "Leaf nodes use the current address."},
+    {"leafnodes.remotes",
+     when_fewer,
+     "Messages would stop flowing to and from the removed remote."},
     {"websocket.listen", when_moved, kClientsLoseAddress},
     {"mqtt.listen", when_moved, kClientsLoseAddress},
     {"system_account", always, "JetStream loses its quorum while the system accounts differ."},
-    {"authorization", when_on, "Clients without credentials are rejected or change their account."},
-    {"authorization", when_off, "Anybody can connect without credentials."},
-    {"max_connections", when_lower, "Clients beyond the limit are rejected."},
-    {"max_subscriptions", when_lower, "Clients with more subscriptions are disconnected."},
-    {"max_payload", when_lower, "Clients that send larger messages are disconnected."},
-    {"max_control_line", when_lower, "Clients that send longer lines are disconnected."},
-    {"max_pending", when_under_8_mib, "Bursts of messages disconnect subscribers."},
-    {"write_deadline", when_under_a_second, "Subscribers that pause briefly are disconnected."},
-    {"ping_interval", when_under_a_second, "Clients that pause briefly are disconnected."},
-    {"jetstream", when_off, "The cluster loses the replicas on this server."},
-    {"jetstream.store_dir", always, "The server starts without its stored messages."},
-    {"jetstream.domain", always, "Clients, mirrors and leaf nodes use the present domain."},
+    {"authorization",
+     when_on,
+     "Clients without credentials would be rejected or end up in a different account."},
+    {"authorization", when_off, "Anyone could connect without credentials."},
+    {"max_connections", when_lower, "Clients over the limit would be rejected."},
+    {"max_subscriptions", when_lower, "Clients over the subscription limit would be disconnected."},
+    {"max_payload", when_lower, "Clients that send larger messages would be disconnected."},
+    {"max_control_line",
+     when_lower,
+     "Clients that send longer protocol lines would be disconnected."},
+    {"max_pending", when_under_8_mib, "Message bursts would disconnect subscribers."},
+    {"write_deadline",
+     when_under_a_second,
+     "Subscribers that pause briefly would be disconnected."},
+    {"ping_interval", when_under_a_second, "Clients that pause briefly would be disconnected."},
+    {"jetstream", when_off, "The cluster would lose the replicas on this server."},
+    {"jetstream.store_dir", always, "The server would start without its stored messages."},
+    {"jetstream.domain", always, "Clients, mirrors and leaf nodes use the current domain."},
 });
 
 // A difference between one server and its config.
 struct ConfigChange {
   std::string key;
-  std::string what;       // continues "The config of A ..."
-  std::string harm = {};  // empty: harmless
-  std::string remedy = "Restore the present setting unless you intend this.";
+  std::string what;         // continues "The config on A ..."
+  std::string impact = {};  // empty: harmless
+  std::string remedy = "Revert the change unless it is intentional.";
 
   auto operator<=>(const ConfigChange&) const = default;
 };
@@ -177,30 +192,33 @@ void add_changed_settings(ConfigChanges& changes,
   for (const auto& [key, present, on_disk] :
        config::changed_settings(running.node, running.sample, accounts, running.config)) {
     ConfigChange change{
-        key, fmt::format("changes it from {} to {}", text_or_none(present), text_or_none(on_disk))};
-    for (const auto& harmful : kHarmfulChanges) {
-      if (harmful.key == change.key && harmful.applies(present, on_disk))
-        change.harm = harmful.harm;
+        key,
+        fmt::format(
+            "changes this setting from {} to {}", text_or_none(present), text_or_none(on_disk))};
+    for (const auto& disruptive : kDisruptiveChanges) {
+      if (disruptive.key == change.key && disruptive.applies(present, on_disk))
+        change.impact = disruptive.impact;
     }
     // See cluster/interest.h.
     if (key == "accounts" && running.varz.subscriptions.value_or(0) > cluster::kMaxSubscriptions) {
-      change.harm =
-          "A server drops the subscriptions in an account that it does not have yet, and "
-          "there are too many to verify them.";
+      change.impact =
+          "A server drops subscriptions for accounts it has not loaded yet, and there are too many "
+          "subscriptions to verify.";
       change.remedy = "Add subscribers and imports only after all servers have the account.";
     }
     changes.push_back(std::move(change));
   }
 }
 
-// A server does not show its secrets. But if it accepts a login of the plan, it has that secret.
+// Servers do not expose their secrets, but if the plan's credentials work, they are the current
+// ones.
 void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan::Auth auth) {
-  const auto logins = running.config.logins();
+  const auto logins = running.config.client_auth();
   if (!logins || !logins->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
   if (!secret || secret->empty() || *secret == logins->passwords.at(auth.user)) return;
-  const auto what = auth.user.empty() ? "the token of the clients"
-                                      : fmt::format("the password of user {}", auth.user);
+  const auto what =
+      auth.user.empty() ? "the client token" : fmt::format("the password of user {}", auth.user);
   net::ConnectSettings settings;
   settings.servers = {net::client_url(running.node)};
   settings.name = cluster::kRequestClientName;
@@ -208,9 +226,10 @@ void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan
   if (auth.tls_name.empty()) auth.tls_name = running.input.plan.auth.tls_name;
   settings.auth = std::move(auth);
   settings.reconnect = net::ConnectSettings::Reconnect::none;
-  if (!net::NatsConnection::open(settings)) return;  // check_logins() reports it
-  changes.push_back(
-      {"authorization", "changes " + what, "Clients with the present one would be rejected."});
+  if (!net::NatsConnection::open(settings)) return;  // check_credentials() reports it
+  changes.push_back({"authorization",
+                     "changes " + what,
+                     "Clients using the current credentials would be rejected."});
 }
 
 // Streams belong to an account. If the next start disables JetStream for it, they remain on disk,
@@ -226,23 +245,24 @@ void add_hidden_streams(ConfigChanges& changes, const RunningNode& running) {
     std::ranges::sort(names);
     changes.push_back(
         {"accounts",
-         fmt::format("has no JetStream for account {}, which has {} ({})",
+         fmt::format("does not enable JetStream for account {}, which has {} ({})",
                      account.name,
                      base::count_of(names.size(), "stream"),
                      base::first_few(names, 5)),
-         "These streams become inaccessible.",
+         "These streams would become inaccessible.",
          "Back them up with `nats stream backup`, and restore them in a new account."});
   }
 }
 
-using LoginsOf = std::optional<config::Logins> (config::ServerConfig::*)() const;
+using AuthSettingsGetter = std::optional<config::AuthSettings> (config::ServerConfig::*)() const;
 
-// Returns the users who get another password from the new files, as far as neither is a hash.
-std::set<std::string> users_with_new_password(const RunningNode& running, LoginsOf logins_of) {
+// Returns the users whose password changes with the new files. Hashed passwords are not compared.
+std::set<std::string> users_with_new_password(const RunningNode& running,
+                                              AuthSettingsGetter auth_of) {
   std::set<std::string> users;
   const auto* config = running.config.replaced();
-  const auto present = config ? (*config.*logins_of)() : std::nullopt;
-  const auto next = (running.config.*logins_of)();
+  const auto present = config ? (*config.*auth_of)() : std::nullopt;
+  const auto next = (running.config.*auth_of)();
   if (!present || !next) return users;
   for (const auto& [user, password] : next->passwords) {
     if (!user.empty() && present->passwords.contains(user) &&
@@ -255,7 +275,7 @@ std::set<std::string> users_with_new_password(const RunningNode& running, Logins
 // A leaf node stays connected through a reload, and is rejected at its next reconnect. Before 2.11, /connz
 // lists it only with its account.
 base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode& running) {
-  const auto logins = running.config.logins_of_leaf_nodes();
+  const auto logins = running.config.leaf_node_auth();
   if (!running.sample.leafz || !logins || !logins->needed || logins->token) return {};
   std::set<std::string> accounts;
   for (const auto& leaf : running.sample.leafz->leafs) {
@@ -263,7 +283,7 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
   }
   if (accounts.empty() || !running.pending_edit()) return {};
   const auto with_new_password =
-      users_with_new_password(running, &config::ServerConfig::logins_of_leaf_nodes);
+      users_with_new_password(running, &config::ServerConfig::leaf_node_auth);
   std::vector<std::string> rejected;
   for (const auto& account : accounts) {
     const auto options = base::Json::object(
@@ -281,8 +301,8 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
   }
   if (!rejected.empty())
     changes.push_back({"authorization",
-                       "rejects the present login of " + base::first_few(rejected, 5),
-                       "They would be rejected when they next reconnect."});
+                       "rejects the current credentials of " + base::first_few(rejected, 5),
+                       "These leaf nodes would be rejected the next time they reconnect."});
   return {};
 }
 
@@ -290,13 +310,14 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
 void add_lost_clients(ConfigChanges& changes,
                       const RunningNode& running,
                       const std::vector<nats::ConnInfo>& clients) {
-  const auto logins = running.config.logins();
+  const auto logins = running.config.client_auth();
   if (!logins || logins->token) return;
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
-  const auto with_new_password = users_with_new_password(running, &config::ServerConfig::logins);
+  const auto with_new_password =
+      users_with_new_password(running, &config::ServerConfig::client_auth);
   for (const auto& client : clients) {
-    if (!config::is_subject_to_logins(client, running.config)) continue;
+    if (!config::uses_client_auth(client, running.config)) continue;
     const auto next = with_new_password.contains(client.authorized_user)
                           ? std::nullopt
                           : config::next_account(client, *logins);
@@ -306,17 +327,17 @@ void add_lost_clients(ConfigChanges& changes,
   }
   if (!rejected.empty()) {
     changes.push_back({"authorization",
-                       "rejects the present login of " + base::first_few(rejected, 5),
-                       "These clients are connected now, and would be rejected."});
+                       "rejects the current credentials of " + base::first_few(rejected, 5),
+                       "These clients are currently connected and would be locked out."});
   }
   if (!moved.empty()) {
     changes.push_back({"accounts",
-                       "has another account for " + base::first_few(moved, 5),
-                       "These clients lose access to their subjects and streams."});
+                       "assigns a different account to " + base::first_few(moved, 5),
+                       "These clients would lose access to their subjects and streams."});
   }
 }
 
-// With other imports or mappings, servers, streams and clients are all healthy, and receive nothing.
+// If imports or mappings change, everything looks healthy but messages stop arriving.
 base::Result<void> add_changed_flows(ConfigChanges& changes,
                                      const RunningNode& running,
                                      const std::vector<std::string>& accounts) {
@@ -343,8 +364,8 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
   const auto add = [&](const std::string& verb, const std::vector<std::string>& flows) {
     if (flows.empty()) return;
     changes.push_back({"imports_and_mappings",
-                       fmt::format("{} this: {}", verb, base::first_few(flows, 5)),
-                       "Streams and subscribers no longer get these messages, without any error."});
+                       fmt::format("{} the following: {}", verb, base::first_few(flows, 5)),
+                       "Streams and subscribers would silently stop receiving these messages."});
   };
   add("removes", lost);
   add("adds", added);
@@ -368,10 +389,10 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
 
 // The subject is the key, so that accepting it once covers all servers.
 findings::Finding finding_about(const ConfigChange& change, const std::vector<std::string>& nodes) {
-  const auto what = fmt::format("The config of {} {}.", base::first_few(nodes, 5), change.what);
-  if (change.harm.empty()) return kHarmlessConfigChange.at(change.key, what);
+  const auto what = fmt::format("The config on {} {}.", base::first_few(nodes, 5), change.what);
+  if (change.impact.empty()) return kHarmlessConfigChange.at(change.key, what);
   auto finding = kConfigChange.at(change.key, what, change.remedy);
-  finding.why = change.harm;
+  finding.why = change.impact;
   return finding;
 }
 
@@ -380,8 +401,8 @@ findings::Finding finding_about(const ConfigChange& change, const std::vector<st
 findings::Finding clients_not_listed(const std::string& node, const base::Error& error) {
   return kConfigNotCompared.at(
       node,
-      fmt::format("It does not list its accounts and clients: {}.", error.what),
-      "Try again when its monitoring responds.");
+      fmt::format("Cannot list the server's accounts and clients: {}.", error.what),
+      "Try again once the monitoring endpoint is responding.");
 }
 
 findings::Findings check_config_changes(const Input& input) {

@@ -24,44 +24,43 @@ namespace checks {
 const findings::Kind kConfigEdited(
     {.id = "config-edited",
      .severity = findings::Severity::risk,
-     .why = "The server will load the edit, and natsctl cannot see all that it changes.",
+     .why = "The server will load the edit, and natsctl cannot see its full effect.",
      .explanation =
-         "Since 2.11, a server reports a digest of its config, and that of the files is another "
-         "one. A server does not show its secrets, its permissions and many other settings, so "
-         "natsctl cannot tell whether the edit changes them. A client that loses a permission may "
-         "go unnoticed, because the server stays healthy.\n\n"
-         "Harmful changes that monitoring does show are reported as `config-change`, which you "
-         "accept separately."});
+         "Since 2.11, a server reports a digest of its loaded config. That digest does not match "
+         "the files on disk. Servers do not expose secrets, permissions and many other settings, "
+         "so natsctl cannot tell whether the edit changes them. A client that loses a permission "
+         "may go unnoticed, because the server stays healthy.\n\nDisruptive changes that are "
+         "visible in monitoring are reported as `config-change` and must be accepted separately."});
 
 const findings::Kind kConfigMaybeEdited(
     {.id = "config-maybe-edited",
      .severity = findings::Severity::note,
-     .why = "natsctl cannot tell an edit from a file that was only written again.",
+     .why = "natsctl cannot tell whether the file was edited or just rewritten unchanged.",
      .explanation =
-         "A file of the config is newer than what the server has loaded, or its time is unknown. "
-         "Servers before 2.11 report no digest of their config. In a container or a Pod, natsctl "
-         "cannot compute the digest of a config with variables or includes.\n\n"
-         "natsctl still compares the files with all that the server shows, such as its limits and "
-         "the users of its clients, and reports harmful differences as `config-change`. The run "
-         "stops if a server rejects the logins of clients that were connected."});
+         "A config file was modified after the server loaded it, or its modification time is "
+         "unknown. Servers before 2.11 do not report a config digest, and in a container or Pod, "
+         "natsctl cannot compute the digest of a config that uses variables or "
+         "includes.\n\nnatsctl still compares the files with everything the server exposes, such "
+         "as limits and connected users, and reports disruptive differences as `config-change`. "
+         "The run stops if previously connected clients fail to authenticate."});
 
 namespace {
 
 const findings::Kind kConfigUnreadable(
     {.id = "config-unreadable",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot tell what the server's next start will do.",
-     .explanation = "natsctl reads each config on the server's host, with its includes and the "
-                    "variables of the server's environment. If a file is missing or malformed, the "
-                    "server would not start either. The other checks of this config do not run."});
+     .why = "natsctl cannot predict how the server will behave after a restart.",
+     .explanation = "natsctl reads each config on the server's host, resolving includes and the "
+                    "server's environment variables. If a file is missing or malformed, the server "
+                    "would fail to start too. The remaining checks for this config are skipped."});
 
 const findings::Kind kConfigInvalid(
     {.id = "config-invalid",
      .severity = findings::Severity::error,
-     .why = "The server would not start again.",
+     .why = "The server would fail to restart.",
      .explanation =
-         "nats-server finds some mistakes only when it starts. `nats-server -t` does not "
-         "report them, and the running server has loaded an earlier config.",
+         "nats-server detects some config errors only at startup, and `nats-server -t` does not "
+         "report them. The running server is unaffected because it loaded an earlier config.",
      .source = "nats-server server/server.go, validateOptions"});
 
 const findings::Kind kConfigRejected(
@@ -69,61 +68,62 @@ const findings::Kind kConfigRejected(
      .severity = findings::Severity::error,
      .why = "The server would not start with this config.",
      .explanation =
-         "natsctl runs `nats-server -t` with the plan's release on each config. The "
-         "running release must accept the config too, so that a rollback can start it."});
+         "natsctl validates each config by running `nats-server -t` with the target version. The "
+         "current version must also accept the config, so that a rollback is possible."});
 
 const findings::Kind kConfigUntested(
     {.id = "config-untested",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot tell whether the server would start with that release.",
-     .explanation = "natsctl could not run `nats-server -t` with the plan's release, for example "
-                    "because Kubernetes refused the trial Pod. The config itself may be correct."});
+     .why = "natsctl cannot tell whether the server would start on the target version.",
+     .explanation = "natsctl could not run `nats-server -t` with the target version, for example "
+                    "because Kubernetes rejected the trial Pod. The config itself may be fine."});
 
 const findings::Kind kUsersDiffer(
     {.id = "users-differ",
      .severity = findings::Severity::risk,
      .why = "Clients that reconnect to another server would be rejected or gain permissions.",
      .explanation = "Each server enforces its own users, accounts and permissions. An upgrade "
-                    "moves every client to another server of the cluster, so all of them must "
-                    "have the same ones. Their order and the spelling of keys do not matter. Two "
-                    "bcrypt hashes count as equal, since each has its own salt."});
+                    "moves every client to another server, so these must match across the cluster. "
+                    "Ordering and key spelling are ignored. Any two bcrypt hashes are treated as "
+                    "equal, because each has its own salt."});
 
 const findings::Kind kConfigNotWritable(
     {.id = "config-not-writable",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot put the new files in place.",
+     .why = "natsctl cannot install the new files.",
      .explanation =
-         "With --config, natsctl replaces regular files on a host, or files that a "
-         "container mounts. It keeps their owner and mode. A server could name any file "
-         "as its config or certificate. Root therefore replaces only files of the server's user, "
-         "a config that a systemd unit names with -c, and the files that this config names "
-         "if the server's user cannot edit it.\n\n"
-         "On Kubernetes, change the ConfigMap with the tool that owns it."});
+         "With --config, natsctl replaces regular files on a host, or files mounted into a "
+         "container, and preserves their owner and mode. Because a server could claim any file as "
+         "its config or certificate, natsctl running as root replaces only: files owned by the "
+         "server's user, a config that a systemd unit passes with -c, and files referenced by that "
+         "config, provided the server's user cannot edit it.\n\nOn Kubernetes, change the "
+         "ConfigMap with the tool that manages it."});
 
 const findings::Kind kJetStreamNeedsReload(
     {.id = "jetstream-needs-reload",
      .severity = findings::Severity::error,
-     .why = "The first server could not elect a meta leader, and would never become healthy.",
-     .explanation =
-         "An upgrade or a restart waits for each server to become healthy. `natsctl reload` "
-         "recognizes this change, and checks JetStream only after the last server has it."});
+     .why = "The first server to restart could not elect a meta leader and would never become "
+            "healthy.",
+     .explanation = "An upgrade or restart waits for each server to become healthy before moving "
+                    "on. `natsctl reload` detects that JetStream is being enabled, and checks its "
+                    "health only after the last server has been updated."});
 
 const findings::Kind kJetStreamInUse(
     {.id = "jetstream-in-use",
      .severity = findings::Severity::error,
-     .why = "Its streams would become unavailable, or lose replicas.",
+     .why = "The server's streams would become unavailable or lose replicas.",
      .explanation = "`natsctl reload` disables JetStream only if there are no streams. To take one "
                     "server out of a JetStream cluster, use `natsctl replace`."});
 
 const findings::Kind kFileNotUsed(
     {.id = "file-not-used",
      .severity = findings::Severity::risk,
-     .why = "natsctl will not copy it, so a part of your change may be missing.",
+     .why = "natsctl will not copy the file, so your change may be incomplete.",
      .explanation =
-         "A directory for --config stands for the directory of each server's config. natsctl "
-         "copies the config, the files that it includes, and its certificates, keys and "
-         "CAs. They need the same names and subdirectories as on the host. For a certificate, key "
-         "or CA elsewhere, the end of its path is enough, such as its file name."});
+         "A directory passed to --config mirrors each server's config directory. natsctl copies "
+         "the config, its includes, and its certificates, keys and CA files. Use the same file "
+         "names and subdirectories as on the host. For a certificate, key or CA file outside the "
+         "config directory, a path suffix such as the file name is enough."});
 
 // Observed with 2.9.10, 2.10.27 and 2.15.1.
 findings::Findings find_start_errors(const std::string& node, const config::ServerConfig& config) {
@@ -132,7 +132,7 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
   if (lame_duck.grace >= lame_duck.duration) {
     found.push_back(kConfigInvalid.at(
         node,
-        fmt::format("Its lame_duck_grace_period ({}) is not shorter than lame_duck_duration ({}).",
+        fmt::format("lame_duck_grace_period ({}) is not shorter than lame_duck_duration ({}).",
                     base::format_duration(lame_duck.grace),
                     base::format_duration(lame_duck.duration)),
         "Shorten the grace period."));
@@ -141,7 +141,7 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
       (config.name().empty() || config.cluster_name().empty())) {
     found.push_back(kConfigInvalid.at(node,
                                       "JetStream in a cluster needs server_name and cluster.name.",
-                                      "Add the current names to its config."));
+                                      "Add the current names to the config."));
   }
   return found;
 }
@@ -171,30 +171,30 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
   if (!rejection) {
     return {kConfigUntested.at(
         running.node.name,
-        fmt::format("Its config cannot be tested with {}: {}.", version, rejection.error().what))};
+        fmt::format("The config cannot be tested with {}: {}.", version, rejection.error().what))};
   }
   if (rejection->empty()) return {};
   return {kConfigRejected.at(running.node.name,
-                             fmt::format("{} rejects its config: {}.", version, *rejection),
+                             fmt::format("{} rejects the config: {}.", version, *rejection),
                              running.varz.version == version
                                  ? "Correct the config."
-                                 : "Correct the config so that both releases accept it.")};
+                                 : "Correct the config so that both versions accept it.")};
 }
 
 findings::Findings check_writable(const RunningNode& running) {
   const auto& files = running.config.new_files();
   if (files.empty()) return {};
   const auto tried = running.executor.change_files(
-      platform::FileOperation::try_out,
+      platform::FileOperation::dry_run,
       {playbook::file_source_of(running.input.steps).change, files, running.config.files()});
   if (tried) return {};
-  return {
-      kConfigNotWritable.at(running.node.name,
-                            fmt::format("Its files cannot be replaced: {}.", tried.error().what),
-                            "Correct that, or put the files in place yourself and omit --config.")};
+  return {kConfigNotWritable.at(
+      running.node.name,
+      fmt::format("The config files cannot be replaced: {}.", tried.error().what),
+      "Fix the cause, or install the files yourself and omit --config.")};
 }
 
-// Returns their paths within the operator's directory, which several nodes may share.
+// Returns paths relative to the --config directory, which several nodes may share.
 std::set<std::string> find_unused_files(const Input& input) {
   std::map<std::string, bool> is_used;
   for (const auto* node : input.nodes) {
@@ -216,7 +216,7 @@ findings::Findings check_edited_config(const RunningNode& running) {
   const auto files = base::first_few(edit->files, 3);
   const auto secured = config::protected_by_secrets(running.config);
   const auto review = fmt::format("Review the edit{}{}.",
-                                  secured.empty() ? "" : ", above all the secrets of ",
+                                  secured.empty() ? "" : ", especially the secrets for ",
                                   base::join(secured, ", "));
   if (edit->is_certain) {
     return {kConfigEdited.at(
@@ -238,7 +238,7 @@ findings::Findings check_configs(const Input& input) {
       found.push_back(kConfigUnreadable.at(
           node->name,
           fmt::format(
-              "Its {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
+              "The {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
           is_new ? "Correct the new files."
                  : "Restore or correct the file, or its path in the plan."));
     }
@@ -259,7 +259,7 @@ findings::Findings check_users(const Input& input) {
     found.push_back(kUsersDiffer.at(
         node->name,
         fmt::format("Compared with {}, {}.", first, base::first_few(differences, 5)),
-        "Give all servers of the cluster the same users."));
+        "Define the same users on every server in the cluster."));
   }
   return found;
 }
@@ -306,7 +306,7 @@ findings::Findings check_new_files(const Input& input) {
   auto found = check_running_nodes(input, check_writable);
   for (const auto& file : find_unused_files(input))
     found.push_back(kFileNotUsed.at(
-        file, "No server's config uses this file.", "Correct its name, or remove it."));
+        file, "No server's config uses this file.", "Fix the file name, or remove the file."));
   return found;
 }
 

@@ -37,8 +37,9 @@ findings::Findings check_dead_letters(const Input& input) {
     if (count == 0 || !restart_deletes_dead_letters(input, stream)) continue;
     found.push_back(cluster::kDeadLetters.at(
         stream.path(),
-        "It keeps at least " + base::count_of(count, "message") + " that reached max_deliver.",
-        "If you need them, copy them first, or set policy.jetstream.backup."));
+        "The stream holds at least " + base::count_of(count, "message") +
+            " that reached max_deliver.",
+        "If you need these messages, copy them first or set policy.jetstream.backup."));
   }
   return found;
 }

@@ -16,16 +16,16 @@ const findings::Kind kDirectoryMissing(
     {.id = "directory-missing",
      .severity = findings::Severity::error,
      .why = "The server would exit when it loads this config.",
-     .explanation = "nats-server does not create the directories of its log file and its PID "
-                    "file, and `nats-server -t` does not check them."});
+     .explanation = "nats-server does not create the parent directories of its log and PID files, "
+                    "and `nats-server -t` does not check them."});
 
 const findings::Kind kStoreMissing(
     {.id = "store-missing",
      .severity = findings::Severity::error,
      .why = "The server would start without its streams.",
-     .explanation = "The running server has streams, but natsctl does not find them at the path "
-                    "that it reports. The server may have mounts of its own, or the directory was "
-                    "moved or covered by a mount."});
+     .explanation = "The running server has streams, but natsctl cannot find them at the path the "
+                    "server reports. The server may have private mounts, or the directory may have "
+                    "been moved or hidden by a mount."});
 
 bool has_file_streams(const cluster::Sample& sample) {
   if (!sample.jetstream) return false;
@@ -38,9 +38,9 @@ bool has_file_streams(const cluster::Sample& sample) {
 }
 
 // Returns whether the host certainly has no such directory. `pattern` follows it, and is expanded.
-bool lacks_directory(platform::Executor& executor,
-                     const plan::fs::path& directory,
-                     const std::string& pattern = {}) {
+bool is_directory_missing(platform::Executor& executor,
+                          const plan::fs::path& directory,
+                          const std::string& pattern = {}) {
   const auto script =
       R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -r "$at" ] || exit; )sh"
       R"sh(case $at in /proc/*/root*) ;; /proc*) exit ;; esac; )sh"
@@ -60,21 +60,24 @@ findings::Findings find_missing_directories(const RunningNode& running) {
       traits.is_supervised ? fmt::format("/proc/{}/root", running.host.running->id.pid) : "/";
   findings::Findings found;
   for (const auto& file : running.config.output_files()) {
-    if (!lacks_directory(running.executor,
-                         root / config::absolute_path(node, file).parent_path().relative_path()))
+    if (!is_directory_missing(
+            running.executor,
+            root / config::absolute_path(node, file).parent_path().relative_path()))
       continue;
-    found.push_back(kDirectoryMissing.at(node.name,
-                                         fmt::format("The directory of {} does not exist.", file),
-                                         "Create it for the server's user."));
+    found.push_back(
+        kDirectoryMissing.at(node.name,
+                             fmt::format("The directory of {} does not exist.", file),
+                             "Create the directory and make it writable by the server's user."));
   }
   if (traits.is_supervised || !has_file_streams(running.sample)) return found;
   const auto& reported = running.sample.jetstream->jsz.config.store_dir;
   if (reported.empty()) return found;
   const auto store = config::absolute_path(node, reported);
-  if (lacks_directory(running.executor, store, "/*/streams")) {
-    found.push_back(kStoreMissing.at(node.name,
-                                     fmt::format("Its streams are not in {}.", store.string()),
-                                     "Make the server's store available at that path."));
+  if (is_directory_missing(running.executor, store, "/*/streams")) {
+    found.push_back(
+        kStoreMissing.at(node.name,
+                         fmt::format("The server's streams are not in {}.", store.string()),
+                         "Make the server's store available at that path."));
   }
   return found;
 }

@@ -36,9 +36,10 @@ std::uint64_t required_bytes(const plan::Release& release) {
 findings::Finding directory_not_writable(const plan::Node& node) {
   return platform::kDirectoryUnusable.at(
       node.name,
-      fmt::format("natsctl cannot write in {}.", node.executor.dir.parent_path().string()),
-      node.executor.sudo ? "Set executor.dir to a directory on a writable file system."
-                         : "Use --sudo or `sudo: true`, or set executor.dir to one of your own.");
+      fmt::format("natsctl cannot write to {}.", node.executor.dir.parent_path().string()),
+      node.executor.sudo
+          ? "Set executor.dir to a directory on a writable file system."
+          : "Use --sudo or `sudo: true`, or set executor.dir to a directory you own.");
 }
 
 findings::Findings check_disk_space(const Input& input) {
@@ -52,11 +53,11 @@ findings::Findings check_disk_space(const Input& input) {
       continue;  // a Pod keeps nothing there
     const auto required = required_bytes(release);
     if (facts->free_bytes >= required) continue;
-    found.push_back(kDiskFull.at(
-        node->name,
-        fmt::format("The disk of executor.dir has only {} free.",
-                    base::format_bytes(facts->free_bytes)),
-        fmt::format("Make sure that {} are free there.", base::format_bytes(required))));
+    found.push_back(
+        kDiskFull.at(node->name,
+                     fmt::format("The disk holding executor.dir has only {} free.",
+                                 base::format_bytes(facts->free_bytes)),
+                     fmt::format("Make sure at least {} is free.", base::format_bytes(required))));
   }
   return found;
 }

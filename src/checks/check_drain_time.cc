@@ -11,11 +11,10 @@ namespace {
 const findings::Kind kSlowDrain(
     {.id = "slow-drain",
      .severity = findings::Severity::note,
-     .why = "The upgrade may take longer than its forecast.",
-     .explanation =
-         "A server drains its clients as lame_duck_duration and lame_duck_grace_period in its "
-         "config say. Their defaults are 2m and 10s. natsctl waits for as long as the server "
-         "needs, but its forecast uses policy.drain of the plan.",
+     .why = "The upgrade may take longer than estimated.",
+     .explanation = "lame_duck_duration (default 2m) and lame_duck_grace_period (default 10s) in "
+                    "the server config control how long draining takes. natsctl waits as long as "
+                    "the server needs, but bases its time estimate on policy.drain in the plan.",
      .source = "docs.nats.io/running-a-nats-service/nats_admin/lame_duck_mode"});
 
 }  // namespace

@@ -10,12 +10,11 @@ namespace {
 const findings::Kind kHostUnreachable(
     {.id = "host-unreachable",
      .severity = findings::Severity::error,
-     .why = "natsctl can neither check nor restart the server there.",
-     .explanation = "natsctl reaches a server's host as the node's `executor` says: directly, with "
-                    "ssh, through "
-                    "a container engine, or with kubectl. ssh must work without a prompt. The "
-                    "other checks skip "
-                    "this node, so run `natsctl check` again once its host is reachable."});
+     .why = "natsctl cannot check or restart the server on that host.",
+     .explanation =
+         "The node's `executor` determines how natsctl accesses the host: directly, over ssh, "
+         "through a container engine, or with kubectl. ssh must work without prompting. The other "
+         "checks skip this node, so run `natsctl check` again once the host is reachable."});
 
 }  // namespace
 
@@ -30,7 +29,7 @@ findings::Findings check_host_access(const Input& input) {
   findings::Findings found;
   for (const auto& [node, facts] : input.hosts) {
     if (facts) continue;
-    // A missing permission is one finding, however many hosts lack it.
+    // Report a missing permission once, however many hosts are affected.
     auto error = facts.error();
     const auto host = input.plan.find(node)->executor.host + ": ";
     if (error.code == base::ErrorCode::refused && error.what.starts_with(host))

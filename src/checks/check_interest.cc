@@ -17,8 +17,8 @@ findings::Findings check_interest(const Input& input) {
     found = cluster::find_causes(poller, missing, subscriptions, cluster::find_leaders(poller))
                 .findings;
   for (const auto& [node, reason] : subscriptions.unchecked)
-    found.push_back(
-        findings::kNotChecked.at(node, "Its subscriptions were not all compared: " + reason + "."));
+    found.push_back(findings::kNotChecked.at(
+        node, "Some of the server's subscriptions were not compared: " + reason + "."));
   return found;
 }
 

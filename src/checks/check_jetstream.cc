@@ -4,7 +4,7 @@
 #include "checks/gate_preview.h"
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
-#include "cluster/dependence.h"
+#include "cluster/affected_groups.h"
 #include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 #include "playbook/repair.h"
@@ -23,16 +23,16 @@ const findings::Kind kJetStreamUnknown(
     {.id = "jetstream-unknown",
      .severity = findings::Severity::error,
      .why = "natsctl cannot tell which streams depend on this server.",
-     .explanation = "The server has JetStream, but its /jsz did not answer. A server with very "
-                    "many streams or consumers may need several seconds for it."});
+     .explanation = "JetStream is enabled on the server, but /jsz did not respond. With a large "
+                    "number of streams or consumers, the request can take several seconds."});
 
 const findings::Kind kMetaGroupUnhealthy(
     {.id = "meta-group-unhealthy",
      .severity = findings::Severity::error,
      .why = "A restart could leave JetStream without a quorum.",
-     .explanation = "The meta group places streams and answers the JetStream API. Before a run, "
-                    "JetStream must be enabled on all its servers, they must agree on a leader, "
-                    "and the group must have no other peers."});
+     .explanation = "The meta group places streams and serves the JetStream API. Before a run, all "
+                    "of its servers must have JetStream enabled and agree on a leader, and the "
+                    "group must have no extra peers."});
 
 const nats::MetaCluster* meta_of(const cluster::Sample& sample) {
   const auto* jsz = sample.jetstream ? &sample.jetstream->jsz : nullptr;
@@ -104,23 +104,24 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
     // Source: nats-server PR 8464
     if (group.expected_replicas() > 1 && group.storage() != cluster::Storage::replicated) {
       if (group.consumer.empty() && is_restarted(input, group.replicas.front().node))
-        found.push_back(
-            cluster::kStoreLost.at(group.path(),
-                                   fmt::format("It has {} replicas on a server without a cluster, "
-                                               "whose next start will not load it.",
-                                               group.expected_replicas()),
-                                   "Give it one replica."));
+        found.push_back(cluster::kStoreLost.at(
+            group.path(),
+            fmt::format("The stream is configured for {} replicas on a standalone server, which "
+                        "will not load it after a restart.",
+                        group.expected_replicas()),
+            "Scale the stream to one replica."));
     } else if (!leader) {
-      found.push_back(
-          cluster::kStreamUnhealthy.at(group.path(),
-                                       "It has no leader.",
-                                       "Start the servers with its replicas, and check again."));
+      found.push_back(cluster::kStreamUnhealthy.at(
+          group.path(),
+          "The Raft group has no leader.",
+          "Start the servers that host its replicas, then check again."));
     } else if (const auto replicas = std::ssize(leader->replicas()) + 1;
                replicas != group.expected_replicas()) {
       found.push_back(cluster::kStreamUnhealthy.at(
           group.path(),
-          fmt::format("It has {} of its {} replicas.", replicas, group.expected_replicas()),
-          "Wait until it is no longer moved or scaled, or add the missing server."));
+          fmt::format(
+              "The Raft group has {} of its {} replicas.", replicas, group.expected_replicas()),
+          "Wait for any move or scaling to finish, or add the missing server."));
     }
   }
 }
@@ -131,8 +132,10 @@ findings::Findings check_jetstream(const Input& input) {
   findings::Findings found;
   for (const auto& [node, sample] : input.now.nodes) {
     if (cluster::has_jetstream(sample) && !sample.jetstream)
-      found.push_back(kJetStreamUnknown.at(
-          node, "The state of its JetStream is unknown: " + sample.error + ".", "Check again."));
+      found.push_back(
+          kJetStreamUnknown.at(node,
+                               "The server's JetStream state is unknown: " + sample.error + ".",
+                               "Run the check again."));
   }
   if (!found.empty()) return found;
   auto others = not_in_plan(input.plan, input.now);
@@ -142,14 +145,13 @@ findings::Findings check_jetstream(const Input& input) {
     for (const auto& server : others)
       found.push_back(
           kUnlistedServers.at(server,
-                              "It is in the JetStream meta group, but not in the plan.",
-                              "Name its host or URL, or add it to `nodes` of your plan."));
+                              "This server is in the JetStream meta group, but not in the plan.",
+                              "Pass its host or URL, or add it to `nodes` in the plan."));
     return found;
   }
   add_unmet(found, {"jetstream-enabled", "meta-leader-agreed"}, input);
   // A repair or a replacement may be about to remove a peer.
-  if (playbook::operation_of(input.steps).takes_turns)
-    add_unmet(found, {"meta-peers-match"}, input);
+  if (playbook::operation_of(input.steps).is_rolling) add_unmet(found, {"meta-peers-match"}, input);
   if (are_all_servers_seen(input)) add_unhealthy_groups(found, input);
   const bool restarts_a_node = std::ranges::any_of(
       input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });

@@ -13,9 +13,10 @@ const findings::Kind kLeadersNotMoved(
     {.id = "leaders-not-moved",
      .severity = findings::Severity::note,
      .why = "Publishers may have to wait a few seconds and retry.",
-     .explanation = "Before it stops a server, natsctl asks the streams and consumers that it "
-                    "leads to step down. That needs a user in their account. In other accounts, "
-                    "the lame duck mode of the server transfers the leaders, which takes longer."});
+     .explanation =
+         "Before stopping a server, natsctl asks the stream and consumer leaders on it to step "
+         "down. This requires a user in their account. For other accounts, leadership is "
+         "transferred when the server enters lame duck mode, which takes longer."});
 
 // One replicated stream of each account, by JetStream domain; nullptr if only a consumer is seen.
 using Accounts = std::map<std::string, const cluster::RaftGroupView*>;
@@ -46,7 +47,7 @@ findings::Findings check_leaders(const Input& input) {
           fmt::format(
               "natsctl cannot move the account's JetStream leaders before a server stops{}.",
               has ? "" : ": " + has.error().what),
-          "Set `auth` to a user of that account. In operator mode, it can name several."));
+          "Set `auth` to a user in that account. In operator mode, you can list several."));
     }
   }
   return found;

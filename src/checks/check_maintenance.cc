@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/first_few.h"
 #include "checks/host_checks.h"
-#include "cluster/dependence.h"
+#include "cluster/affected_groups.h"
 #include "plan/temp_node.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/machine.h"
@@ -18,10 +18,10 @@ namespace {
 const findings::Kind kCannotRunCommand(
     {.id = "cannot-run-command",
      .severity = findings::Severity::error,
-     .why = "The command of --run would not run.",
+     .why = "The --run command cannot be executed for this server.",
      .explanation =
-         "--run needs a host that natsctl reaches over ssh, or this host. --run-local runs "
-         "a command here, with the name of the server's machine in place of {host}."});
+         "--run works only on the local host or on hosts reached over ssh. --run-local runs a "
+         "command locally, replacing {host} with the name of the server's machine."});
 
 std::vector<const plan::Node*> servers_on_host_of(const plan::Plan& plan, const plan::Node& node) {
   std::vector<const plan::Node*> servers;
@@ -46,8 +46,8 @@ findings::Findings check_reboot(const Input& input, const plan::Node& node) {
   if (plan::is_watched_through_temp_node(input.plan))
     found.push_back(platform::kCannotReboot.at(
         {},
-        "natsctl sees the servers only through the temporary node, which a reboot would end.",
-        "Give the servers a monitoring port, or pass a login of the system account."));
+        "natsctl monitors the servers only through the temporary node, which a reboot would stop.",
+        "Enable a monitoring port on the servers, or pass system account credentials."));
   return found;
 }
 
@@ -78,7 +78,7 @@ findings::Findings check_maintenance(const Input& input) {
     if (!step.type().maintains_host || !input.host(step.node)) continue;
     const auto* node = input.plan.find(step.node);
     if (step.type().restarts_member()) rebooted.push_back(node);
-    if (const auto why = platform::why_no_commands(*node);
+    if (const auto why = platform::find_command_blocker(*node);
         step.args.contains(playbook::kRun) && !why.empty())
       found.push_back(kCannotRunCommand.at(node->name, why + ".", "Use --run-local."));
   }

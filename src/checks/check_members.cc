@@ -15,12 +15,12 @@ namespace checks {
 const findings::Kind kUnlistedServers(
     {.id = "unlisted-servers",
      .severity = findings::Severity::error,
-     .why = "They would keep their release, and nobody would watch their health.",
-     .explanation = "A successful upgrade means that every server runs the new release. The plan "
-                    "must therefore list each server of the cluster, and each cluster behind a "
-                    "gateway, under `nodes` or `excluded_servers`. A server that is in both is "
-                    "monitored but not changed. Every server of the JetStream meta group must be "
-                    "under `nodes`, since natsctl calculates quorums from them."});
+     .why = "Unlisted servers would be neither upgraded nor monitored.",
+     .explanation = "An upgrade is complete only when every server runs the new version. The plan "
+                    "must therefore list each server in the cluster, and each cluster connected by "
+                    "a gateway, under `nodes` or `excluded_servers`. A server listed in both is "
+                    "monitored but not changed. Every server in the JetStream meta group must be "
+                    "under `nodes`, so that natsctl can calculate quorum."});
 
 namespace {
 
@@ -28,8 +28,8 @@ const findings::Kind kUnknownExclusion(
     {.id = "unknown-exclusion",
      .severity = findings::Severity::note,
      .why = "natsctl cannot count the clients while an excluded server is not monitored.",
-     .explanation = "An entry of `excluded_servers` matches no server that the members have a "
-                    "route to. The server is down or was removed, or its name is misspelled."});
+     .explanation = "An `excluded_servers` entry does not match any server connected to the "
+                    "cluster. The server is down, has been removed, or its name is misspelled."});
 
 constexpr const char* kWholeCluster = "/*";
 
@@ -102,23 +102,23 @@ findings::Findings check_members(const Input& input) {
   for (const auto& cluster : clusters)
     missing.push_back(cluster + kWholeCluster);
   const auto remedy =
-      "Name their hosts or URLs. In a plan, add them to `nodes`, or exclude them with the line " +
+      "Pass their hosts or URLs. In a plan, add them to `nodes`, or exclude them with the line " +
       plan.line_excluding(missing);
   if (!servers.empty()) {
     found.push_back(kUnlistedServers.at(
-        "", "The plan lacks these servers of the cluster: " + server_names(servers) + ".", remedy));
+        "", "The plan is missing these servers: " + server_names(servers) + ".", remedy));
   }
   if (!clusters.empty()) {
     const auto names = base::join({clusters.begin(), clusters.end()}, ", ");
     found.push_back(kUnlistedServers.at(
         "",
-        "The plan lacks these clusters, which are connected by gateways: " + names + ".",
+        "The plan is missing these clusters, which are connected by gateways: " + names + ".",
         remedy));
   }
   for (const auto& name : unknown_exclusions(plan, unlisted)) {
     found.push_back(
         kUnknownExclusion.at(name,
-                             "The plan excludes it, but the cluster has no such server.",
+                             "The plan excludes this name, but the cluster has no such server.",
                              "Correct or remove the entry."));
   }
   return found;
@@ -135,14 +135,13 @@ std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& p
   };
   // If the wait is canceled, the last poll counts.
   static_cast<void>(base::wait_until(
-      {"waiting for routes to former servers to close", kRoutesTimeout, kRecheckInterval},
-      are_gone));
+      {"waiting for stale routes to close", kRoutesTimeout, kRecheckInterval}, are_gone));
   if (servers.empty()) return {};
   std::vector<std::string> names;
   for (const auto& server : servers)
     names.push_back(server.label());
   return fmt::format(
-      "servers missing from the plan run another release than {}, or an unknown one: {}; add them "
+      "servers missing from the plan are not running {}, or their version is unknown: {}; add them "
       "to `nodes` and upgrade again, or exclude them with the line {}",
       plan.release.version,
       server_names(servers),

@@ -12,12 +12,11 @@ namespace {
 const findings::Kind kNoSystemAccount(
     {.id = "no-system-account",
      .severity = findings::Severity::note,
-     .why = "The upgrade works, but clients notice it more.",
-     .explanation = "With a user of the system account, natsctl moves the clients of a server in "
-                    "small batches, transfers the JetStream meta leader first, and rebalances "
-                    "the clients at the end. Without one, it leaves all that to the lame duck "
-                    "mode of the server. The temporary node can "
-                    "give this access, except in operator mode (JWT)."});
+     .why = "The upgrade still works, but is more disruptive for clients.",
+     .explanation = "With a system account user, natsctl moves each server's clients in small "
+                    "batches, transfers JetStream meta leadership first, and rebalances clients at "
+                    "the end. Without one, it relies on lame duck mode. A temporary node can "
+                    "provide this access, except in operator (JWT) mode."});
 
 }  // namespace
 
@@ -30,8 +29,8 @@ findings::Findings check_monitoring(const Input& input) {
       "",
       "Without access to the system account, natsctl cannot move clients or the meta leader.",
       is_operator_mode
-          ? "Name a user of that account with --system-creds."
-          : "Name a user of that account with --system-user, or allow a temporary node.")};
+          ? "Pass system account credentials with --system-creds."
+          : "Pass a system account user with --system-user, or allow a temporary node.")};
 }
 
 }  // namespace checks

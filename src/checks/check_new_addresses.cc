@@ -15,7 +15,7 @@ namespace {
 const findings::Kind kClientPortChanges(
     {.id = "client-port-changes",
      .severity = findings::Severity::error,
-     .why = "Clients and natsctl would not find the server after its restart.",
+     .why = "Clients and natsctl would be unable to reach the server after it restarts.",
      .explanation =
          "With client_advertise, monitoring shows the advertised port instead of the one on "
          "which the server listens. natsctl therefore compares the port in the config with "
@@ -43,7 +43,7 @@ findings::Findings check_addresses_of(const plan::Node& node,
     if (base::contains(listens, address->port) || !is_in_use(*address, node, facts)) continue;
     found.push_back(kPortInUse.at(
         node.name,
-        fmt::format("The config sets {} to {}, where another process listens.", key, text),
+        fmt::format("The config sets {} to {}, which another process is listening on.", key, text),
         "Stop that process, or choose another address."));
   }
   return found;

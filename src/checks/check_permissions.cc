@@ -13,14 +13,12 @@ namespace checks {
 const findings::Kind kPermissionRevoked(
     {.id = "permission-revoked",
      .severity = findings::Severity::risk,
-     .why = "These clients stay connected, but their messages no longer arrive.",
+     .why = "These clients would stay connected, but their messages would be dropped.",
      .explanation =
-         "A server removes the subscriptions that its new config denies. Client libraries do not "
-         "subscribe again, even after a rollback, until they reconnect.\n\n"
-         "With --config or --edit, natsctl also reports connected users who could no longer "
-         "publish "
-         "to a stream that received a message in the last hour. The subject of this risk is the "
-         "user."});
+         "A server removes any subscriptions that its new config denies. Client libraries do not "
+         "resubscribe until they reconnect, even after a rollback.\n\nWith --config or --edit, "
+         "natsctl also reports connected users who would lose permission to publish to a stream "
+         "that received a message in the last hour. The subject of this risk is the user."});
 
 namespace {
 
@@ -79,13 +77,13 @@ findings::Findings report_revocations(const std::map<std::string, Revocation>& b
   const auto few = [](const std::set<std::string>& names) {
     return base::first_few({names.begin(), names.end()}, 3);
   };
-  const auto* remedy = "Correct the user's permissions, unless you intend this.";
+  const auto* remedy = "Fix the user's permissions unless this is intentional.";
   findings::Findings found;
   for (const auto& [user, lost] : by_user) {
     if (!lost.subscriptions.empty())
       found.push_back(
           kPermissionRevoked.at(user,
-                                fmt::format("The new config denies the subscription of {} to {}.",
+                                fmt::format("The new config no longer lets {} subscribe to {}.",
                                             few(lost.subscribers),
                                             few(lost.subscriptions)),
                                 remedy));
@@ -118,7 +116,7 @@ findings::Findings check_permissions(const Input& input) {
     std::set<std::string> compared;
     for (const auto& client : *clients) {
       const auto& user = client.authorized_user;
-      if (!next.contains(user) || !config::is_subject_to_logins(client, running.config)) continue;
+      if (!next.contains(user) || !config::uses_client_auth(client, running.config)) continue;
       auto& lost = by_user[user];
       lost.clients.insert(cluster::instance_name(client));
       add_denied_subscriptions(lost, client, next.at(user).subscribe);

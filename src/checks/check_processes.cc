@@ -25,24 +25,22 @@ constexpr auto kGreetingTimeout = std::chrono::milliseconds(500);
 const findings::Kind kNotAcceptingClients(
     {.id = "not-accepting-clients",
      .severity = findings::Severity::error,
-     .why = "Another operator or tool may be restarting it.",
-     .explanation =
-         "A server closes its client port when it enters lame duck mode, and opens it "
-         "late in its start. Its monitoring responds during both. Two tools that restart "
-         "the same server could start it twice."});
+     .why = "Another operator or tool may be restarting the server.",
+     .explanation = "The client port is closed in lame duck mode and during most of startup, while "
+                    "the monitoring port keeps responding. If two tools restart the same server, "
+                    "it could be started twice."});
 
 const findings::Kind kWrongProcess(
     {.id = "wrong-process",
      .severity = findings::Severity::error,
-     .why = "natsctl would stop another process than the one that it observes.",
-     .explanation =
-         "natsctl finds a server's process by the node's `client` address, and observes it "
-         "at its `monitor` address. Both must belong to the same server."});
+     .why = "natsctl would monitor one process and stop a different one.",
+     .explanation = "natsctl locates the server process by the node's `client` address and "
+                    "monitors it at the `monitor` address. Both must belong to the same server."});
 
 const findings::Kind kCommandUnknown(
     {.id = "command-unknown",
      .severity = findings::Severity::error,
-     .why = "It would restart without its cluster, its data and its users.",
+     .why = "The server would restart without its cluster settings, data and users.",
      .explanation =
          "natsctl starts a server with the node's `config` and `args`. `natsctl discover` fills "
          "them in if it finds the server's process. For that, it must run on the server's host as "
@@ -51,7 +49,7 @@ const findings::Kind kCommandUnknown(
 const findings::Kind kCommandChanges(
     {.id = "command-changes",
      .severity = findings::Severity::risk,
-     .why = "The server would not restart as it runs now.",
+     .why = "The server would restart with a different command line.",
      .explanation = "natsctl starts a server with the node's `config` and `args`, and these differ "
                     "from the command line of the running process. Accept this only if the upgrade "
                     "is meant to change that command line."});
@@ -59,9 +57,9 @@ const findings::Kind kCommandChanges(
 const findings::Kind kWrongConfig(
     {.id = "wrong-config",
      .severity = findings::Severity::error,
-     .why = "natsctl would check another file than the server loads.",
-     .explanation = "A systemd unit or a start command gives the server its arguments. The node's "
-                    "`config` only tells natsctl which file to check."});
+     .why = "natsctl would check a file that the server does not load.",
+     .explanation = "The server's arguments come from its systemd unit or start command. The "
+                    "node's `config` only tells natsctl which file to check."});
 
 constexpr const char* kCorrectAddresses = "Correct `client` or `monitor` in the plan.";
 
@@ -72,7 +70,7 @@ std::string describe_process(const platform::RunningServer& server) {
 
 findings::Finding not_accepting_clients(const plan::Node& node) {
   return kNotAcceptingClients.at(node.name,
-                                 "The server does not listen on its client port.",
+                                 "The server is not listening on its client port.",
                                  "Wait until it accepts clients, or correct `client` in the plan.");
 }
 
@@ -93,7 +91,7 @@ void check_listeners(findings::Findings& found,
   if (node.monitor && !base::contains(server.listens, node.monitor.port)) {
     found.push_back(kWrongProcess.at(
         node.name,
-        fmt::format("{} does not listen on {}.", describe_process(server), node.monitor.text()),
+        fmt::format("{} is not listening on {}.", describe_process(server), node.monitor.text()),
         kCorrectAddresses));
   }
 }
@@ -106,10 +104,10 @@ void check_client_address(findings::Findings& found,
   if (!info) return;
   for (const auto& [other, sample] : now.nodes) {
     if (other == node.name || !sample.varz || sample.varz->server_id != info->server_id) continue;
-    found.push_back(
-        kWrongProcess.at(node.name,
-                         fmt::format("The server at {} is that of {}.", node.client.text(), other),
-                         kCorrectAddresses));
+    found.push_back(kWrongProcess.at(
+        node.name,
+        fmt::format("The server at {} belongs to node {}.", node.client.text(), other),
+        kCorrectAddresses));
   }
 }
 
@@ -133,10 +131,11 @@ findings::Findings check_config_path(const plan::Node& node,
                                      platform::Executor& executor) {
   const auto file = config::read_command_line(server.command, {}).config;
   if (is_same_config(node, executor, file, node.config)) return {};
-  return {kWrongConfig.at(node.name,
-                          fmt::format("The server runs with {}, unlike the plan.",
-                                      file.empty() ? "no config file" : file.string()),
-                          "Correct `config` in the plan.")};
+  return {
+      kWrongConfig.at(node.name,
+                      fmt::format("The server is running with {}, which does not match the plan.",
+                                  file.empty() ? "no config file" : file.string()),
+                      "Correct `config` in the plan.")};
 }
 
 findings::Findings check_command(const plan::Node& node,
@@ -160,14 +159,14 @@ findings::Findings check_command(const plan::Node& node,
   if (!is_same_config(node, executor, running.config, planned.config)) {
     found.push_back(kCommandChanges.at(
         node.name,
-        fmt::format("The server runs with {}, unlike the plan.",
+        fmt::format("The server is running with {}, which does not match the plan.",
                     running.config.empty() ? "no config file" : running.config.string()),
         "Correct `config` in the plan."));
   }
   if (running.args != planned.args) {
     found.push_back(kCommandChanges.at(
         node.name,
-        "The server runs with other arguments than the plan has.",
+        "The server's arguments differ from those in the plan.",
         fmt::format("Set `args: {}` in the plan.", base::yaml_list(running.args))));
   }
   return found;
@@ -179,10 +178,10 @@ findings::Findings check_silent_process(const plan::Node& node,
   if (!base::contains(process.listens, node.monitor.port)) {
     return {kWrongProcess.at(
         node.name,
-        fmt::format("{} listens on {}, but no monitoring responds.",
+        fmt::format("{} is listening on {}, but the monitoring endpoint is not responding.",
                     describe_process(process),
                     node.client.text()),
-        "Stop that process if it is another program. Otherwise correct `monitor` in the plan.")};
+        "Stop that process if it is not nats-server. Otherwise, fix `monitor` in the plan.")};
   }
   // Other checks report a server that is only slow, and a host of which no port is open.
   if (!net::is_out_of_reach(net::qualified(node.monitor, node.executor)) ||
@@ -199,7 +198,8 @@ findings::Findings check_process(const plan::Node& node,
   const bool is_responsive = sample && sample->varz;
   if (is_responsive) check_listeners(found, node, facts, *sample->varz);
   if (platform::traits_of(node.executor).has_own_network) return found;  // it is found by its name
-  // The system account may be silent about any server, for example after a rejected login.
+  // The system account may return no data for any server, for example after an authentication
+  // failure.
   if (!is_responsive && facts.running && node.monitor)
     findings::append(found, check_silent_process(node, *facts.running));
   check_client_address(found, node, now);
@@ -211,8 +211,8 @@ findings::Findings check_process(const plan::Node& node,
 findings::Finding port_closed(const plan::Node& node, int port) {
   return kTunnelFailed.at(
       node.name,
-      fmt::format("Port {} is closed to this host, and sshd forbids tunnels.", port),
-      "Open that port, or set AllowTcpForwarding to `local` there.");
+      fmt::format("Port {} is unreachable from this host, and sshd does not allow tunnels.", port),
+      "Open the port, or set AllowTcpForwarding to `local` in sshd_config.");
 }
 
 findings::Findings check_processes(const Input& input) {

@@ -15,35 +15,35 @@ namespace {
 const findings::Kind kWrongPlaybook(
     {.id = "wrong-playbook",
      .severity = findings::Severity::error,
-     .why = "The playbook is not made for this change of release.",
-     .explanation = "The playbooks `restart` and `reload` keep the running release, and "
-                    "`downgrade` only goes to an older one. The plan's release.version must "
-                    "agree with that. Only for a StatefulSet, `restart` goes to the release that "
-                    "is pending in its template."});
+     .why = "The playbook does not support this version change.",
+     .explanation = "The `restart` and `reload` playbooks keep the current version, and "
+                    "`downgrade` only moves to an older one. release.version in the plan must be "
+                    "consistent with the playbook. The exception is a StatefulSet, where `restart` "
+                    "rolls out the version pending in the Pod template."});
 
 const findings::Kind kHalfUpgraded(
     {.id = "half-upgraded",
      .severity = findings::Severity::error,
-     .why = "The servers of a cluster should run different releases only during an upgrade.",
-     .explanation = "A restart or a change of the config needs one release on all servers, and "
-                    "`natsctl check` without a target checks a restart. An upgrade leaves out "
-                    "the servers that run its release already."});
+     .why = "A cluster should run mixed versions only during an upgrade.",
+     .explanation = "A restart or config change requires all servers to run the same version. So "
+                    "does `natsctl check` without a target version, which checks a restart. An "
+                    "upgrade skips servers that already run the target version."});
 
 const findings::Kind kPendingRelease(
     {.id = "pending-release",
      .severity = findings::Severity::error,
-     .why = "A new Pod would get a release that natsctl has not checked.",
-     .explanation = "A new Pod gets the image in the template of its StatefulSet, and a restart "
-                    "never writes that template. `natsctl restart --statefulset NAME` plans the "
-                    "release that the template has, and checks the rules between the releases."});
+     .why = "New Pods would run a version that natsctl has not checked.",
+     .explanation = "A new Pod uses the image in the StatefulSet's Pod template, which a restart "
+                    "never modifies. `natsctl restart --statefulset NAME` targets the version in "
+                    "the template and checks that it is compatible with the current one."});
 
 const findings::Kind kDowngrade(
     {.id = "downgrade",
      .severity = findings::Severity::note,
      .why = "The servers may need longer to start than this playbook allows.",
-     .explanation = "An older release may have to read the whole JetStream store again. The "
-                    "playbook `downgrade` allows more time for that, and observes the first "
-                    "server for longer."});
+     .explanation =
+         "An older version may have to rescan the entire JetStream store. The `downgrade` playbook "
+         "allows extra time for this and observes the first server for longer."});
 
 // Returns whether a restart alone brings the node to the plan's image.
 bool restarts_with_release(const Input& input, const plan::Node& node) {
@@ -75,8 +75,10 @@ findings::Findings check_pending_release(const Input& input) {
       continue;
     return {kPendingRelease.at(
         "",
-        fmt::format("The template has the image {}, and the plan {}.", host->next_image, expected),
-        "Correct the template, or go to its release with `natsctl restart --statefulset NAME`.")};
+        fmt::format("The Pod template has the image {}, but the plan expects {}.",
+                    host->next_image,
+                    expected),
+        "Fix the template, or roll it out with `natsctl restart --statefulset NAME`.")};
   }
   return {};
 }
@@ -95,21 +97,22 @@ findings::Findings check_release_change(const Input& input) {
     const auto running = nats::Version::parse(sample->varz->version);
     if (!running || !target) continue;
     const bool is_downgrade = *target < *running;
-    const auto what =
-        fmt::format("It runs {}, and the plan has {}.", sample->varz->version, planned);
+    const auto what = fmt::format(
+        "The server runs {}, but the plan specifies {}.", sample->varz->version, planned);
     if (input.release_change == ReleaseChange::none) {
       if (restarts_with_release(input, *node)) continue;
       if (is_half_done) {
         found.push_back(kHalfUpgraded.at(
             node->name,
-            fmt::format("It runs {}, and other servers run {}.", sample->varz->version, planned),
+            fmt::format(
+                "The server runs {}, but other servers run {}.", sample->varz->version, planned),
             fmt::format("Finish the upgrade with `natsctl upgrade --to {}`.", planned)));
       } else {
         found.push_back(kWrongPlaybook.at(
-            node->name, what, "Set release.version to the running release, or upgrade first."));
+            node->name, what, "Set release.version to the running version, or upgrade first."));
       }
     } else if (input.release_change == ReleaseChange::downgrade && !is_downgrade) {
-      found.push_back(kWrongPlaybook.at(node->name, what, "Use a playbook for upgrades."));
+      found.push_back(kWrongPlaybook.at(node->name, what, "Use an upgrade playbook."));
     } else if (input.release_change == ReleaseChange::any && is_downgrade) {
       found.push_back(kDowngrade.at(node->name, what, "Use --playbook downgrade."));
     }

@@ -5,9 +5,9 @@
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "cluster/damage.h"
-#include "cluster/gone_peers.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/io/orphaned_streams.h"
+#include "cluster/offline_peers.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "platform/platform.h"
@@ -23,13 +23,13 @@ namespace checks {
 const findings::Kind kPeerDataLost(
     {.id = "peer-data-lost",
      .severity = findings::Severity::risk,
-     .why =
-         "Streams that only it had come back empty, and such consumers deliver everything again.",
-     .explanation = "When a peer is removed, the meta group places its replicas on other servers. "
-                    "Those without another replica start without data, and /healthz does not show "
-                    "it. If the server can still be started, do that instead.\n\n"
-                    "Copy its store before you ever start it again. A removed server deletes its "
-                    "streams when it returns.",
+     .why = "R1 streams on this peer will be recreated empty, and its R1 consumers will redeliver "
+            "everything.",
+     .explanation =
+         "When a peer is removed, the meta group reassigns its replicas to other servers. Streams "
+         "and consumers with no other replica start empty, and /healthz does not report the loss. "
+         "If you can still start the server, do that instead.\n\nBack up a removed server's store "
+         "before starting it again, because it deletes its streams when it rejoins.",
      .source = "seen with 2.10.27 and 2.15.1"});
 
 namespace {
@@ -37,45 +37,45 @@ namespace {
 const findings::Kind kCannotRepair(
     {.id = "cannot-repair",
      .severity = findings::Severity::error,
-     .why = "The repair would fail, or lose data.",
-     .explanation =
-         "To repair a stream, natsctl needs access to its account, and a server for each "
-         "of its replicas. It removes a peer only if you name it, and only if the meta "
-         "leader has had no contact with it for ten seconds."});
+     .why = "The repair would fail or lose data.",
+     .explanation = "To repair a stream, natsctl needs access to the stream's account and one "
+                    "server per replica. It removes a peer only if you specify it and the meta "
+                    "leader has not heard from it for ten seconds."});
 
 const findings::Kind kNoBackup(
     {.id = "repair-without-backup",
      .severity = findings::Severity::risk,
-     .why = "A crash of one server during the repair would lose all its messages.",
-     .explanation = "A stream has a single replica for a moment of its repair. Servers before 2.15 "
-                    "cannot take a snapshot of a stream in memory, so there is no backup either."});
+     .why = "A single server crash during the repair could lose all of the stream's messages.",
+     .explanation = "A repair briefly scales the stream down to one replica. Servers before 2.15 "
+                    "cannot snapshot memory streams, so there is no backup to fall back on."});
 
 const findings::Kind kUnsafeScaling(
     {.id = "unsafe-scaling",
      .severity = findings::Severity::risk,
      .why = "The repair itself could damage the stream or its consumers.",
-     .explanation = "A repair scales a stream down to its good replica, and up again. The running "
-                    "release has a known defect in that, so an upgrade would not scale this "
-                    "stream."});
+     .explanation =
+         "A repair scales a stream down to its good replica and back up. The running version has a "
+         "known scaling bug, which is why an upgrade would not scale this stream."});
 
 const findings::Kind kSourceMaySkip(
     {.id = "source-may-skip",
      .severity = findings::Severity::risk,
-     .why = "A message that arrives from a source at that moment can be missing for good.",
-     .explanation =
-         "A repair scales the stream down to one replica. The server then drops what it has "
-         "not replicated yet, and does not ask the source for it again. The origin stream "
-         "keeps the message.",
+     .why = "A message sourced during the scale-down may be skipped permanently.",
+     .explanation = "A repair scales the stream down to one replica. The server then drops any "
+                    "messages it has not replicated yet and does not request them from the source "
+                    "again. The messages remain in the origin stream.",
      .source = "seen with 2.11.17, 2.12.15 and 2.14.5"});
 
 std::string describe(const cluster::OrphanedStreams& orphaned) {
   constexpr std::size_t kMaxNames = 10;
   if (orphaned.names.empty())
-    return orphaned.is_complete ? "No stream is only on it, but consumers may be."
-                                : "natsctl cannot know which streams only it had.";
-  return fmt::format("No running server has {}.{}",
-                     base::first_few(orphaned.names, kMaxNames),
-                     orphaned.is_complete ? "" : " natsctl cannot know those of other accounts.");
+    return orphaned.is_complete
+               ? "No stream has its only replica on this peer, but some consumers might."
+               : "natsctl cannot tell which streams existed only on this peer.";
+  return fmt::format(
+      "No running server has a replica of {}.{}",
+      base::first_few(orphaned.names, kMaxNames),
+      orphaned.is_complete ? "" : " Streams in other accounts may also be affected.");
 }
 
 bool is_to_be_removed(const playbook::RepairOptions& options, const cluster::MetaPeer& peer) {
@@ -105,25 +105,27 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
   // Only the meta leader lists the peers, and a server that is to be removed is not polled.
   for (const auto& name : options.peers) {
     if (is_followed_as_meta_leader(input.now, name))
-      found.push_back(
-          kCannotRepair.at(name, "It is still the meta leader.", "Stop it, and check again."));
+      found.push_back(kCannotRepair.at(
+          name, "This server is still the meta leader.", "Stop the server, then check again."));
   }
   for (const auto& gone : cluster::peers_outside_of(input.now)) {
     const auto& name = gone.label();
     if (!is_to_be_removed(options, gone)) {
-      found.push_back(
-          kCannotRepair.at(name,
-                           "It is a peer of the meta group, and no running server of the plan.",
-                           platform::how_to_bring_back(input.plan) +
-                               " If it is gone for good, add --remove-peer " + name + "."));
+      found.push_back(kCannotRepair.at(
+          name,
+          "This meta group peer is not one of the running servers in the plan.",
+          platform::missing_server_remedy(input.plan) +
+              " If the server is permanently gone, add --remove-peer " + name + "."));
     } else if (!gone.is_silent() && !falls_silent(input, name)) {
       found.push_back(kCannotRepair.at(
-          name, "The meta leader has just had contact with it.", "Stop it, and check again."));
+          name,
+          "The meta leader heard from this peer recently, so it may still be running.",
+          "Stop the server, then check again."));
     } else {
       const auto orphaned =
           cluster::find_orphaned_streams(input.plan, *input.poller, input.now, gone.domain);
       found.push_back(
-          kPeerDataLost.at(name, describe(orphaned), platform::how_to_bring_back(input.plan)));
+          kPeerDataLost.at(name, describe(orphaned), platform::missing_server_remedy(input.plan)));
     }
   }
   return found;
@@ -155,15 +157,15 @@ void add_risks(findings::Findings& found,
                const cluster::RaftGroupView& stream,
                const std::string& good) {
   if (!cluster::supports_backup(stream, input.now))
-    found.push_back(kNoBackup.at(stream.path(), "It is in memory, so it cannot be backed up."));
+    found.push_back(kNoBackup.at(stream.path(), "This memory stream cannot be backed up."));
   if (stream.leader() && !stream.leader()->stream->sources.empty())
     found.push_back(kSourceMaySkip.at(stream.path(),
-                                      "It has sources, and is scaled down.",
-                                      "Pause the publishers of its sources."));
+                                      "The stream has sources and will be scaled down.",
+                                      "Pause publishing to the source streams."));
   for (const auto* consumer : cluster::consumers_of(groups, stream)) {
     if (consumer->is_ephemeral() && !consumer->may_be_recreated() && !consumer->replica_on(good))
       found.push_back(cluster::kStreamLost.at(cluster::restart_risk_subject(*consumer),
-                                              "The repair deletes this ephemeral consumer.",
+                                              "The repair will delete this ephemeral consumer.",
                                               "Wait until its client has finished."));
   }
 }
@@ -182,8 +184,10 @@ findings::Findings check_streams_to_repair(const Input& input,
     const auto path = stream.path();
     if (!options.peers.empty() &&
         count_jetstream_servers(input, stream) < stream.expected_replicas())
-      found.push_back(cluster::kStreamUnhealthy.at(
-          path, "There will be too few servers for its replicas.", "Start another server first."));
+      found.push_back(
+          cluster::kStreamUnhealthy.at(path,
+                                       "Too few servers would remain for the stream's replicas.",
+                                       "Start another server first."));
     const auto damage = damages.find(key);
     if (damage == damages.end() && !options.names_stream(path)) continue;
     const auto named = options.good_server(path);
@@ -191,19 +195,19 @@ findings::Findings check_streams_to_repair(const Input& input,
     auto obstacle = find_obstacle(input, placement, stream, good);
     if (obstacle.empty()) obstacle = access.obstacle(stream);
     if (!obstacle.empty()) {
-      found.push_back(kCannotRepair.at(path, "It cannot be repaired: " + obstacle + "."));
+      found.push_back(kCannotRepair.at(path, "The stream cannot be repaired: " + obstacle + "."));
       continue;
     }
     found.push_back(kStreamCopied.at(
         path,
-        fmt::format("{}{} has {}.",
+        fmt::format("{}{} holds {}.",
                     damage == damages.end() ? "" : damage->second.describe() + " ",
                     named.empty() ? "The stream" : "The good replica on " + named,
                     base::format_bytes(stream.replica_on(good)->stream->state.bytes))));
     add_risks(found, input, groups, stream, good);
     if (const auto defect = placement.find_defect(stream, 1); !defect.empty())
       found.push_back(kUnsafeScaling.at(path,
-                                        "The repair scales it, and " + defect + ".",
+                                        "The repair has to scale the stream, but " + defect + ".",
                                         "Upgrade first, with --accept stream-damaged."));
     if (damage != damages.end() && damage->second.lacking.contains(named))
       found.push_back(cluster::dropped_messages(path, named, damage->second.lacking.at(named)));
@@ -232,8 +236,8 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
     } else if (!exists) {
       found.push_back(kCannotRepair.at(entry, "The cluster has no such stream."));
     } else if (std::ranges::any_of(groups, contradicts)) {
-      found.push_back(
-          kCannotRepair.at(entry, "Another --good names another server for the same stream."));
+      found.push_back(kCannotRepair.at(
+          entry, "Another --good option selects a different server for the same stream."));
     }
   }
   return found;

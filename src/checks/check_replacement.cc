@@ -9,11 +9,11 @@
 #include "checks/jetstream_checks.h"
 #include "checks/stream_plan.h"
 #include "checks/version_facts.h"
+#include "cluster/affected_groups.h"
 #include "cluster/damage.h"
-#include "cluster/dependence.h"
-#include "cluster/gone_peers.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/io/orphaned_streams.h"
+#include "cluster/offline_peers.h"
 #include "cluster/placement.h"
 #include "cluster/restart_risks.h"
 #include "config/access.h"
@@ -35,11 +35,10 @@ namespace checks {
 const findings::Kind kStillReferenced(
     {.id = "still-referenced",
      .severity = findings::Severity::note,
-     .why = "natsctl changes no config and deletes no store.",
-     .explanation =
-         "The last lines of a replacement name what is left of the old server. A route to "
-         "it does no harm, unless it is the only one with which a server finds its "
-         "cluster at its next start."});
+     .why = "natsctl does not edit configs or delete stores during a replacement.",
+     .explanation = "The summary at the end of a replacement lists what is left to clean up. A "
+                    "route to the old server is harmless, unless it is a server's only route and "
+                    "is needed to rejoin the cluster after a restart."});
 
 namespace {
 
@@ -49,11 +48,11 @@ const findings::Kind kCannotReplace(
     {.id = "cannot-replace",
      .severity = findings::Severity::error,
      .why = "The replacement would stall, lock clients out, or lose data.",
-     .explanation =
-         "natsctl replaces a process, a systemd unit or the highest Pods of a StatefulSet, while "
-         "it still runs. Each of its streams needs equal replicas, and another server with its "
-         "tags and the room. A successor must have joined the cluster under a name of its own, "
-         "with the same accounts, and with the same or a newer release."});
+     .explanation = "natsctl can replace a process, a systemd unit or the highest-numbered Pods of "
+                    "a StatefulSet, as long as the old server is still running. Each of its "
+                    "streams needs consistent replicas and another server with matching tags and "
+                    "enough space. A successor must already have joined the cluster with a unique "
+                    "name, the same accounts, and the same or a newer version."});
 
 bool is_same_machine(const plan::Address& one, const plan::Address& other) {
   if (one.port != other.port || one.host == other.host) return one == other;
@@ -120,10 +119,10 @@ class ReplacementCheck {
       if (!gone.is_named(names_.leaving) && !base::contains(all_, gone.label()) &&
           !input_.plan.is_member(gone.label()))
         refuse(gone.label(),
-               "It is a peer of the meta group, and does not run.",
-               platform::how_to_bring_back(input_.plan) +
-                   " If it is gone for good, use natsctl repair --remove-peer " + gone.label() +
-                   ".");
+               "This meta group peer is not running.",
+               platform::missing_server_remedy(input_.plan) +
+                   " If the server is permanently gone, use natsctl repair --remove-peer " +
+                   gone.label() + ".");
     }
   }
 
@@ -143,15 +142,15 @@ class ReplacementCheck {
     }
     if (may_hold_streams)
       refuse(names_.leaving,
-             "It is down, and may hold streams.",
-             platform::how_to_bring_back(input_.plan) +
-                 " If it is gone for good, use natsctl repair --remove-peer " + names_.leaving +
-                 ".");
+             "The server is down and may still hold streams.",
+             platform::missing_server_remedy(input_.plan) +
+                 " If the server is permanently gone, use natsctl repair --remove-peer " +
+                 names_.leaving + ".");
     add_reference("Remove " + names_.leaving +
-                  " from the routes of the other servers, and from the URLs of your clients.");
+                  " from the other servers' routes and from your client URLs.");
     if (std::ranges::any_of(input_.now.nodes,
                             [](const auto& node) { return cluster::has_jetstream(node.second); }))
-      add_reference("Its store remains. Start no server on it.");
+      add_reference("The old store is still on disk. Do not start a server on it.");
   }
 
   void check_platform() {
@@ -163,33 +162,40 @@ class ReplacementCheck {
         }))
       return refuse(
           node_->name,
-          "A StatefulSet loses its highest Pods first.",
-          fmt::format("Name them all: {},{}.", node_->name, base::join(removal_->along, ",")));
-    if (const auto why = platform::why_no_retirement(*node_); !removal_ && !why.empty())
+          "A StatefulSet scales down from its highest-numbered Pod.",
+          fmt::format(
+              "Specify all of these Pods: {},{}.", node_->name, base::join(removal_->along, ",")));
+    if (const auto why = platform::find_retirement_blocker(*node_); !removal_ && !why.empty())
       return refuse(node_->name,
                     "natsctl replaces only processes, systemd units and Pods, and " + why + ".");
     const auto facts = input_.executors.at(node_->name)->facts();
     if (!facts) return found_.push_back(host_unreachable(node_->name, facts.error()));
     if (!facts->running) found_.push_back(platform::server_not_found(*node_));
     if (input_.plan.nodes_of_cluster(input_.plan.cluster_of(*node_)).empty())
-      refuse(node_->name, "It is the only server of its cluster.", "Start its successor first.");
+      refuse(node_->name, "This is the only server in its cluster.", "Start its successor first.");
   }
 
   void check_successor() {
     const auto& name = names_.successor;
     if (!successor_ || !input_.plan.is_member(name) ||
         input_.plan.cluster_of(name) != input_.plan.cluster_of(*node_))
-      return refuse(name,
-                    "No server of this name runs in the cluster of " + node_->name + ".",
-                    "Start it with a route to the cluster, and name its host or URL, too.");
+      return refuse(
+          name,
+          "No server with this name is running in the same cluster as " + node_->name + ".",
+          "Start the server with a route to the cluster, and pass its host or URL as well.");
     const auto from = nats::Version::parse(old_->varz->version);
     const auto to = nats::Version::parse(successor_->varz->version);
     if (from && to && *to < *from)
-      refuse(
-          name,
-          fmt::format("It runs {}, and {} the newer {}.", to->text(), node_->name, from->text()));
+      refuse(name,
+             fmt::format("The successor runs {}, but {} runs the newer version {}.",
+                         to->text(),
+                         node_->name,
+                         from->text()));
     if (old_->jetstream && (!successor_->jetstream || domain_of(*old_) != domain_of(*successor_)))
-      refuse(name, "It lacks the JetStream of " + node_->name + ".", "Enable it, in that domain.");
+      refuse(name,
+             "The successor does not have JetStream enabled in the same domain as " + node_->name +
+                 ".",
+             "Enable JetStream in that domain.");
     const auto config = config::read_server_config(*node_);
     if (config && input_.configs.at(name)) compare_accounts(*config, *input_.configs.at(name));
     if (from && to && *from < *to) check_rules(to->text());
@@ -208,7 +214,7 @@ class ReplacementCheck {
           names_.successor,
           fmt::format(
               "Compared with {}, {}.", node_->name, base::first_few(differences, kMaxListedNames)),
-          "Give it the same accounts and users.");
+          "Configure the same accounts and users on the successor.");
   }
 
   // The data goes from one release to the other, as in an upgrade.
@@ -223,32 +229,37 @@ class ReplacementCheck {
 
   void check_meta_group() {
     const auto& meta = old_->jetstream->jsz.meta_cluster;
-    if (!meta) return refuse(node_->name, "Its JetStream is not clustered, so no stream can move.");
+    if (!meta)
+      return refuse(node_->name,
+                    "JetStream is not clustered on this server, so its streams cannot be moved.");
     const auto remaining =
         meta->cluster_size - std::ranges::count_if(all_, [&](const auto& server) {
           return !cluster::has_left_meta_group(input_.now, server);
         });
     if (remaining <= 1)
-      refuse(node_->name, "The meta group has no quorum without it.", "Start a third server.");
+      refuse(node_->name,
+             "The meta group would lose quorum without this server.",
+             "Start a third server.");
     if (remaining == 2)
       found_.push_back(cluster::kJetStreamApiOffline.at(
           "", "The meta group will have only two servers.", "Start a successor first."));
     if (!input_.plan.system_auth && !gets_access(input_))
       refuse(node_->name,
-             "Only the system account can move its streams, and no temporary node gives access.",
-             "Pass a login with --system-user or --system-creds.");
+             "Moving streams requires system account access, and no temporary node provides it.",
+             "Pass credentials with --system-user or --system-creds.");
     if (mixes(rules::kScalesByDesiredState, rules::kScalesByDesiredState))
       refuse(node_->name,
-             "Moves stall while 2.15 runs together with an older release.",
-             "Replace servers within one series, and go to 2.15 with natsctl upgrade.");
+             "Stream moves stall when 2.15 runs alongside an older version.",
+             "Replace servers within the same minor version, and use natsctl upgrade to move to "
+             "2.15.");
     // Such a stream stays without a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
     if (mixes(rules::kVotesWithTerm, rules::kIgnoresOldVotes))
       refuse(node_->name,
-             "Moves stall while a release before 2.10.10 runs together with a newer one.",
-             "Go to the last patch of 2.10 with natsctl upgrade first.");
+             "Stream moves stall when a version before 2.10.10 runs alongside a newer one.",
+             "First upgrade to the latest 2.10 patch with natsctl upgrade.");
   }
 
-  // Returns whether one server with JetStream lacks the first change, and another has the second.
+  // Returns whether one JetStream server predates the first change while another has the second.
   bool mixes(const rules::Change& lacking, const rules::Change& present) const {
     bool has_older = false;
     bool has_newer = false;
@@ -266,14 +277,14 @@ class ReplacementCheck {
       return;
     if (all_.size() > 1 && std::cmp_greater(stream.expected_replicas(), input_.plan.nodes.size()))
       return refuse(stream.path(),
-                    "It has more replicas than Pods would remain.",
-                    "Lower its replicas first.");
+                    "The stream has more replicas than there would be Pods left.",
+                    "Reduce its replica count first.");
     const auto obstacle =
         placement_.reserve(stream, {stream.expected_replicas(), node_->name, names_.successor});
     if (!obstacle.empty())
       refuse(stream.path(),
-             "It cannot move: " + obstacle + ".",
-             successor_ ? "" : "Start a successor, and name it with --with.");
+             "The stream cannot be moved: " + obstacle + ".",
+             successor_ ? "" : "Start a successor and specify it using --with.");
   }
 
   void check_moves() {
@@ -283,11 +294,12 @@ class ReplacementCheck {
       const bool is_moving = std::ssize(stream->replicas) > stream->expected_replicas();
       if (const auto damage = damages.find(stream->key()); damage != damages.end() && !is_moving)
         refuse(stream->path(),
-               damage->second.describe() + " A new replica could inherit that.",
+               damage->second.describe() + " A new replica could inherit the damage.",
                "Run natsctl repair first.");
       found_.push_back(kStreamCopied.at(
           stream->path(),
-          "It has " + base::format_bytes(stream->replicas.front().stream->state.bytes) + "."));
+          "The stream holds " + base::format_bytes(stream->replicas.front().stream->state.bytes) +
+              "."));
     }
   }
 
@@ -312,7 +324,7 @@ class ReplacementCheck {
       if (count > 0) routed.push_back(node.name);
       if (count > 0 && count == std::ssize(urls))
         add_reference(
-            fmt::format("{} has no other route than that to {}. Add one before its next start.",
+            fmt::format("{}'s only route points to {}. Add another route before the next restart.",
                         node.name,
                         node_->name));
     }
@@ -320,10 +332,10 @@ class ReplacementCheck {
       add_reference(fmt::format("Remove the route to {} from the config of {}.",
                                 node_->route.text(),
                                 base::join(routed, ", ")));
-    add_reference(fmt::format("Remove {} from the URLs of your clients, and from load balancers.",
-                              node_->client.text()));
+    add_reference(
+        fmt::format("Remove {} from your client URLs and load balancers.", node_->client.text()));
     if (old_->jetstream)
-      add_reference(fmt::format("Its store remains in {} on {}. Start no server on it.",
+      add_reference(fmt::format("The old store remains in {} on {}. Do not start a server on it.",
                                 old_->jetstream->jsz.config.store_dir,
                                 node_->executor.host_name()));
   }

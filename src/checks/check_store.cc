@@ -16,10 +16,10 @@ namespace {
 const findings::Kind kStoreNotOnVolume(
     {.id = "store-not-on-volume",
      .severity = findings::Severity::note,
-     .why = "Its replicas are copied again from the other servers after each restart.",
-     .explanation = "A container or Pod that is recreated keeps only the files on its volumes. A "
-                    "JetStream store elsewhere is empty afterwards. See store-lost for streams "
-                    "that have no other replica."});
+     .why = "The server has to resync its replicas from its peers after every restart.",
+     .explanation =
+         "When a container or Pod is recreated, only files on volumes survive, so a JetStream "
+         "store anywhere else is wiped. See store-lost for streams that have no other replica."});
 
 bool is_inside(const std::string& directory, const std::string& volume) {
   return volume == "/" || (directory + "/").starts_with(volume + "/");
@@ -57,8 +57,8 @@ findings::Findings check_store(const Input& input) {
   std::map<std::string, std::string> causes;  // by node
   for (const auto& [node, store] : stores_without_volume(input)) {
     found.push_back(kStoreNotOnVolume.at(
-        node, "Its JetStream store " + store + " is not on a volume.", "Mount a volume there."));
-    causes[node] = fmt::format("{} of {}, which is not on a volume", store, node);
+        node, "The JetStream store " + store + " is not on a volume.", "Mount a volume there."));
+    causes[node] = fmt::format("{} on {}, which is not on a volume", store, node);
   }
   for (const auto* node : input.nodes) {
     if (gets_other_store(input, *node))
@@ -71,10 +71,10 @@ findings::Findings check_store(const Input& input) {
     const auto cause = causes.find(group.replicas.front().node);
     const bool is_kept_online = planned.obstacle_of(key, group) == "";
     if (cause == causes.end() || is_kept_online || !is_restarted(input, cause->first)) continue;
-    found.push_back(
-        cluster::kStoreLost.at(group.path(),
-                               "Its only replica is in " + cause->second + ".",
-                               "Keep that store on a volume, or give the stream three replicas."));
+    found.push_back(cluster::kStoreLost.at(
+        group.path(),
+        "The stream's only replica is in " + cause->second + ".",
+        "Keep the store on a volume, or scale the stream to three replicas."));
   }
   return found;
 }

@@ -19,34 +19,34 @@ const findings::Kind kStreamsOrphaned(
     {.id = "streams-orphaned",
      .severity = findings::Severity::error,
      .why = "This change destroys data.",
-     .explanation = "In a cluster, the meta group says which streams exist. A server that joins "
-                    "one deletes its own streams as orphans. A server that leaves one no longer "
-                    "loads its replicated streams, and the others lose a replica.\n\n"
-                    "To turn a single server into a cluster, back its streams up, start the "
-                    "cluster with empty stores, and restore them there. To take a server out of a "
-                    "cluster, use `natsctl replace`.",
+     .explanation = "In a cluster, the meta group determines which streams exist. A standalone "
+                    "server that joins a cluster deletes its own streams as orphans. A server that "
+                    "leaves a cluster stops loading its replicated streams, and those streams lose "
+                    "a replica.\n\nTo turn a standalone server into a cluster, back up its "
+                    "streams, start the cluster with empty stores, and restore the backup. To "
+                    "remove a server from a cluster, use `natsctl replace`.",
      .source = "nats-server issue 6838"});
 
 const findings::Kind kStoreLocked(
     {.id = "store-locked",
      .severity = findings::Severity::error,
-     .why = "The server could not read its encrypted store, and would stay down or lose data.",
+     .why = "The server would be unable to decrypt its store, and would stay down or lose data.",
      .explanation =
-         "natsctl tries the keys of an edited config on the key files in the server's store.\n\n"
-         "With prev_key, a server converts its streams to the new key, but not its consumers and "
-         "not its Raft logs. It then starts with neither key, or without its consumers. This was "
-         "seen with releases from 2.10.27 to 2.15.1. To change the key in a cluster, give each "
-         "server a new, empty store_dir together with the new key. It then copies its streams from "
-         "the others.",
+         "natsctl tests the keys in an edited config against the key files in the server's "
+         "store.\n\nWith prev_key, a server converts its streams to the new key, but not its "
+         "consumers or Raft logs. It then fails to start with either key, or starts without its "
+         "consumers. This was observed on versions 2.10.27 through 2.15.1. To rotate the key in a "
+         "cluster, give each server a new, empty store_dir along with the new key. The server then "
+         "resyncs its streams from its peers.",
      .source = "nats-server server/filestore.go, recoverAEK and consumerFileStore.convertCipher"});
 
 const findings::Kind kStoreKeyUnverified(
     {.id = "store-key-unverified",
      .severity = findings::Severity::risk,
-     .why = "With another key, the server cannot read its encrypted store.",
-     .explanation = "The config was edited, and natsctl cannot show that jetstream.key is "
-                    "unchanged. A server with another key does not start. It needs the old key as "
-                    "prev_key, and even that has limits; see store-locked."});
+     .why = "If the key has changed, the server will be unable to decrypt its store.",
+     .explanation = "The config was edited, and natsctl cannot confirm that jetstream.key is "
+                    "unchanged. A server fails to start with a different key unless the old one is "
+                    "set as prev_key, and even that has limitations; see store-locked."});
 
 struct StoredAssets {
   std::size_t streams = 0;
@@ -74,34 +74,36 @@ findings::Findings check_membership(const RunningNode& running) {
   if (is_member) {
     return {kStreamsOrphaned.at(
         running.node.name,
-        fmt::format("Its config has no cluster any more, so it would lose its {}.", count),
+        fmt::format("The config no longer has a cluster block, so the server would lose its {}.",
+                    count),
         "Restore the cluster block. `natsctl replace` takes a server out of a cluster.")};
   }
   return {kStreamsOrphaned.at(
       running.node.name,
-      fmt::format("Its config joins a cluster, so it would delete its {}.", count),
-      "Remove the cluster block. Back the streams up, and restore them in a new cluster.")};
+      fmt::format("The config adds a cluster block, so the server would delete its {}.", count),
+      "Remove the cluster block. Back up the streams and restore them to a new cluster.")};
 }
 
 findings::Findings check_previous_key(const RunningNode& running) {
   const auto& node = running.node.name;
   if (running.varz.cluster.cluster_port == 0 && assets_of(running.sample).consumers == 0) return {};
   const auto& version = running.input.plan.release.version;
-  const auto* remedy = "Restore the key. `natsctl explain store-locked` says how to change it.";
+  const auto* remedy = "Restore the key. See `natsctl explain store-locked` for how to rotate it.";
   // A release that the catalog has not reviewed may convert more.
   if (const auto parsed = nats::Version::parse(version);
       parsed && *parsed > rules::built_in_rules().series.back().last) {
-    return {kStoreKeyUnverified.at(node,
-                                   fmt::format("Only prev_key opens its store, and natsctl does "
-                                               "not know whether {} converts all of it.",
-                                               version),
-                                   remedy)};
+    return {
+        kStoreKeyUnverified.at(node,
+                               fmt::format("Only prev_key decrypts the store, and natsctl does not "
+                                           "know whether {} converts all of it to the new key.",
+                                           version),
+                               remedy)};
   }
-  return {kStoreLocked.at(
-      node,
-      fmt::format("Only prev_key opens its store, and {} does not convert consumers and Raft logs.",
-                  version),
-      remedy)};
+  return {kStoreLocked.at(node,
+                          fmt::format("Only prev_key decrypts the store, and {} does not convert "
+                                      "consumers and Raft logs to the new key.",
+                                      version),
+                          remedy)};
 }
 
 findings::Findings check_store_key(const RunningNode& running) {
@@ -117,15 +119,15 @@ findings::Findings check_store_key(const RunningNode& running) {
     if (!is_restarted(running.input, node.name)) return {};
     return {kStoreKeyUnverified.at(
         node.name,
-        "Its config was edited, and natsctl cannot try the key on its store.",
-        "Make sure that jetstream.key is unchanged. A new one needs the old one as prev_key.")};
+        "The config was edited, and natsctl cannot test the encryption key against the store.",
+        "Make sure that jetstream.key is unchanged. A new key requires the old one as prev_key.")};
   }
   if (*access == StoreAccess::previous_key) return check_previous_key(running);
   if (*access != StoreAccess::none) return {};
   return {
       kStoreLocked.at(node.name,
-                      "Neither key nor prev_key of its config opens its store.",
-                      "Restore the key. `natsctl explain store-locked` says how to change it.")};
+                      "Neither key nor prev_key in the config can decrypt the store.",
+                      "Restore the key. See `natsctl explain store-locked` for how to rotate it.")};
 }
 
 }  // namespace

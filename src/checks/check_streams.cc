@@ -13,12 +13,12 @@ namespace checks {
 const findings::Kind kStreamCopied(
     {.id = "stream-copied",
      .severity = findings::Severity::note,
-     .why = "The copy takes time, bandwidth and space on other servers.",
+     .why = "Copying takes time, bandwidth and space on other servers.",
      .explanation =
-         "An upgrade gives three replicas to streams and consumers that have fewer, so that they "
-         "stay online. It restores their number at its end. policy.jetstream.keep_online selects "
-         "them.\n\nA replacement moves the streams of the server that leaves. A repair rebuilds "
-         "the other replicas of a stream from a good one."});
+         "An upgrade scales R1 and R2 streams and consumers to three replicas to keep them online, "
+         "and restores the original replica count at the end. policy.jetstream.keep_online selects "
+         "which ones.\n\nA replacement moves streams off the old server. A repair rebuilds a "
+         "stream's other replicas from a good one."});
 
 namespace {
 
@@ -26,17 +26,17 @@ const findings::Kind kReplicasNotRestored(
     {.id = "replicas-not-restored",
      .severity = findings::Severity::error,
      .why = "Streams would keep three replicas after the run.",
-     .explanation = "A playbook with the step add-replicas also needs the step restore-replicas, "
-                    "after its steps for each node."});
+     .explanation = "A playbook with an add-replicas step also needs a restore-replicas step after "
+                    "the per-node steps."});
 
 const findings::Kind kDuplicateWindowReset(
     {.id = "duplicate-window-reset",
      .severity = findings::Severity::risk,
-     .why = "A finished job is accepted again if a publisher repeats it.",
-     .explanation =
-         "At its start, a server rebuilds the duplicate window from the stored messages. A work "
-         "queue or interest stream has removed the acknowledged ones, so their IDs are forgotten. "
-         "natsctl reports windows of more than ten minutes, since a short one only covers retries.",
+     .why = "A message that was already processed would be accepted again if republished.",
+     .explanation = "At startup, a server rebuilds the duplicate window from stored messages. Work "
+                    "queue and interest streams delete messages once they are acked, so those "
+                    "message IDs are forgotten. natsctl reports only windows longer than ten "
+                    "minutes, because shorter ones just cover retries.",
      .source = "https://github.com/nats-io/nats-server/issues/3272"});
 
 bool forgets_message_ids(const cluster::GroupReplica& replica) {
@@ -51,13 +51,13 @@ bool forgets_message_ids(const cluster::GroupReplica& replica) {
 std::string describe_replicas(const cluster::RaftGroupView& group) {
   switch (group.storage()) {
     case cluster::Storage::one_memory:
-      return "Its only replica is in memory.";
+      return "The only replica is in memory.";
     case cluster::Storage::one_disk:
-      return "It has only one replica.";
+      return "There is only one replica.";
     case cluster::Storage::replicated:
       break;
   }
-  return "It has only two replicas.";
+  return "There are only two replicas.";
 }
 
 bool has_restarted_replica(const Input& input, const cluster::RaftGroupView& group) {
@@ -74,42 +74,44 @@ findings::Findings check_streams(const Input& input) {
       !playbook::has_effect(input.steps, playbook::Effect::restores_replicas))
     found.push_back(kReplicasNotRestored.at("",
                                             "The playbook adds replicas and does not remove them.",
-                                            "Add the step restore-replicas after each-node."));
+                                            "Add a restore-replicas step after each-node."));
   const auto planned = planned_replicas(input);
   PlannedAccess access(input);
   for (const auto& [key, group] : cluster::raft_groups(input.now)) {
     if (cluster::needs_upgraded_leader(input.plan, group, input.now)) {
       if (cluster::has_old_majority(input.plan, group, input.now)) {
         found.push_back(cluster::queue_with_old_leader(
-            group, "its servers cannot vote for the new release", "Go through 2.10 first."));
+            group,
+            "its servers cannot vote for a leader on the new version",
+            "Upgrade to 2.10 first."));
       } else if (const auto denied = access.obstacle(group); !denied.empty()) {
-        found.push_back(
-            cluster::queue_with_old_leader(group, denied, "Set `auth` to a user of its account."));
+        found.push_back(cluster::queue_with_old_leader(
+            group, denied, "Set `auth` to a user in the stream's account."));
       }
     }
     if (input.occasion == Occasion::before_run && forgets_message_ids(group.replicas.front()) &&
         has_restarted_replica(input, group))
       found.push_back(kDuplicateWindowReset.at(
           group.path(),
-          "A restart forgets the IDs of the acknowledged messages in its duplicate window.",
-          "Make sure that its consumers tolerate duplicates."));
+          "A restart clears the IDs of acked messages from the stream's duplicate window.",
+          "Make sure the stream's consumers tolerate duplicates."));
     const auto* risk = cluster::restart_risk(group);
     const auto obstacle = planned.obstacle_of(key, group);
     if (obstacle && obstacle->empty()) {
       if (cluster::may_get_stale_reads(group))
         found.push_back(cluster::kStaleReads.at(
-            group.path(), "It gets three replicas, and is read with direct gets."));
+            group.path(),
+            "The stream will be scaled to three replicas and is read with direct gets."));
       if (planned.obstacles.contains(key))
         found.push_back(
             kStreamCopied.at(group.path(), playbook::describe_replication(planned.total) + "."));
     } else if (risk && has_restarted_replica(input, group)) {
-      found.push_back(
-          risk->at(cluster::restart_risk_subject(group),
-                   describe_replicas(group) +
-                       (obstacle ? " natsctl cannot add more: " + *obstacle + "." : ""),
-                   obstacle == cluster::kStaleReadsObstacle
-                       ? "If stale reads are better for you, use --accept stale-reads instead."
-                       : "Give it three replicas."));
+      found.push_back(risk->at(cluster::restart_risk_subject(group),
+                               describe_replicas(group) +
+                                   (obstacle ? " natsctl cannot add more: " + *obstacle + "." : ""),
+                               obstacle == cluster::kStaleReadsObstacle
+                                   ? "If you prefer stale reads, use --accept stale-reads instead."
+                                   : "Scale it to three replicas."));
     }
   }
   return found;

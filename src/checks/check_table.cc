@@ -8,7 +8,7 @@
 #include "checks/host_checks.h"
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
-#include "cluster/gone_peers.h"
+#include "cluster/offline_peers.h"
 #include "platform/audit.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/replacement.h"
@@ -28,7 +28,7 @@ const std::vector<Check>& check_table() {
       // The cluster
       {check_cluster, snapshot, {before_run, before_reload, before_repair, before_replacement}},
       {check_members, servers, {before_run, before_reload, before_repair, before_replacement}},
-      {check_logins, servers, {before_run, before_reload, before_repair, before_replacement}},
+      {check_credentials, servers, {before_run, before_reload, before_repair, before_replacement}},
       {check_monitoring, servers, {before_run}},
       {check_interest, servers, {before_run, before_reload}},
       {check_clients, servers, {before_run}},
@@ -71,7 +71,9 @@ const std::vector<Check>& check_table() {
       {check_permissions, live_cluster, {before_run, before_reload, before_node, before_rollback}},
       {check_jetstream_toggle, live_cluster, {before_run, before_reload}},
       {check_certificates, live_cluster, {before_run, before_reload, before_node, before_rollback}},
-      {check_route_logins, live_cluster, {before_run, before_reload, before_node, before_rollback}},
+      {check_route_credentials,
+       live_cluster,
+       {before_run, before_reload, before_node, before_rollback}},
       {check_stored_streams,
        live_cluster,
        {before_run, before_reload, before_node, before_rollback}},

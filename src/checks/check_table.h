@@ -9,14 +9,15 @@
 #include <string>
 #include <vector>
 
-// The table of all checks. Every command selects from it, so that no two of them can disagree.
+// The registry of preflight checks. All commands select their checks from this table, so they
+// report consistent results.
 namespace checks {
 
-// What a check looks at.
+// The kind of access a check requires.
 enum class Needs {
   snapshot,      // monitoring data and configs, which may come from a recorded snapshot
-  servers,       // also requests to servers, but no executor; runs beside the other checks
-  live_cluster,  // also hosts
+  servers,       // also queries servers, but uses no executor; runs concurrently with the rest
+  live_cluster,  // also inspects the hosts
 };
 
 struct Check {
@@ -27,8 +28,8 @@ struct Check {
 
 const std::vector<Check>& check_table();
 
-// Runs the checks of the input's occasion for which the input has the data. Returns each finding
-// once, in the order of the table.
+// Runs every check that applies to `input.occasion` and whose data is available. Returns the
+// findings in table order, without duplicates.
 findings::Findings run_checks(const Input& input);
 
 // Access to a running cluster.
@@ -37,15 +38,15 @@ struct LiveCluster {
   cluster::Poller& poller;
 };
 
-// Runs the checks of the steps' operation. The plan has the binary or image of each node, as far as
-// release/complete_releases.h has found them. `now` is a recent poll.
+// Runs the preflight checks for the operation that `steps` perform. `plan` must include whichever
+// binaries and images complete_releases() resolved. `now` is a recent cluster snapshot.
 findings::Findings check_before_run(const plan::Plan& plan,
                                     const playbook::Steps& steps,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live);
 
-// Checks that the nodes could get and start the plan's release, which an upgrade reaches only after
-// another one. May download it.
+// Checks that the nodes can obtain and start the plan's release, which is a later hop in a
+// multi-hop upgrade. May download the release.
 findings::Findings check_release_on_path(plan::Plan plan,
                                          const LiveCluster& live,
                                          const release::DownloadOptions& download = {});

@@ -37,9 +37,10 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
         net::is_certainly_out_of_reach(net::qualified(address, node.executor)))
       found.push_back(port_closed(node, address.port));
     if (!is_in_use(address, node, *facts)) continue;
-    found.push_back(kPortInUse.at(node.name,
-                                  fmt::format("Another process listens on {}.", address.text()),
-                                  "Stop that process, or choose another port in temp_node."));
+    found.push_back(
+        kPortInUse.at(node.name,
+                      fmt::format("Another process is listening on {}.", address.text()),
+                      "Stop that process, or choose another port in temp_node."));
   }
   return found;
 }
@@ -64,19 +65,22 @@ findings::Findings check_temp_node(const Input& input) {
   if (config || (lacks_acceptance && temp->use != plan::TempNode::Use::automatic)) {
     findings::append(found, std::move(of_config));
   } else if (lacks_acceptance) {
-    // A node that is only help is omitted, so that the operator gets no further question (I29).
+    // A best-effort temporary node is skipped rather than prompting the operator again (I29).
     const auto risk = findings::blocking(of_config, input.plan.policy.accept).front();
     found.push_back(platform::kTempNodeRefused.at(
-        node.name, risk.what, fmt::format("If they are meant for NATS, accept {}.", risk.id)));
+        node.name,
+        risk.what,
+        fmt::format("If these files are meant for NATS, accept {}.", risk.id)));
   } else if (has_configs) {
     found.push_back(platform::kTempNodeRefused.at(
-        node.name, fmt::format("Its config cannot be created: {}.", config.error().what)));
+        node.name,
+        fmt::format("The temporary node's config cannot be created: {}.", config.error().what)));
   }
   if (const auto release = release::release_of_temp(input.plan); !release) {
     found.push_back(platform::kWrongRelease.at(
         node.name,
-        fmt::format("temp_node.binary does not run: {}.", release.error().what),
-        "Set it to a nats-server binary."));
+        fmt::format("temp_node.binary failed to run: {}.", release.error().what),
+        "Point temp_node.binary at a nats-server binary."));
   }
   return found;
 }

@@ -44,7 +44,7 @@ findings::Findings test_running_binaries(const Input& input, rules::Facts& facts
     if (!error) {
       untested.push_back(findings::kNotChecked.at(
           node.name,
-          fmt::format("Its config cannot be tested with the running release {}: {}.",
+          fmt::format("The config cannot be tested with the running version {}: {}.",
                       server.version,
                       error.error().what)));
     } else if (!error->empty()) {
@@ -67,12 +67,13 @@ findings::Findings check_versions(const Input& input) {
     found = test_running_binaries(input, facts);
   }
   findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));
-  // The release of a restart comes from a template, whose owner has to take the path.
+  // A restart takes its version from the Pod template, so the template must follow the upgrade
+  // path.
   const auto hops = rules::recommended_hops(rules::built_in_rules(), facts);
   for (auto& finding : found) {
     if (finding.id == "skip-releases" && input.release_change == playbook::ReleaseChange::none &&
         !hops.empty())
-      finding.remedy = fmt::format("Put {} into the template first.", hops.front().text());
+      finding.remedy = fmt::format("Set the Pod template to {} first.", hops.front().text());
   }
   return found;
 }

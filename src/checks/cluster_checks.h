@@ -3,7 +3,7 @@
 
 #include "checks/check.h"
 
-// The checks of the servers as a cluster, and of their clients.
+// Preflight checks for cluster health, membership and clients.
 namespace checks {
 
 extern const findings::Kind kUnlistedServers;
@@ -13,24 +13,26 @@ extern const findings::Kind kTunnelFailed;
 // form a full mesh with room for each other's clients.
 findings::Findings check_cluster(const Input& input);
 
-// Checks that the host, container or Pod that natsctl would restart has the server that it watches (I2).
+// Checks that the host, container or Pod to be restarted runs the same server that natsctl is
+// monitoring (I2).
 findings::Findings check_executors(const Input& input);
 
 // Checks that the plan lists or excludes every server of its clusters. Sends requests to unlisted
 // servers.
 findings::Findings check_members(const Input& input);
 
-// Checks each login of the plan on every server, and that `system_auth` reaches the system account.
-findings::Findings check_logins(const Input& input);
+// Checks that every server accepts the plan's credentials, and that `system_auth` grants access to
+// the system account.
+findings::Findings check_credentials(const Input& input);
 
-// Notes how each node is monitored, and whether natsctl will have access to the system account.
+// Reports a note if natsctl will not have access to the system account.
 findings::Findings check_monitoring(const Input& input);
 
-// Notes the messages that do not reach their subscribers on other servers. Sends requests to every
-// member.
+// Reports subscriptions that have not propagated to other servers and therefore miss messages.
+// Queries every server.
 findings::Findings check_interest(const Input& input);
 
-// Notes how the connected clients will get through a restart. Sends requests to every member.
+// Reports clients that may have trouble reconnecting during a restart. Queries every server.
 findings::Findings check_clients(const Input& input);
 
 // Checks that an auth callout service stays connected during each restart. Sends a request to every

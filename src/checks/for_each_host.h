@@ -10,8 +10,8 @@ namespace checks {
 using HostCheck =
     std::function<findings::Findings(const plan::Node& node, const platform::Facts& facts)>;
 
-// Calls `check` for each node of the input whose host is reachable, for several nodes at a time. Returns the
-// findings in the order of the nodes.
+// Calls `check` concurrently for each node in `input` whose host is reachable. Returns the findings
+// in node order.
 findings::Findings for_each_host(const Input& input, const HostCheck& check);
 
 }  // namespace checks

@@ -9,11 +9,12 @@
 #include <string>
 #include <vector>
 
-// Lets a check evaluate the conditions of gates before a run, so that both agree.
+// Lets preflight checks evaluate health gate conditions, so that checks and gates use the same
+// logic.
 namespace checks {
 
-// Returns the results that are not met or unknown, as of the newest sample. `node`: that of the
-// step; empty: the cluster.
+// Evaluates `conditions` against the latest samples and returns the results that are unmet or
+// unknown. `node` is the node the step would act on, or empty for the whole cluster.
 std::vector<gates::ConditionResult> preview_gate(const std::vector<std::string>& conditions,
                                                  const plan::Plan& plan,
                                                  const cluster::Snapshot& now,

@@ -7,40 +7,40 @@
 
 #include <string>
 
-// The checks of the servers' hosts, of the release and of the temporary node.
+// Preflight checks for the hosts, the target release and the temporary node.
 namespace checks {
 
-// Reports each host that cannot be inspected. All other checks are silent about it.
+// Reports each host that cannot be inspected. All other checks skip such hosts.
 findings::Findings check_host_access(const Input& input);
 
-// Returns the finding of check_host_access(), for an operation that fails on a host.
+// Returns a host-unreachable finding for an operation that failed on the node's host.
 findings::Finding host_unreachable(const std::string& node, const base::Error& error);
 
-// Checks that the process behind a node's client address is the server that its monitoring shows (I2).
+// Checks that each node's client and monitoring addresses belong to the same server process (I2).
 findings::Findings check_processes(const Input& input);
 
-// Checks that each server will restart with the config file and the arguments that it has now.
+// Checks that each server will restart with its current config file and arguments.
 findings::Findings check_commands(const Input& input);
 
 // Checks that natsctl's directory for each node is writable and has room for the releases.
 findings::Findings check_disk_space(const Input& input);
 findings::Finding directory_not_writable(const plan::Node& node);
 
-// Returns the finding for a port of the node that natsctl reaches neither directly nor through ssh.
+// Returns the finding for a port that natsctl cannot reach either directly or through ssh.
 findings::Finding port_closed(const plan::Node& node, int port);
 
 // Checks that the operator's commands can run, and that the hosts can be rebooted.
 findings::Findings check_maintenance(const Input& input);
 
-// Returns the errors if the cluster has no quorum without the servers on the host of this member.
+// Returns an error finding if stopping all servers on this node's host would lose quorum.
 findings::Findings check_quorum_without_host(const plan::Plan& plan,
                                              const plan::Node& node,
                                              const cluster::Snapshot& now);
 
-// Runs the audits of each node's platform: how its server is run.
+// Runs the platform-specific checks on how each server is deployed (Executor::audit()).
 findings::Findings check_platforms(const Input& input);
 
-// The release can be staged on each host (Executor::audit_release()).
+// Checks that the release can be staged on each host (Executor::audit_release()).
 findings::Findings check_staging(const Input& input);
 
 // Reports servers whose lame duck mode takes longer than the plan assumes.

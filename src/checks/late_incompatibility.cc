@@ -16,10 +16,11 @@ namespace {
 const findings::Kind kLateIncompatibility(
     {.id = "late-incompatibility",
      .severity = findings::Severity::note,
-     .why = "This began to apply during the run. The counters of the replicas agree.",
-     .explanation = "While two releases ran together, applications began to use a stream in a way "
-                    "on which these releases can disagree. The subject is the ID of that risk. A "
-                    "further run with policy.jetstream.verify_content compares every message."});
+     .why = "This risk arose during the run, although the replicas' counters still match.",
+     .explanation =
+         "While the cluster was running mixed versions, applications started using a stream in a "
+         "way that those versions may handle differently. The subject of the finding is the ID of "
+         "that risk. To compare every message, run again with policy.jetstream.verify_content."});
 
 bool has_grown(const cluster::RaftGroupView& stream, const cluster::NodeBaseline& before) {
   std::uint64_t last_seq = 0;

@@ -8,8 +8,9 @@
 
 namespace checks {
 
-// Returns a note for each rule about mixed releases that would have refused the upgrade from `before`
-// if the streams had been as they are now. Ignores the streams whose replicas the steps compare.
+// Re-evaluates the mixed-version rules against the current streams, and returns a note for each
+// rule that would have blocked the upgrade from the versions in `before`. Skips streams whose
+// content the run verifies.
 findings::Findings find_late_incompatibilities(const plan::Plan& plan,
                                                const playbook::Steps& steps,
                                                const cluster::Snapshot& now,

@@ -8,8 +8,8 @@
 
 namespace checks {
 
-// Returns a sentence about the servers that are neither listed nor excluded and run another release
-// than the plan's; empty if there are none. Sends requests to them.
+// Returns a message listing the servers that the plan neither lists nor excludes and that are not
+// on the target version, or an empty string if there are none. Queries those servers.
 std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& poller);
 
 }  // namespace checks

@@ -12,10 +12,9 @@ namespace checks {
 const findings::Kind kPortInUse(
     {.id = "port-in-use",
      .severity = findings::Severity::error,
-     .why = "A server that cannot listen on one of its addresses does not start.",
-     .explanation =
-         "natsctl checks the addresses of the temporary node, and those in a server's config "
-         "on which the running server does not listen yet."});
+     .why = "A server fails to start if it cannot bind one of its addresses.",
+     .explanation = "natsctl checks the temporary node's addresses, and any address in a server's "
+                    "config that the server is not already listening on."});
 
 bool is_in_use(const plan::Address& address, const plan::Node& node, const platform::Facts& facts) {
   // Of another host, only the ports are known.

@@ -9,7 +9,8 @@ namespace checks {
 
 extern const findings::Kind kPortInUse;
 
-// Returns whether a process listens on the address on the node's host, whose state is `facts`.
+// Returns whether a process is listening on `address` on the node's host. `facts` describes that
+// host.
 bool is_in_use(const plan::Address& address, const plan::Node& node, const platform::Facts& facts);
 
 }  // namespace checks

@@ -21,7 +21,7 @@ namespace {
 const findings::Kind kStorageLimit(
     {.id = "storage-limit",
      .severity = findings::Severity::error,
-     .why = "After the next start, streams would be missing or reject messages.",
+     .why = "After a restart, streams would be missing or would reject messages.",
      .explanation =
          "A server applies its JetStream limits when it starts. Without max_file_store, the limit "
          "is three quarters of the free disk space at that moment, so it shrinks as the disk fills "
@@ -36,40 +36,40 @@ const findings::Kind kStorageLimit(
 const findings::Kind kStorageOvercommitted(
     {.id = "storage-overcommitted",
      .severity = findings::Severity::risk,
-     .why = "After the next start, streams cannot be created or updated on this server.",
-     .explanation = "The streams reserve more with max_bytes than the server's next limit allows. "
-                    "Releases since 2.12.5 still recover them. See `storage-limit`."});
+     .why = "After a restart, streams could not be created or updated on this server.",
+     .explanation =
+         "The streams' max_bytes reservations exceed the storage limit that will apply after a "
+         "restart. Versions 2.12.5 and later still recover the streams. See `storage-limit`."});
 
 const findings::Kind kStoreDiskFull(
     {.id = "store-disk-full",
      .severity = findings::Severity::error,
      .why = "A server disables JetStream when its disk is full.",
-     .explanation =
-         "A server writes indexes and Raft logs when it starts. natsctl requires 16 MiB "
-         "and a hundredth of the stored data to be free, after it has staged the release."});
+     .explanation = "A server writes indexes and Raft logs at startup. natsctl requires free space "
+                    "of 16 MiB plus 1% of the stored data after the release has been staged."});
 
 const findings::Kind kMemoryLimit(
     {.id = "memory-limit",
      .severity = findings::Severity::note,
      .why = "The kernel kills a server that exceeds the limit.",
-     .explanation = "The memory streams of the server may grow beyond the memory that its control "
-                    "group allows. An upgrade does not change that."});
+     .explanation = "The server's memory streams can grow beyond its cgroup memory limit. This is "
+                    "true with or without the upgrade."});
 
 const findings::Kind kEncryptionKeyMissing(
     {.id = "encryption-key-missing",
      .severity = findings::Severity::error,
-     .why = "The next start cannot read the stored streams.",
-     .explanation = "The files of the server's streams are encrypted, but the config on disk has "
-                    "no `jetstream.key`. A server cannot decrypt its store for good, and does not "
-                    "start without the key."});
+     .why = "The server would be unable to read its streams after a restart.",
+     .explanation = "The server's stream files are encrypted, but the config on disk has no "
+                    "`jetstream.key`. Encryption cannot be removed from an existing store, and the "
+                    "server will not start without the key."});
 
 const findings::Kind kOpenFilesLimit(
     {.id = "open-files-limit",
      .severity = findings::Severity::error,
-     .why = "It could not accept the clients of a server that restarts.",
-     .explanation = "While one server is down, the others share its clients. Each connection needs "
-                    "a file descriptor. Raise the limit of the running process, and also in its "
-                    "unit (LimitNOFILE), so that the next start keeps it."});
+     .why = "The server would be unable to take on clients from a restarting peer.",
+     .explanation = "While one server is down, its clients are spread across the others, and each "
+                    "connection needs a file descriptor. Raise the limit on the running process, "
+                    "and also in the systemd unit (LimitNOFILE) so that it survives a restart."});
 
 constexpr std::uint64_t kMinFreeAtStart = 16 * 1024 * 1024;  // for logs of Raft groups
 // A recreated index has at most 1/100 of the size of the data.
@@ -110,7 +110,7 @@ StorageUse storage_use(const nats::Jsz& jsz, const std::string& storage) {
 struct StorageLimit {
   std::uint64_t bytes = 0;
   const char* key = "";  // key in the jetstream block
-  std::string reason;    // "Its max_file_store is 1 GiB"
+  std::string reason;    // "max_file_store is 1 GiB"
   std::uint64_t now = 0;
 };
 
@@ -123,7 +123,7 @@ void check_limit(findings::Findings& found,
   if (!is_overcommitted && !is_full) return;
   const auto required = std::max({limit.now, use.reserved, use.used / 3 * 4});
   const bool loses_streams = is_overcommitted && !recovers_all(next);
-  const auto usage = is_full && !loses_streams ? "its streams already use " + bytes(use.used)
+  const auto usage = is_full && !loses_streams ? "the streams already use " + bytes(use.used)
                                                : fmt::format("{} reserve {} with max_bytes",
                                                              base::first_few(use.reserving, 5),
                                                              bytes(use.reserved));
@@ -131,7 +131,7 @@ void check_limit(findings::Findings& found,
   found.push_back(
       kind.at(next.node.name,
               fmt::format("{}, but {}.", limit.reason, usage),
-              fmt::format("Set jetstream {{ {}: {} }} in its config.", limit.key, required)));
+              fmt::format("Set jetstream {{ {}: {} }} in the config.", limit.key, required)));
 }
 
 // Returns the free disk space at the next start, after the release has been staged.
@@ -147,13 +147,13 @@ std::optional<StorageLimit> file_limit(const NextStart& next,
   if (options.limits.file) {
     limit.bytes = *options.limits.file;
     limit.now = 0;
-    limit.reason = "Its max_file_store is " + bytes(limit.bytes);
+    limit.reason = "max_file_store is " + bytes(limit.bytes);
     return limit;
   }
   if (!next.resources.free_bytes) return std::nullopt;
   auto free = free_at_start(next);
   limit.reason =
-      fmt::format("Without max_file_store, its limit is three quarters of the free disk space ({})",
+      fmt::format("Without max_file_store, the limit is three quarters of the free disk space ({})",
                   bytes(free / 4 * 3));
   if (excludes_own_storage(next)) free += jsz.storage;
   limit.bytes = free / 4 * 3;
@@ -163,16 +163,16 @@ std::optional<StorageLimit> file_limit(const NextStart& next,
 void check_store_disk(findings::Findings& found, const NextStart& next, const nats::Jsz& jsz) {
   if (!next.resources.free_bytes) {
     found.push_back(findings::kNotChecked.at(
-        next.node.name, "The free disk space of its JetStream store is unknown."));
+        next.node.name, "Cannot determine the free disk space for the JetStream store."));
     return;
   }
   const auto required = kMinFreeAtStart + jsz.storage / kMinDataPerIndexByte;
   if (free_at_start(next) >= required) return;
   found.push_back(
       kStoreDiskFull.at(next.node.name,
-                        fmt::format("Only {} are free on the disk of its JetStream store.",
+                        fmt::format("The disk holding the JetStream store has only {} free.",
                                     bytes(free_at_start(next))),
-                        fmt::format("Free at least {} there.", bytes(required))));
+                        fmt::format("Make sure at least {} is free.", bytes(required))));
 }
 
 // An account above its limit keeps its streams, which are healthy and reject every message.
@@ -231,10 +231,10 @@ void check_account_reservations(findings::Findings& found,
   if (!is_standalone || total <= file_limit) return;
   found.push_back(kStorageLimit.at(
       next.node.name,
-      fmt::format("The limits of its accounts add up to {}, but its own limit is {}.",
+      fmt::format("The account limits add up to {}, but the server's limit is {}.",
                   bytes(total),
                   bytes(file_limit)),
-      fmt::format("Set jetstream {{ max_file_store: {} }} in its config.", total)));
+      fmt::format("Set jetstream {{ max_file_store: {} }} in the config.", total)));
 }
 
 void check_store_of(findings::Findings& found, const NextStart& next) {
@@ -255,21 +255,21 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
                 next,
                 {.bytes = memory,
                  .key = "max_memory_store",
-                 .reason = "Its memory limit for JetStream is " + bytes(memory)},
+                 .reason = "The JetStream memory limit is " + bytes(memory)},
                 in_memory);
   if (next.resources.max_memory && in_memory.reserved > *next.resources.max_memory) {
     found.push_back(kMemoryLimit.at(
         next.node.name,
-        fmt::format("Its memory streams reserve {}, but its control group is limited to {}.",
+        fmt::format("Memory streams reserve {}, but the server's cgroup is limited to {}.",
                     bytes(in_memory.reserved),
                     bytes(*next.resources.max_memory)),
-        "Raise the memory limit of the control group."));
+        "Raise the cgroup memory limit."));
   }
   if (next.resources.has_encrypted_streams && options.key.empty()) {
     found.push_back(
         kEncryptionKeyMissing.at(next.node.name,
-                                 "Its streams are encrypted, but its config has no key.",
-                                 "Restore jetstream.key in its config."));
+                                 "The server's streams are encrypted, but its config has no key.",
+                                 "Restore jetstream.key in the config."));
   }
 }
 
@@ -288,11 +288,13 @@ void check_open_files(findings::Findings& found, const NextStart& next) {
   if (required <= *next.resources.max_open_files) return;
   found.push_back(kOpenFilesLimit.at(
       next.node.name,
-      fmt::format("It may open {} files, but needs {} while another server restarts.",
-                  *next.resources.max_open_files,
-                  required),
-      fmt::format("Run prlimit --nofile={0} --pid PID, and set LimitNOFILE={0} in its unit.",
-                  2 * required)));
+      fmt::format(
+          "The server is limited to {} open files, but needs {} while another server restarts.",
+          *next.resources.max_open_files,
+          required),
+      fmt::format(
+          "Run prlimit --nofile={0} --pid PID, and set LimitNOFILE={0} in the systemd unit.",
+          2 * required)));
 }
 
 }  // namespace

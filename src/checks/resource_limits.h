@@ -19,14 +19,15 @@ struct NextStart {
   const plan::Node& node;
   const config::ServerConfig& config;  // the config on disk
   const cluster::Snapshot& now;
-  const cluster::Sample& sample;  // of the node, with /varz
+  const cluster::Sample& sample;  // the node's latest sample; must include /varz
   platform::Resources resources;
   // Disk space used by staging the release, if on the same disk as the store.
   std::uint64_t release_bytes = 0;
-  std::optional<nats::Version> release{};  // the release of the next start
+  std::optional<nats::Version> release{};  // the version the server will start with
 };
 
-// Compares disk space, memory and open files with the node's current usage. Pure.
+// Checks the node's current usage against the disk, memory and open file limits that will apply
+// after a restart. No I/O.
 findings::Findings check_resource_limits(const NextStart& next);
 
 }  // namespace checks

@@ -9,17 +9,17 @@
 
 namespace checks {
 
-// Returns why a node must not return to its previous release after the new one has run: that release
-// cannot read or serve what is in the JetStream store. Empty if it may. Accepting no-rollback means
-// living with this, so it does not change the answer.
+// Returns the reason a node cannot be rolled back once the new version has run, or an empty string
+// if it can. Rollback is blocked when the previous version cannot read or serve the JetStream
+// store. Accepting the no-rollback risk does not change the result.
 std::string rollback_blocker(const plan::Plan& plan,
                              const cluster::Snapshot& now,
                              const std::string& node,
                              const cluster::NodeBaseline& before);
 
-// Returns whether the last output of an exited server proves that it did not open its JetStream
-// store, so that the previous release can be started again. Ignores the output of the previous
-// process, `pid_before`; with 0 or 1, as in a container, there is none.
+// Returns whether the final output of an exited server proves that it never opened its JetStream
+// store, which makes it safe to start the previous version. Lines logged by the previous process,
+// `pid_before`, are ignored. If `pid_before` is 0 or 1 (as in a container), all output is used.
 bool exited_before_opening_store(const std::string& last_output, std::uint64_t pid_before);
 
 }  // namespace checks

@@ -9,24 +9,24 @@
 
 namespace checks {
 
-// A node whose server answers, whose host can be reached, and whose config can be read.
+// A node with a responsive server, a reachable host and a readable config.
 struct RunningNode {
   const Input& input;
   const plan::Node& node;
   const cluster::Sample& sample;
   const nats::Varz& varz;
-  const config::ServerConfig& config;  // the one that it loads next
+  const config::ServerConfig& config;  // the config the server will load next
   const platform::Facts& host;
   platform::Executor& executor;
 
-  // Returns what the server has not loaded yet. It costs commands on the host.
+  // Returns the config edit that the server has not loaded yet, if any. Runs commands on the host.
   std::optional<config::PendingEdit> pending_edit() const {
     return config::find_pending_edit({node, varz, executor, &host}, config);
   }
 };
 
-// Calls `check` for each such node of the input, for several hosts at a time. Returns the findings
-// in the order of the nodes. Other checks report why a node is left out.
+// Calls `check` concurrently for each node in `input` that qualifies as a RunningNode, and returns
+// the findings in node order. Skipped nodes are reported by other checks.
 findings::Findings check_running_nodes(
     const Input& input, const std::function<findings::Findings(const RunningNode&)>& check);
 

@@ -62,7 +62,7 @@ PlannedReplicas planned_replicas(const Input& input) {
   auto candidates = cluster::replication_candidates(input.plan, input.now, input.before);
   for (auto& [key, group, obstacle] : candidates) {
     if (obstacle.empty())
-      obstacle = adds ? access.obstacle(group) : "the playbook has no step add-replicas";
+      obstacle = adds ? access.obstacle(group) : "the playbook has no add-replicas step";
     planned.obstacles[key] = obstacle;
   }
   planned.total = cluster::total_of(candidates);

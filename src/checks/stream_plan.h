@@ -10,23 +10,23 @@
 #include <optional>
 #include <string>
 
-// What a run will do with servers and streams, as far as several checks need to know.
+// Helpers that predict what a run will do to servers and streams. Shared by several checks.
 namespace checks {
 
-// Returns whether the run stops this node: it is one of the input's, and does not run the plan's
-// release yet or the playbook restarts it anyway.
+// Returns whether the run will restart this node. True if the node is in `input.nodes` and either
+// is not on the target version yet or is restarted by the playbook regardless.
 bool is_restarted(const Input& input, const std::string& node);
 
-// Returns whether the temporary node will give access to every account.
+// Returns whether natsctl will have access to every account through the temporary node.
 bool gets_access(const Input& input);
 
-// Predicts the run's access to the JetStream API. Access through the temporary node is taken for
-// granted, since the run verifies it when the node has joined.
+// Predicts whether the run will have access to the JetStream API. Access through the temporary node
+// is assumed to work, because the run verifies it once that node has joined.
 class PlannedAccess {
  public:
   explicit PlannedAccess(const Input& input);
 
-  // Returns why the run will have no access to the group; empty if it will.
+  // Returns the reason the run will be unable to access the group, or an empty string if it can.
   std::string obstacle(const cluster::RaftGroupView& group);
 
  private:
@@ -34,13 +34,13 @@ class PlannedAccess {
   std::optional<cluster::StreamAccess> access_;
 };
 
-// The streams and consumers to which the plan wants to add replicas.
+// The streams and consumers that the plan selects for scaling up.
 struct PlannedReplicas {
-  std::map<std::string, std::string> obstacles;  // by key of cluster::RaftGroups; empty: none
-  plan::Replication total;                       // of those without an obstacle
+  std::map<std::string, std::string> obstacles;  // by Raft group key; empty if scalable
+  plan::Replication total;                       // totals for the scalable groups
 
-  // Returns why the group does not get them; empty if it does; nothing if the plan does not want
-  // that. A consumer follows its stream.
+  // Returns the reason the group cannot be scaled up, an empty string if it can, or nullopt if the
+  // plan does not select it. A consumer inherits the result of its stream.
   std::optional<std::string> obstacle_of(const std::string& key,
                                          const cluster::RaftGroupView& group) const;
 };

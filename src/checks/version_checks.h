@@ -3,17 +3,17 @@
 
 #include "checks/check.h"
 
-// The checks that compare the running releases with the plan's.
+// Preflight checks that compare the running versions with the target version.
 namespace checks {
 
-// Checks that the plan's release is the change that the playbook requires.
+// Checks that the version change (upgrade, downgrade or none) is one the playbook supports.
 findings::Findings check_release_change(const Input& input);
 
-// Checks that a restart would not install another image than the plan's.
+// Checks that a restart would not pick up an image other than the one in the plan.
 findings::Findings check_pending_release(const Input& input);
 
-// Applies the compatibility rules (src/rules) to the change. Unless that is itself a rollback, it
-// also applies them to the way back, and tests each config with the binary that runs now.
+// Evaluates the compatibility rules (src/rules) for the version change. Unless the change is itself
+// a rollback, also evaluates them for a rollback and validates each config with the current binary.
 findings::Findings check_versions(const Input& input);
 
 }  // namespace checks

@@ -8,22 +8,22 @@
 
 namespace checks {
 
-// Collects the input of the compatibility rules from monitoring data, configs and the plan. Streams
-// are known only if every server with JetStream has reported all of its own.
+// Builds the input for the compatibility rules from monitoring data, configs and the plan. The
+// stream list counts as known only if every JetStream server reported all of its streams.
 //
-// Besides its configuration, the settings of a stream have these keys for the patterns of rules.yaml:
+// In addition to a stream's config, patterns in rules.yaml can match these derived keys:
 //
-//   consumer_count       the number of its consumers
-//   near_max_msgs        it rejects messages when it is full, and is at 90 % of that limit
-//   near_max_bytes       likewise
-//   has_initial_message  it has a first_seq, and no message has been removed from its start
-//   has_messages         it is not empty
-//   is_unused            it has never had a message
-//   publishers           it has received a message in the last hour
-//   sourced_by           the entries in `mirror` and `sources` of other streams that name it
-//   mqtt_retained        it has retained MQTT messages; the server's own streams have no other key
+//   consumer_count       the number of consumers
+//   near_max_msgs        the stream rejects messages when full and is at 90% of max_msgs
+//   near_max_bytes       the same for max_bytes
+//   has_initial_message  first_seq is configured and the first message has not been removed
+//   has_messages         the stream is not empty
+//   is_unused            the stream has never stored a message
+//   publishers           the stream received a message in the last hour
+//   sourced_by           the `mirror` and `sources` entries that refer to this stream
+//   mqtt_retained        retained MQTT messages exist; the only key set on internal streams
 //
-// Those of a consumer have `other_replica_count` if its count differs from that of its stream.
+// A consumer has the key `other_replica_count` if its replica count differs from its stream's.
 rules::Facts version_facts(const plan::Plan& plan,
                            const cluster::Snapshot& now,
                            const config::ServerConfigs& configs);

@@ -3,13 +3,14 @@
 
 #include <string_view>
 
-// What this natsctl was built from. CMake generates the definitions from build.cc.in.
+// Build information for `natsctl version`. CMake generates the definitions from build.cc.in.
 namespace cli {
 
-// "32a15cb1f0e4", with "-modified" if files differed from the commit; "unknown" without Git.
+// Returns the Git commit, such as "32a15cb1f0e4", with the suffix "-modified" if the work tree had
+// uncommitted changes. Returns "unknown" for a build outside Git.
 std::string_view build_commit();
 
-// "libnats 3.10.1,OpenSSL 3.0.20,..."
+// Returns the linked libraries as a comma-separated list: "libnats 3.10.1,OpenSSL 3.0.20,...".
 std::string_view build_libraries();
 
 }  // namespace cli

@@ -12,7 +12,7 @@ namespace cli {
 
 Command drain_command() {
   return {"drain",
-          "Move the clients of a node to other servers without stopping it",
+          "Move a node's clients to other servers without stopping the node",
           [](CLI::App& app) -> Run {
             auto options = std::make_shared<upgrade::MoveOptions>();
             app.add_option("NODE", options->node, "Name of the node")->required()->type_name("");
@@ -24,12 +24,12 @@ Command drain_command() {
 }
 
 Command rebalance_command() {
-  return {"rebalance", "Distribute the clients evenly over the servers", [](CLI::App& app) -> Run {
+  return {"rebalance", "Distribute clients evenly across the servers", [](CLI::App& app) -> Run {
             auto options = std::make_shared<upgrade::MoveOptions>();
             add_cluster_options(app, options->source);
             app.add_option("--max-over-mean",
                            options->max_over_mean,
-                           "Maximum clients of a server relative to the mean; default 1.2")
+                           "Maximum clients per server, relative to the mean; default 1.2")
                 ->check(CLI::Range(1.0, 100.0).description(""))
                 ->type_name("RATIO");
             return [options](const Globals& globals) {

@@ -37,7 +37,7 @@ struct Command {
   // Registers the options; the returned function outlives the call.
   std::function<Run(CLI::App&)> define;
   bool has_accept_option = false;
-  std::string_view group = {};  // its line in the help; empty: it has a line of its own
+  std::string_view group = {};  // heading in --help; empty: listed on its own line
 };
 
 const std::vector<Command>& command_table();
@@ -77,16 +77,16 @@ Command schema_command();
 Command completion_command();
 Command version_command();
 
-// Returns a check for CLI11 that accepts only these values.
+// Returns a CLI11 validator that accepts only the given values.
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values);
 
 // Adds --namespace, --kube-context and --kubeconfig.
 void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group);
 
-// Adds the arguments that name a cluster and a release.
+// Adds the arguments that select a cluster and a target release.
 void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);
 
-// Adds these and --playbook.
+// Like add_cluster_options(), but also adds --playbook.
 void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
 
 // Adds --run, --run-local and --reboot.
@@ -95,7 +95,7 @@ void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source);
 // Adds the options of a command that executes or resumes a run.
 void add_run_options(CLI::App& app, upgrade::RunOptions& options);
 
-// Adds --web and the options for its security.
+// Adds --web and the related TLS options.
 void add_web_options(CLI::App& app, web::Options& options);
 
 // Adds --take-over to a command that changes nodes.

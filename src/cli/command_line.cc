@@ -65,19 +65,19 @@ void add_globals(CLI::App& app, Globals& globals) {
   app.add_option_function<Level>(
          "--log-level",
          base::log::set_level,
-         "Log level: error, warning, info, or debug for every command and request")
+         "Log level: error, warning, info or debug (logs every command and request)")
       ->transform(enum_value(levels))
       ->type_name("LEVEL")
       ->group(group);
   app.add_option("--state-dir",
                  globals.state_dir,
-                 "Directory of journals and reports; default $XDG_STATE_HOME/natsctl")
+                 "Directory for journals and reports; default $XDG_STATE_HOME/natsctl")
       ->type_name("DIR")
       ->group(group);
 }
 
-// Adds the login options of natsctl's clients, and the same with the prefix "system-" for the
-// system account. Names match the nats CLI. No option takes a secret.
+// Adds the authentication options, plus variants prefixed with "system-" for the system account.
+// Names match the nats CLI. No option takes a secret as its value.
 void add_auth_options(CLI::App& app, Globals& globals) {
   const std::string group = "Authentication";
   const auto add = [&](const std::string& name,
@@ -88,7 +88,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
     app.add_option(name, target, description)->envname(variable)->type_name(type)->group(group);
   };
   auto& auth = globals.auth;
-  add("--context", auth.context, "Context of the nats CLI", "NATS_CONTEXT", "NAME");
+  add("--context", auth.context, "nats CLI context to use", "NATS_CONTEXT", "NAME");
   add("--user",
       auth.user,
       "User name; the password is read from $NATS_PASSWORD",
@@ -96,7 +96,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
       "NAME");
   add("--password-file",
       auth.password.file,
-      "File with the password in its first line",
+      "Read the password from the first line of this file",
       "",
       "FILE");
   add("--creds",
@@ -104,38 +104,38 @@ void add_auth_options(CLI::App& app, Globals& globals) {
       "Credentials file, or a directory with one per account",
       "NATS_CREDS",
       "FILE");
-  add("--nkey", auth.nkey.file, "File with the seed of an NKey", "NATS_NKEY", "FILE");
-  add("--tlsca", auth.ca, "CA certificate to verify the servers", "NATS_CA", "FILE");
+  add("--nkey", auth.nkey.file, "NKey seed file", "NATS_NKEY", "FILE");
+  add("--tlsca", auth.ca, "CA certificate used to verify the servers", "NATS_CA", "FILE");
   add("--tlscert", auth.cert, "Client certificate", "NATS_CERT", "FILE");
-  add("--tlskey", auth.key, "Private key of the client certificate", "NATS_KEY", "FILE");
-  add("--tlsname", auth.tls_name, "Name in the certificates of the servers", "", "NAME");
+  add("--tlskey", auth.key, "Private key for the client certificate", "NATS_KEY", "FILE");
+  add("--tlsname", auth.tls_name, "Host name to expect in the server certificates", "", "NAME");
   auto& system = globals.system;
-  add("--system-context", system.context, "Context for the system account", "", "NAME");
+  add("--system-context", system.context, "nats CLI context for the system account", "", "NAME");
   add("--system-user",
       system.user,
-      "User of the system account; the password is read from $NATS_SYSTEM_PASSWORD",
+      "System account user; the password is read from $NATS_SYSTEM_PASSWORD",
       "NATS_SYSTEM_USER",
       "NAME");
   add("--system-password-file",
       system.password.file,
-      "File with the password of that user in its first line",
+      "Read the system user's password from the first line of this file",
       "",
       "FILE");
   add("--system-creds",
       system.creds,
-      "Credentials file of a system account user",
+      "Credentials file for the system account",
       "NATS_SYSTEM_CREDS",
       "FILE");
   add("--system-nkey",
       system.nkey.file,
-      "File with the NKey seed of a system account user",
+      "NKey seed file for the system account",
       "NATS_SYSTEM_NKEY",
       "FILE");
 }
 
-// A run keeps its logins in its plan, where a relative path would have another meaning. The password is
-// in the environment variable if a user but no password file is given.
-void complete_login(plan::Auth& auth, const char* variable) {
+// Makes credential paths absolute, because a run stores them in its plan, which is in a different
+// directory. If a user is given without a password file, the password is read from `variable`.
+void complete_auth(plan::Auth& auth, const char* variable) {
   if (!auth.user.empty() && auth.password.file.empty()) auth.password.variable = variable;
   for (auto* file :
        {&auth.creds, &auth.ca, &auth.cert, &auth.key, &auth.password.file, &auth.nkey.file}) {
@@ -143,7 +143,8 @@ void complete_login(plan::Auth& auth, const char* variable) {
   }
 }
 
-// Returns the value of an option as it must be given in another directory. No option: an argument.
+// Returns an option value in a form that is valid from any directory. `option` is null for a
+// positional argument.
 std::string for_any_directory(const CLI::App& command,
                               const CLI::Option* option,
                               const std::string& value) {
@@ -157,8 +158,8 @@ std::string for_any_directory(const CLI::App& command,
   return is_path && !value.empty() ? run::fs::absolute(value).string() : value;
 }
 
-// Returns the arguments with which a later command repeats this one, in any directory. That adds its own
-// --state-dir, and finds the plan saved.
+// Returns arguments that repeat this command from any directory. Omits --state-dir, which the later
+// command adds itself, and --save, because the plan is already saved.
 std::vector<std::string> repeatable_arguments(const CLI::App& command,
                                               const std::vector<const char*>& words) {
   std::vector<std::string> arguments;
@@ -183,7 +184,7 @@ std::vector<std::string> repeatable_arguments(const CLI::App& command,
   return arguments;
 }
 
-// The address of --web is optional. CLI11 would take any next word for it, also a plan.
+// The address after --web is optional, but CLI11 would consume the next word even if it is a plan.
 void add_default_web_address(std::vector<const char*>& words) {
   for (std::size_t at = 0; at < words.size() && std::string_view(words[at]) != "--"; ++at) {
     const bool has_address = at + 1 < words.size() && web::looks_like_address(words[at + 1]);
@@ -195,8 +196,8 @@ void add_default_web_address(std::vector<const char*>& words) {
 void complete_globals(Globals& globals) {
   if (globals.state_dir.empty()) globals.state_dir = run::RunStore::default_directory();
   globals.state_dir = run::fs::absolute(globals.state_dir);
-  complete_login(globals.auth, "NATS_PASSWORD");
-  complete_login(globals.system, "NATS_SYSTEM_PASSWORD");
+  complete_auth(globals.auth, "NATS_PASSWORD");
+  complete_auth(globals.system, "NATS_SYSTEM_PASSWORD");
 }
 
 void add_accept_option(CLI::App& command, std::vector<std::string>& lists) {
@@ -265,7 +266,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   app.add_option(
          "--sudo-password-file",
          sudo_password_file,
-         "File with the password for sudo in its first line; default: ask if sudo needs one")
+         "Read the sudo password from the first line of this file; default: prompt if needed")
       ->type_name("FILE")
       ->group("Authentication");
   std::map<const CLI::App*, Run> handlers;
@@ -274,7 +275,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     auto* sub = app.add_subcommand(command.name, command.summary)->footer("");
     handlers[sub] = command.define(*sub);
     if (command.has_accept_option) add_accept_option(*sub, accept_lists);
-    // A script need not know which commands ask.
+    // Every command accepts --yes, so scripts need not know which commands prompt.
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
   if (const auto exit_code = run_internal_command(app, argc, argv)) return *exit_code;
@@ -295,7 +296,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& wrong) {
-    print_error(argc > 1 ? describe_mistake(app, wrong.what()) : overview(app));
+    print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : overview(app));
     return run::kUsageError;
   }
   complete_globals(globals);

@@ -9,7 +9,7 @@ namespace cli {
 
 namespace {
 
-// Marks a command that runs checks or gates, and so can meet a risk.
+// Marks a command that runs checks or gates and can therefore report a risk.
 Command with_accept(Command command) {
   command.has_accept_option = true;
   return command;
@@ -55,7 +55,7 @@ const std::vector<Command>& command_table() {
         runs_command(),
         report_command(),
         journal_command()}},
-      {"By hand",
+      {"Manual",
        {with_accept(add_temp_node_command()),
         with_accept(remove_temp_node_command()),
         with_accept(drain_command()),
@@ -77,11 +77,11 @@ void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::
   app.add_option("-n,--namespace", spec.name_space, "Namespace of the StatefulSet")
       ->type_name("NAME")
       ->group(group);
-  app.add_option("--kube-context", spec.context, "Context of the kubeconfig file")
+  app.add_option("--kube-context", spec.context, "kubeconfig context to use")
       ->type_name("NAME")
       ->group(group);
   // A plan would resolve a relative path against its own directory.
-  app.add_option("--kubeconfig", spec.kubeconfig, "Path of the kubeconfig file")
+  app.add_option("--kubeconfig", spec.kubeconfig, "Path to the kubeconfig file")
       ->transform([](const std::string& file) {
         return file.empty() ? file : plan::fs::absolute(file).string();
       })
@@ -92,8 +92,8 @@ void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::
 void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   app.add_option("CLUSTER",
                  source.locations,
-                 "A plan file, or the URL of a server: http://HOST:8222, or nats://HOST:4222 with "
-                 "a login of the system account")
+                 "A plan file or a server URL: http://HOST:8222, or nats://HOST:4222 with system "
+                 "account credentials")
       ->type_name("");
   const char* group = "Release";
   const auto add = [&](const char* name, auto& value, const char* type, const char* description) {
@@ -103,24 +103,27 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
       [&](const char* name, auto& value, const char* type, const char* description) {
         add(name, value, type, description)->delimiter(',')->allow_extra_args(false);
       };
-  add("--to,--release", source.to, "VERSION", "Target release: 2.14.7, 2.14 or latest");
-  add("--binary", source.binary, "FILE", "Its binary; default: the official one");
-  add("--image", source.image, "IMAGE", "Its image; default: the running one, with that version");
+  add("--to,--release", source.to, "VERSION", "Target version: 2.14.7, 2.14 or latest");
+  add("--binary", source.binary, "FILE", "Binary to install; default: the official release");
+  add("--image",
+      source.image,
+      "IMAGE",
+      "Image to run; default: the current image at the target version");
   add_list("--via",
            source.via,
            "VERSIONS",
-           "Releases to go through, as in 2.12,2.14, or none; default: the safest path");
+           "Intermediate versions, such as 2.12,2.14, or none; default: the safest path");
 
-  group = "Cluster, instead of a plan file";
+  group = "Cluster discovery (instead of a plan file)";
   auto& search = source.search;
-  add_list("--ssh", search.hosts, "HOSTS", "Hosts of the servers or their containers: h1,user@h2");
+  add_list("--ssh", search.hosts, "HOSTS", "Hosts running the servers or containers: h1,user@h2");
   add("--ssh-config", search.ssh_config, "FILE", "ssh config file; default ~/.ssh/config");
   app.add_flag("--sudo", search.sudo, "Use sudo on the hosts")->group(group);
-  add("--compose", search.project, "PROJECT", "Compose project of the servers");
+  add("--compose", search.project, "PROJECT", "Compose project that runs the servers");
   add_list("--container", search.containers, "NAMES", "Containers that run the servers");
   app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
-  add("--socket", search.socket, "FILE", "Socket of the container engine");
-  add("--statefulset", search.stateful_set, "NAME", "StatefulSet of the servers");
+  add("--socket", search.socket, "FILE", "Container engine socket");
+  add("--statefulset", search.stateful_set, "NAME", "StatefulSet that runs the servers");
   add_kubernetes_options(app, search.kubernetes, group);
   add("--save", source.save, "FILE", "Also write the plan to this new file");
 }
@@ -128,24 +131,25 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
 void add_plan_options(CLI::App& app, upgrade::PlanSource& source) {
   add_cluster_options(app, source);
   app.add_option(
-         "--playbook", source.playbook, "Name of a built-in playbook, or path of a playbook file")
+         "--playbook", source.playbook, "Built-in playbook name, or path to a playbook file")
       ->type_name("NAME");
 }
 
 void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source) {
   using Reboot = playbook::MaintenanceOptions::Reboot;
-  const char* group = "Maintenance of hosts";
+  const char* group = "Host maintenance";
   auto& options = source.maintenance;
-  app.add_option("--run", options.run, "Run this repeatable shell command on each server's host")
+  app.add_option("--run", options.run, "Run this idempotent shell command on each host")
       ->type_name("COMMAND")
       ->group(group);
-  app.add_option("--run-local", options.run_local, "Run it here; {host} is each server's machine")
+  app.add_option(
+         "--run-local", options.run_local, "Run this command locally for each server's {host}")
       ->type_name("COMMAND")
       ->group(group);
   const std::map<std::string, Reboot> reboots = {{"true", Reboot::always},
                                                  {"if-required", Reboot::if_required}};
   app.add_flag(
-         "--reboot", options.reboot, "Reboot each host; --reboot=if-required: if it asks for it")
+         "--reboot", options.reboot, "Reboot each host (--reboot=if-required: only if needed)")
       ->transform(CLI::CheckedTransformer(reboots).description(""))
       ->group(group);
 }
@@ -154,29 +158,29 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
   app.add_option(
          "--deadline", options.deadline, "Pause the run after this duration, for example 30m")
       ->type_name("DURATION");
-  app.add_option("--report", options.html, "Additional file for the HTML report")
+  app.add_option("--report", options.html, "Also write the HTML report to this file")
       ->type_name("FILE");
   app.add_option("--approve",
                  options.approve,
-                 "Wait for a yes after first-node or each-node; never turns that off")
+                 "When to wait for approval: after first-node, after each-node, or never")
       ->type_name("WHEN")
       ->check(one_of({"first-node", "each-node", "never"}));
   app.add_option("--hold-while",
                  options.hold_while,
-                 "Stop no further node until this shell command exits with 1")
+                 "Wait before each node until this shell command exits with 1")
       ->type_name("COMMAND")
       ->check([](const std::string& command) -> std::string {
         return command.empty() ? "the command is empty" : "";
       });
   app.add_option("--notify-file",
                  options.notify_file,
-                 "File with the URL of a webhook; default: the URL in NATSCTL_NOTIFY")
+                 "File containing a webhook URL; default: the URL in NATSCTL_NOTIFY")
       ->type_name("FILE")
       ->check([](const std::string& file) -> std::string {
         // The arguments are journaled (I21).
         return file.find("://") == std::string::npos
                    ? ""
-                   : "the URL is a secret; write it to a file, or to NATSCTL_NOTIFY";
+                   : "the URL is a secret; put it in a file or in NATSCTL_NOTIFY";
       });
   add_web_options(app, options.web);
   add_take_over_option(app, options);
@@ -185,13 +189,13 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
 void add_web_options(CLI::App& app, web::Options& options) {
   auto* web = app.add_option("--web",
                              options.address,
-                             "Serve the run as a web page and as metrics, on PORT or HOST:PORT; "
-                             "default: a free port of 127.0.0.1")
+                             "Serve a live status page and metrics on PORT or HOST:PORT; default: "
+                             "a free port on 127.0.0.1")
                   ->type_name("[ADDR]");
-  app.add_option("--web-cert", options.certificate, "TLS certificate of the web page")
+  app.add_option("--web-cert", options.certificate, "TLS certificate for the web page")
       ->type_name("FILE")
       ->needs(web);
-  app.add_option("--web-key", options.key, "Private key of that certificate")
+  app.add_option("--web-key", options.key, "Private key for --web-cert")
       ->type_name("FILE")
       ->needs(web);
   app.add_flag(
@@ -201,7 +205,7 @@ void add_web_options(CLI::App& app, web::Options& options) {
 
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
   app.add_flag(
-      "--take-over", options.take_over, "Do not wait for the lease of a natsctl that is gone");
+      "--take-over", options.take_over, "Take over a dead natsctl's lease before it expires");
 }
 
 }  // namespace cli

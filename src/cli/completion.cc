@@ -67,10 +67,10 @@ struct Completions {
   bool has_files = false;
 };
 
-// What the words before the cursor say.
+// The parsed words before the cursor.
 struct TypedWords {
   CLI::App* command = nullptr;
-  CLI::Option* open_option = nullptr;  // lacks its value
+  CLI::Option* open_option = nullptr;  // still needs a value
   std::size_t argument_count = 0;
   run::fs::path state_directory = run::RunStore::default_directory();
 };

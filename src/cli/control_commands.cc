@@ -27,8 +27,10 @@ Command control_command(const std::string& name,
             if (request != run::ControlRequest::pause)
               add_take_over_option(app, options->run_options);
             if (request == run::ControlRequest::rollback) {
-              app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
-              app.add_flag("--dry-run", options->dry_run, "Only check and show the rollback");
+              app.add_flag(
+                  "-y,--yes", options->yes, "Skip the confirmation; does not accept any risks");
+              app.add_flag(
+                  "--dry-run", options->dry_run, "Check and show the rollback without running it");
             }
             return [options, request](const Globals& globals) {
               return upgrade::send_or_execute(globals, *options, request);
@@ -40,7 +42,7 @@ Command control_command(const std::string& name,
 
 Command resume_command() {
   return {"resume",
-          "Go on with a run that was paused or killed, or approve one that waits",
+          "Resume a paused or interrupted run, or approve a waiting run",
           [](CLI::App& app) -> Run {
             auto options = add_run_argument(app);
             add_run_options(app, options->run_options);
@@ -52,21 +54,20 @@ Command resume_command() {
 
 Command pause_command() {
   return control_command("pause",
-                         "Pause a run before its next node, also from another terminal",
+                         "Pause a run before the next node; works from any terminal",
                          run::ControlRequest::pause);
 }
 
 Command abort_command() {
   return control_command("abort",
-                         "Abort a run before its next node and remove the temporary node; healthy "
-                         "nodes keep their release",
+                         "Abort a run before the next node and remove the temporary node; healthy "
+                         "nodes keep their current version",
                          run::ControlRequest::abort);
 }
 
 Command rollback_command() {
-  return control_command("rollback",
-                         "Return to the previous release, or to the files before a reload",
-                         run::ControlRequest::rollback);
+  return control_command(
+      "rollback", "Roll back an upgrade or a config reload", run::ControlRequest::rollback);
 }
 
 }  // namespace cli

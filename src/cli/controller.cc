@@ -13,7 +13,7 @@ namespace cli {
 
 Command controller_command() {
   return {"controller",
-          "Roll out templates and prepare evictions, in Kubernetes",
+          "Run the Kubernetes controller for Pod rollouts and evictions",
           [](CLI::App& app) -> Run {
             auto options = std::make_shared<controller::ControllerOptions>();
             add_kubernetes_options(app, options->kubernetes, "Options");
@@ -25,20 +25,20 @@ Command controller_command() {
                     ->type_name("IP");
             auto* certificate = app.add_option("--webhook-cert",
                                                options->certificate,
-                                               "TLS certificate of the admission webhook")
+                                               "TLS certificate for the admission webhook")
                                     ->type_name("FILE")
                                     ->needs(listen);
             certificate->needs(
-                app.add_option("--webhook-key", options->key, "Private key of that certificate")
+                app.add_option("--webhook-key", options->key, "Private key for --webhook-cert")
                     ->type_name("FILE")
                     ->needs(certificate));
             app.add_option("--leader-elect",
                            options->lease,
-                           "Elect one of several replicas with this Lease; needs $POD_NAME")
+                           "Enable leader election using this Lease; requires $POD_NAME")
                 ->type_name("NAME");
             app.add_option("--eviction-timeout",
                            options->eviction_timeout,
-                           "Hold up the eviction of a Pod for this long at most; default 10m")
+                           "Maximum time to delay a Pod eviction; default 10m")
                 ->type_name("DURATION");
             return [options](const Globals& globals) {
               return controller::run_controller(globals, *options);
@@ -48,9 +48,11 @@ Command controller_command() {
 
 Command wait_command() {
   return {
-      "wait", "Wait until the controller has rolled out the template", [](CLI::App& app) -> Run {
+      "wait",
+      "Wait for the controller to finish rolling out the Pod template",
+      [](CLI::App& app) -> Run {
         auto options = std::make_shared<controller::WaitOptions>();
-        app.add_option("--statefulset", options->stateful_set, "StatefulSet of the servers")
+        app.add_option("--statefulset", options->stateful_set, "StatefulSet that runs the servers")
             ->type_name("NAME")
             ->required();
         add_kubernetes_options(app, options->kubernetes, "Options");

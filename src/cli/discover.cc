@@ -42,7 +42,7 @@ int write_plan(const Globals& globals, const upgrade::PlanSource& source) {
   if (!loaded.plan) return loaded.exit_code;
   for (const auto& name : loaded.down)
     print_error(name + (loaded.plan->is_member(name) ? " is down; review its entry in the plan"
-                                                     : " is down, so the plan lacks it"));
+                                                     : " is down and was left out of the plan"));
   if (out.empty()) {
     print(plan::write_plan(*loaded.plan, loaded.comments));
     return run::kSuccess;
@@ -68,8 +68,8 @@ Command discover_command() {
         app.add_option("-o,--out", source->save, "Output file; default: stdout")->type_name("FILE");
         app.add_option("--snapshot",
                        *snapshot,
-                       "Write the data that `natsctl rehearse --snapshot` needs to this file "
-                       "instead of a plan")
+                       "Instead of a plan, write a cluster snapshot for `natsctl rehearse "
+                       "--snapshot` to this file")
             ->type_name("FILE");
         return [source, snapshot](const Globals& globals) {
           if (snapshot->empty()) return write_plan(globals, *source);

@@ -14,7 +14,7 @@ namespace cli {
 Command drill_command() {
   return {
       "drill",
-      "Disconnect one connection of each application and report how it reconnects",
+      "Close one connection per application to test whether it reconnects",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<upgrade::DrillOptions>();
         add_cluster_options(app, options->source);

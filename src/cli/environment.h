@@ -10,17 +10,18 @@
 
 namespace cli {
 
-// Everything that a command exchanges with the outside world, apart from the files of this host. Scenario
-// tests (tests/scenario) inject a simulated one, and so run whole commands in-process and in virtual time.
+// All external dependencies of a command except the local file system. Scenario tests
+// (tests/scenario) inject a simulated environment to run whole commands in-process, in virtual
+// time.
 struct Environment {
   base::Clock& clock;
-  base::Commands& commands;  // on this host
+  base::Commands& commands;  // runs local commands
   net::Network& network;     // monitoring and NATS requests
   platform::Hosts& hosts;    // executors and the Kubernetes API
   output::Console& console;
 };
 
-// Puts the whole process into an environment, until the end of the scope.
+// Installs an Environment process-wide for the lifetime of this object.
 class EnvironmentScope {
  public:
   explicit EnvironmentScope(const Environment& environment)

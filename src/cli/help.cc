@@ -66,10 +66,10 @@ std::string overview(const CLI::App& app) {
     group = command.group;
   }
   return text +
-         "\n\nnatsctl COMMAND --help describes a command. --help-all lists -v and the logins.\n";
+         "\n\nRun natsctl COMMAND --help for details, or --help-all for the global options.\n";
 }
 
-std::string describe_mistake(const CLI::App& app, const std::string& error) {
+std::string describe_usage_error(const CLI::App& app, const std::string& error) {
   const auto commands = app.get_subcommands();
   const auto unknown = app.remaining(true);
   if (commands.empty())

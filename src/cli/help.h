@@ -7,13 +7,14 @@ namespace CLI {  // NOLINT(readability-identifier-naming): the library's own
 class App;
 }
 
-// The help, and the error messages for a mistyped command line.
+// Top-level help text and usage errors.
 namespace cli {
 
-// Returns the text of `natsctl --help`, which fits a terminal of 80 x 24. The examples are the app's footer.
+// Returns the text of `natsctl --help`, which fits an 80x24 terminal. The examples are taken from
+// the footer of `app`.
 std::string overview(const CLI::App& app);
 
-// Returns the lines about a command line that the app has rejected with `error`.
-std::string describe_mistake(const CLI::App& app, const std::string& error);
+// Returns a user-friendly message for a command line that CLI11 rejected with `error`.
+std::string describe_usage_error(const CLI::App& app, const std::string& error);
 
 }  // namespace cli

@@ -15,7 +15,7 @@ using Operation = int (*)(const Globals&, const std::string& plan_file);
 Command command(const std::string& name, const std::string& summary, Operation operation) {
   return {name, summary, [operation](CLI::App& app) -> Run {
             auto plan = std::make_shared<std::string>();
-            app.add_option("PLAN", *plan, "Path of the plan file")->required()->type_name("");
+            app.add_option("PLAN", *plan, "Path to the plan file")->required()->type_name("");
             return [plan, operation](const Globals& globals) { return operation(globals, *plan); };
           }};
 }

@@ -9,7 +9,7 @@
 
 namespace cli {
 
-// The build runs `natsctl __man-pages DIR`. It is no part of the interface.
+// The build runs `natsctl __man-pages DIR`. This command is not part of the public interface.
 inline constexpr std::string_view kManPagesCommand = "__man-pages";
 
 // Writes a man page for natsctl, and one for each of its commands. Creates the directory.

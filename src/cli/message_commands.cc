@@ -34,13 +34,13 @@ std::shared_ptr<TrafficOptions> add_client_options(CLI::App& app) {
   auto options = std::make_shared<TrafficOptions>();
   app.add_option("-s,--server",
                  options->servers,
-                 "Comma-separated server URLs, such as nats://HOST:PORT; default: those of the "
-                 "context, or 127.0.0.1:4222")
+                 "Comma-separated server URLs, such as nats://HOST:PORT; default: the context's "
+                 "URLs, or 127.0.0.1:4222")
       ->delimiter(',')
       ->allow_extra_args(false)  // the next argument is the subject, not another server
       ->envname("NATS_URL")
       ->type_name("URL");
-  app.add_option("SUBJECT", options->subject, "Subject of the messages")->required()->type_name("");
+  app.add_option("SUBJECT", options->subject, "Message subject")->required()->type_name("");
   return options;
 }
 
@@ -129,13 +129,13 @@ int request(const Globals& globals, const TrafficOptions& options) {
 }  // namespace
 
 Command sub_command() {
-  return {"sub", "Subscribe to a subject and print its messages", [](CLI::App& app) -> Run {
-            auto options = add_client_options(app);
-            app.add_option("--queue", options->queue, "Queue group to join")->type_name("GROUP");
-            app.add_option("--count", options->count, "Exit after this number of messages")
-                ->type_name("N");
-            return [options](const Globals& globals) { return sub(globals, *options); };
-          }};
+  return {
+      "sub", "Subscribe to a subject and print its messages", [](CLI::App& app) -> Run {
+        auto options = add_client_options(app);
+        app.add_option("--queue", options->queue, "Queue group to join")->type_name("GROUP");
+        app.add_option("--count", options->count, "Exit after this many messages")->type_name("N");
+        return [options](const Globals& globals) { return sub(globals, *options); };
+      }};
 }
 
 Command pub_command() {
@@ -151,21 +151,21 @@ Command pub_command() {
 }
 
 Command request_command() {
-  return {"request", "Send a request and print the response", [](CLI::App& app) -> Run {
-            auto options = add_client_options(app);
-            app.add_option("DATA", options->data, "Payload")->type_name("");
-            app.add_option("--timeout", options->timeout, "Timeout of the request")
-                ->type_name("DURATION");
-            auto* plan = app.add_option("--plan",
-                                        options->plan,
-                                        "Reach a stream or consumer of this plan's cluster as an "
-                                        "upgrade does; SUBJECT is one of the JetStream API")
-                             ->type_name("FILE");
-            plan->needs(app.add_option("--account", options->account, "Account of that stream")
-                            ->type_name("NAME")
-                            ->needs(plan));
-            return [options](const Globals& globals) { return request(globals, *options); };
-          }};
+  return {
+      "request", "Send a request and print the response", [](CLI::App& app) -> Run {
+        auto options = add_client_options(app);
+        app.add_option("DATA", options->data, "Payload")->type_name("");
+        app.add_option("--timeout", options->timeout, "Request timeout")->type_name("DURATION");
+        auto* plan = app.add_option("--plan",
+                                    options->plan,
+                                    "Send a JetStream API request for a stream or consumer in this "
+                                    "plan's cluster, connecting the way an upgrade does")
+                         ->type_name("FILE");
+        plan->needs(app.add_option("--account", options->account, "Account that owns the stream")
+                        ->type_name("NAME")
+                        ->needs(plan));
+        return [options](const Globals& globals) { return request(globals, *options); };
+      }};
 }
 
 }  // namespace cli

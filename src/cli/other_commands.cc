@@ -59,7 +59,9 @@ Command schema_command() {
 }
 
 Command version_command() {
-  return {"version", "Print the version, the commit and the libraries", [](CLI::App&) -> Run {
+  return {"version",
+          "Print the natsctl version, Git commit and library versions",
+          [](CLI::App&) -> Run {
             return [](const Globals& globals) {
               const bool is_text = globals.output == output::Output::text;
               print_line(is_text ? version_text() : version_json().dump());

@@ -27,23 +27,20 @@ Command command_for_plan(std::string name, std::string summary, PlanFunction fun
 
 Command check_command() {
   return command_for_plan("check",
-                          "Say whether the cluster can be upgraded, and to what; change nothing",
+                          "Check whether the cluster can be upgraded, and to which version",
                           upgrade::check_plan);
 }
 
 Command runbook_command() {
   return command_for_plan("runbook",
-                          "Print the upgrade as Markdown, for a change board and for an operator",
+                          "Print the upgrade as a Markdown runbook for reviewers and operators",
                           upgrade::show_runbook);
 }
 
 Command explain_command() {
-  return {"explain",
-          "Explain a finding, or the reason for which a command ended",
-          [](CLI::App& app) -> Run {
+  return {"explain", "Explain a finding or an exit reason", [](CLI::App& app) -> Run {
             auto id = std::make_shared<std::string>();
-            app.add_option("ID", *id, "ID of the finding; without it, all IDs are listed")
-                ->type_name("");
+            app.add_option("ID", *id, "Finding ID; omit to list all IDs")->type_name("");
             return [id](const Globals& globals) { return upgrade::explain_finding(globals, *id); };
           }};
 }

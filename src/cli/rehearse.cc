@@ -12,23 +12,22 @@ namespace cli {
 Command rehearse_command() {
   return {
       "rehearse",
-      "Run the same steps on a local sandbox cluster under traffic",
+      "Rehearse the upgrade on a local sandbox cluster under traffic",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<rehearsal::Options>();
         add_plan_options(app, options->source);
         app.add_option("--from-binary",
                        options->from_binary,
-                       "nats-server binary of the running release; default: the official one")
+                       "nats-server binary for the current version; default: the official release")
             ->type_name("FILE");
         app.add_option("--snapshot",
                        options->snapshot,
-                       "Rehearse without access to the cluster, from a file of `natsctl discover "
+                       "Rehearse without cluster access, using a file written by `natsctl discover "
                        "--snapshot`")
             ->type_name("FILE");
-        app.add_option(
-               "--data",
-               options->data_limit,
-               "Limit for the generated JetStream messages, without replicas; default: 200MB")
+        app.add_option("--data",
+                       options->data_limit,
+                       "Maximum JetStream data to generate, before replication; default: 200MB")
             ->transform(CLI::AsSizeValue(true).description(""))
             ->type_name("SIZE");
         app.add_option("--junit", options->junit, "Write the result as JUnit XML to this file")

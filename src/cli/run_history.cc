@@ -44,12 +44,12 @@ Command report_command() {
 
 Command journal_command() {
   return {"journal",
-          "Show the lines of a run again, or follow it; with -v, all its steps",
+          "Replay or follow the output of a run; -v shows every step",
           [](CLI::App& app) -> Run {
             auto options = run_option<upgrade::JournalOptions>(app);
             app.add_flag("-f,--follow",
                          options->follow,
-                         "Keep showing the run until it stops, also from another terminal");
+                         "Follow the run until it stops; works from any terminal");
             return [options](const Globals& globals) {
               return upgrade::show_journal(globals, *options);
             };

@@ -14,7 +14,7 @@ namespace cli {
 Command status_command() {
   return {
       "status",
-      "Show the status of every node; exit with code 3 if one is unhealthy",
+      "Show the status of every node; exit with code 3 if any is unhealthy",
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<upgrade::StatusOptions>();
         add_cluster_options(app, options->source);

@@ -23,7 +23,7 @@ namespace cli {
 
 namespace {
 
-constexpr int kPasswordAttempts = 3;  // as of sudo
+constexpr int kPasswordAttempts = 3;  // same as sudo
 
 std::string without_line_end(const std::string& text) {
   return text.substr(0, text.find_first_of("\r\n"));
@@ -48,7 +48,8 @@ base::Result<std::string> ask_without_echo(const std::string& prompt,
   const base::Descriptor terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC));
   termios before{};
   if (!terminal || ::tcgetattr(*terminal, &before) != 0)
-    return base::Error(base::ErrorCode::io, "there is no terminal; use --sudo-password-file");
+    return base::Error(base::ErrorCode::io,
+                       "cannot prompt for a password without a terminal; use --sudo-password-file");
   auto hidden = before;
   hidden.c_lflag = (hidden.c_lflag | ICANON) & ~static_cast<tcflag_t>(ECHO);
   ::tcsetattr(*terminal, TCSAFLUSH, &hidden);

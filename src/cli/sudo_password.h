@@ -5,9 +5,9 @@
 
 namespace cli {
 
-// Lets a sudo that needs a password have the first line of the file. Without a file, natsctl asks if
-// stdin is a terminal. Nothing is read until a host needs it. The WaitContext of this thread cancels
-// the prompt.
+// Configures the source of the sudo password: the first line of `file` or, if `file` is empty and
+// stdin is a terminal, a prompt. The password is not read until a host requires it. The calling
+// thread's WaitContext can cancel the prompt.
 void provide_sudo_password(const std::filesystem::path& file);
 
 }  // namespace cli

@@ -6,7 +6,7 @@
 #include "cli/command.h"
 #include "nats/version.h"
 #include "rehearsal/rehearse.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -36,8 +36,9 @@ int run_operation(Globals globals, upgrade::UpgradeOptions options) {
     *command = "upgrade";
   arguments.insert(arguments.end(), {"--to", version});
   if (options.yes && !is_same_series(result.planned_version, version)) {
-    output::print_error("--yes has confirmed no other series. To go on with it: " +
-                        run::command_line({}, arguments));
+    output::print_error(
+        "--yes does not cover a change to a different release series. To continue, run: " +
+        run::command_line({}, arguments));
     return result.exit_code;
   }
   output::print_error("continuing as an upgrade to " + version);
@@ -52,7 +53,7 @@ void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
   options.rehearse = rehearsal::rehearse_review;
   app.add_flag("--rehearse",
                options.must_rehearse,
-               "Rehearse on a local copy first, and stop unless that passes");
+               "Rehearse on a local copy first; stop if the rehearsal fails");
 }
 
 void add_reload_options(CLI::App& app, UpgradeOptions& options) {
@@ -60,7 +61,7 @@ void add_reload_options(CLI::App& app, UpgradeOptions& options) {
   add_cluster_options(app, options.source);
   app.add_option("--config",
                  options.source.files.path,
-                 "New config, or a directory with it; {node} is each server's name")
+                 "New config file or directory; {node} expands to each server's name")
       ->transform([](const std::string& path) { return plan::fs::absolute(path).string(); })
       ->type_name("PATH");
   app.add_flag(
@@ -72,11 +73,12 @@ void add_repair_options(CLI::App& app, UpgradeOptions& all) {
   all.source.playbook = playbook::kRepair;
   add_cluster_options(app, all.source);
   auto& options = all.source.repair;
-  app.add_option("--good", options.good, "The server with the good replica, if natsctl cannot tell")
+  app.add_option(
+         "--good", options.good, "Server that holds the good replica, if natsctl cannot tell")
       ->type_name("[STREAM=]SERVER")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_option("--remove-peer", options.peers, "A JetStream server that is gone for good")
+  app.add_option("--remove-peer", options.peers, "Remove this permanently lost JetStream server")
       ->type_name("NAME")
       ->delimiter(',')
       ->allow_extra_args(false);
@@ -88,13 +90,14 @@ void add_replace_options(CLI::App& app, UpgradeOptions& options) {
   app.add_option_function<std::string>(
          "SERVER",
          [&replacement](const std::string& names) {
-           playbook::name_leaving_servers(replacement, names);
+           playbook::set_leaving_servers(replacement, names);
          },
-         "The server that leaves, or the highest Pods: nats-3,nats-4")
+         "Server to remove, or the highest-numbered Pods: nats-3,nats-4")
       ->type_name("")
       ->required();
-  app.add_option(
-         "--with", replacement.successor, "Its running successor; default: the others take over")
+  app.add_option("--with",
+                 replacement.successor,
+                 "Running server that takes over; default: the remaining servers")
       ->type_name("SERVER");
   add_cluster_options(app, options.source);
 }
@@ -107,8 +110,7 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
       ->type_name("SERVERS")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_flag(
-      "--outdated", source.only_outdated, "Restart only the Pods that lack the present template");
+  app.add_flag("--outdated", source.only_outdated, "Restart only Pods with an outdated template");
   // For `natsctl controller`.
   app.add_flag_callback("--by-eviction", [&source] { source.playbook = playbook::kEviction; })
       ->group("");
@@ -120,8 +122,8 @@ int report_missing_release(const upgrade::PlanSource& source) {
     return word == "latest" || (word.starts_with("2.") && std::ranges::count(word, '.') <= 2);
   });
   const bool is_given = version != source.locations.end();
-  print_error((is_given ? "the release needs --to before it"
-                        : "no release given; name it with --to, or pass a plan file") +
+  print_error((is_given ? "the version must be passed with --to"
+                        : "no target version given; use --to or pass a plan file") +
               (", for example:\n  natsctl upgrade --to " + (is_given ? *version : "latest")) +
               " http://127.0.0.1:8222");
   return run::kUsageError;
@@ -130,9 +132,9 @@ int report_missing_release(const upgrade::PlanSource& source) {
 Run define_upgrade(CLI::App& app, void (*add_own_options)(CLI::App&, UpgradeOptions&)) {
   auto options = std::make_shared<UpgradeOptions>();
   add_own_options(app, *options);
-  app.add_flag("-y,--yes", options->yes, "Skip the confirmation; this accepts no risk");
+  app.add_flag("-y,--yes", options->yes, "Skip the confirmation; does not accept any risks");
   auto dry_run = std::make_shared<bool>(false);
-  app.add_flag("--dry-run", *dry_run, "Only show what would happen; with -v, every step");
+  app.add_flag("--dry-run", *dry_run, "Only show what would happen; -v lists every step");
   if (auto* edit = app.get_option_no_throw("--edit")) edit->excludes("--dry-run");
   add_run_options(app, options->run_options);
   return [options, dry_run](const Globals& globals) {
@@ -164,15 +166,15 @@ Command restart_command() {
 }
 
 Command repair_command() {
-  return {"repair", "Rebuild damaged replicas, or remove a peer that is gone", [](CLI::App& app) {
-            return define_upgrade(app, add_repair_options);
-          }};
+  return {"repair",
+          "Rebuild damaged replicas or remove a permanently lost peer",
+          [](CLI::App& app) { return define_upgrade(app, add_repair_options); }};
 }
 
 Command replace_command() {
-  return {"replace", "Move a server's streams and clients away, and remove it", [](CLI::App& app) {
-            return define_upgrade(app, add_replace_options);
-          }};
+  return {"replace",
+          "Move streams and clients off a server, then remove the server",
+          [](CLI::App& app) { return define_upgrade(app, add_replace_options); }};
 }
 
 }  // namespace cli

@@ -35,7 +35,7 @@ std::string describe_applications(const std::vector<nats::ConnInfo>& clients) {
 }
 
 // Source: nats-server server/monitor.go, ClosedState.String
-bool has_ended_itself(const nats::ConnInfo& closed) {
+bool was_closed_by_client(const nats::ConnInfo& closed) {
   return closed.stop && (closed.reason == "Client Closed" || closed.reason == "Read Error");
 }
 

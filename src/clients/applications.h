@@ -9,11 +9,12 @@
 #include <utility>
 #include <vector>
 
-// Groups connections by the application that they belong to, as far as monitoring shows it.
+// Groups connections by application, as far as that can be inferred from monitoring.
 namespace clients {
 
 struct Application {
-  // cluster::application_name() after the account, unless that is the global one: "APP/orders-*".
+  // cluster::application_name(), prefixed with the account unless that is the global account, e.g.
+  // "APP/orders-*".
   std::string name;
   std::string library;  // "go 1.31.0"
 
@@ -22,20 +23,20 @@ struct Application {
 
 Application application_of(const nats::ConnInfo& client);
 
-// Returns "3 × APP/orders-*, billing", cut with a count.
+// Summarizes clients by application, e.g. "3 × APP/orders-*, billing". Long lists are truncated.
 std::string describe_applications(const std::vector<nats::ConnInfo>& clients);
 
-// Returns whether the client has closed the connection, and not the server.
-bool has_ended_itself(const nats::ConnInfo& closed);
+// Returns whether the connection was closed by the client rather than by the server.
+bool was_closed_by_client(const nats::ConnInfo& closed);
 
-// A connection that is younger than this may be that of a job or of a single request.
+// Connections younger than this may belong to a short-lived job or a one-off request.
 inline constexpr base::nanoseconds kShortLife = std::chrono::minutes(1);
 
 struct Connection {
   std::string node;
   nats::ConnInfo client;
 
-  // Servers number their connections, each on its own.
+  // Returns a cluster-wide ID. Connection IDs alone are unique only within one server.
   std::pair<std::string, std::uint64_t> id() const { return {node, client.cid}; }
 };
 
@@ -43,8 +44,8 @@ using Connections = std::vector<Connection>;
 
 using Applications = std::map<Application, Connections>;
 
-// Fetches the connections of all servers of the plan, except those of natsctl and of leaf nodes.
-// Returns an error if a member does not respond.
+// Fetches the connections of all servers in the plan, grouped by application. Excludes natsctl and
+// leaf nodes. Returns an error if a cluster member does not respond.
 base::Result<Applications> list_applications(const cluster::Poller& poller, const plan::Plan& plan);
 
 }  // namespace clients

@@ -9,14 +9,15 @@ namespace clients {
 const findings::Kind kAuthCallout(
     {.id = "auth-callout",
      .severity = findings::Severity::risk,
-     .why = "Logins are refused while it is away, and clients then give up for good.",
+     .why = "Clients cannot authenticate while the service is disconnected, and then stop "
+            "reconnecting.",
      .explanation =
-         "The auth callout service is itself a client, so the restart of its server disconnects "
-         "it together with the clients that need it. Most libraries stop reconnecting after two "
-         "refused logins. Instances on two servers avoid that. If natsctl has access to the "
-         "system account, it moves the service before the other clients of its server. If the "
-         "service returns to the same server, they move while it still answers. The subject is "
-         "the account of the service.",
+         "The auth callout service is itself a client, so restarting its server disconnects it "
+         "along with the clients that depend on it. Most libraries stop reconnecting after two "
+         "authentication failures. To avoid this, connect instances to two servers. If natsctl has "
+         "access to the system account, it moves the service before the server's other clients. If "
+         "the service reconnects to the same server, the other clients are moved while it is still "
+         "responding. The subject of this finding is the service's account.",
      .source = "https://github.com/nats-io/nats-server/issues/7136"});
 
 base::Result<AuthCallouts> find_auth_callouts(const cluster::Poller& poller) {

@@ -15,7 +15,7 @@
 namespace clients {
 
 bool is_application(const nats::ConnInfo& client) {
-  return cluster::has_tried_login(client) && !cluster::is_natsctl_client(client) &&
+  return cluster::has_attempted_auth(client) && !cluster::is_natsctl_client(client) &&
          !cluster::is_leaf_node(client);
 }
 

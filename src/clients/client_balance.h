@@ -10,27 +10,28 @@
 #include <string>
 #include <vector>
 
-// Measures how evenly clients are distributed over servers, and selects the clients to move. All
-// functions except movable_clients() and clients_by_node() are pure.
+// Measures how evenly clients are distributed across servers, and selects the clients to move. Only
+// movable_clients() and clients_by_node() perform I/O.
 namespace clients {
 
 using Load = std::map<std::string, int>;  // number of clients by node
 
-// Returns false for natsctl's own clients, leaf nodes and connections without a login.
+// Returns false for natsctl's own clients, leaf nodes and connections that have not tried to
+// authenticate.
 bool is_application(const nats::ConnInfo& client);
 
 // Fetches the clients of a node for which is_application() is true.
 base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
                                                           const std::string& node);
 
-// Fetches the number of movable clients of each member of a cluster; clients cannot move to another
-// cluster. Returns an error if a member does not respond.
+// Fetches the number of movable clients on each server in `cluster`. Returns an error if a server
+// does not respond.
 base::Result<Load> clients_by_node(const cluster::Poller& poller,
                                    const plan::Plan& plan,
                                    const std::string& cluster);
 
-// Returns how many clients each server should lose in this rebalance-clients step, and omits those that
-// should lose none. Empty if no server exceeds the limit: the load is balanced.
+// Returns how many clients a rebalance-clients step should move off each overloaded server. Empty
+// if no server exceeds the step's limit.
 Load excess(const Load& load, const playbook::Step& step);
 
 int total_of(const Load& load);
@@ -39,7 +40,7 @@ int total_of(const Load& load);
 // messages published while it reconnects.
 std::vector<nats::ConnInfo> quietest_first(std::vector<nats::ConnInfo> clients);
 
-// "n1 34, n2 35, n3 21", or for many servers "21 to 35 per server"
+// Formats client counts as "n1 34, n2 35, n3 21", or as "21 to 35 per server" for large clusters.
 std::string describe_load(const Load& load);
 
 }  // namespace clients

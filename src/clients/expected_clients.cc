@@ -16,27 +16,28 @@ namespace clients {
 const findings::Kind kMissingClients(
     {.id = "missing-clients",
      .severity = findings::Severity::risk,
-     .why = "It may have given up, and no longer receives or sends messages.",
+     .why = "The application may have given up reconnecting and stopped sending and receiving "
+            "messages.",
      .explanation =
-         "natsctl records the applications that it disconnects, and expects each of them to "
-         "connect again. The run pauses if most of the disconnected instances, and at least two, "
-         "are neither back nor replaced after 30 seconds, while those on the other servers have "
-         "stayed. It also pauses if an auth callout service is gone. A rebalance answers for "
-         "every connection that it has closed. The subject is the name of the application, as "
-         "`natsctl drill` lists it: missing-clients:batch-*, or missing-clients:unnamed* for "
-         "clients without a name. natsctl does not wait for an accepted application, but still "
-         "stops if the servers reject its login."});
+         "natsctl records the applications that it disconnects and expects each of them to "
+         "reconnect. The run pauses if most of the disconnected instances (at least two) have "
+         "neither reconnected nor been replaced after 30 seconds, while those on other servers "
+         "stayed connected. It also pauses if an auth callout service is gone. After a rebalance, "
+         "every closed connection must reconnect. The subject of this finding is the application "
+         "name as listed by `natsctl drill`: missing-clients:batch-*, or missing-clients:unnamed* "
+         "for clients without a name. If you accept this risk, natsctl does not wait for the "
+         "application, but still stops if the servers reject its credentials."});
 
 namespace {
 
 const findings::Kind kFewerClients(
     {.id = "fewer-clients",
      .severity = findings::Severity::note,
-     .why = "That is normal after a deployment, for jobs, and for edge servers that go offline.",
-     .explanation = "natsctl compares the connections of the applications and leaf nodes that it "
-                    "has disconnected with those at the start of the run. A server cannot tell "
-                    "an instance that was stopped from one that has given up. Check the "
-                    "application if nobody has changed it."});
+     .why = "This is normal after a deployment, for jobs, and for edge servers that go offline.",
+     .explanation = "For each application and leaf node that it disconnected, natsctl compares the "
+                    "number of connections with the start of the run. A server cannot tell whether "
+                    "an instance was stopped or gave up reconnecting. Check the application unless "
+                    "you expected this change."});
 
 constexpr const char* kLeafNodes = "leaf nodes";
 constexpr std::string_view kUnnamedPrefix = "unnamed@";
@@ -61,7 +62,7 @@ bool may_belong_to(const std::pair<std::string, std::string>& key,
 }
 
 bool is_tracked(const nats::ConnInfo& client) {
-  return cluster::has_tried_login(client) && !cluster::is_natsctl_client(client);
+  return cluster::has_attempted_auth(client) && !cluster::is_natsctl_client(client);
 }
 
 bool are_leaf_nodes(const std::string& name) {
@@ -104,22 +105,22 @@ bool ExpectedClients::Group::have_others_stayed() const {
 }
 
 findings::Finding ExpectedClients::Group::missing(const std::string& name) const {
-  std::string what = "It has not connected again.";
+  std::string what = "The application has not reconnected.";
   if (is_auth_callout && present.connections == 0) {
-    what = "It is the auth callout service, and has not connected again.";
+    what = "This auth callout service has not reconnected.";
   } else if (present.connections > 0 && has_lost_instances()) {
     what = fmt::format(
-        "{} of the {} instances that natsctl disconnected are neither back nor replaced.",
+        "{} of the {} instances that natsctl disconnected have neither reconnected nor been "
+        "replaced.",
         lost,
         count_disconnected());
     if (initial > 0)
-      what +=
-          fmt::format(" Only {} of its {} instances are connected.", present.connections, initial);
+      what += fmt::format(" Only {} of {} instances are connected.", present.connections, initial);
   } else if (present.connections > 0) {
     what = fmt::format(
-        "Only {} of its {} connections are back.", present.connections, expected.connections);
+        "Only {} of {} clients have reconnected.", present.connections, expected.connections);
   }
-  return kMissingClients.at(name, what, "Check its log, and restart it.");
+  return kMissingClients.at(name, what, "Check the application's log and restart it.");
 }
 
 void ExpectedClients::Group::note_topics(const nats::ConnInfo& client) {
@@ -186,7 +187,7 @@ void ExpectedClients::add(const Clients& leaving,
 
 ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
   const auto at = groups_.find(key_of(closed));
-  if (at == groups_.end() || !has_ended_itself(closed)) return End::other;
+  if (at == groups_.end() || !was_closed_by_client(closed)) return End::other;
   auto& group = at->second;
   if (*closed.stop < group.since) {
     group.was_seen |= group.is_young;  // its connections come and go
@@ -197,7 +198,7 @@ ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
   const bool was_subscriber = closed.subscriptions > 0 || closed.out_msgs > 0;
   const bool has_reacted = was_subscriber && group.since - closed.start >= kMinServiceAge &&
                            *closed.stop - group.since < kMaxReaction;
-  // A client also closes a connection whose login takes too long.
+  // A client also closes a connection if authentication takes too long.
   const bool has_failed = closed.start >= group.since && !was_subscriber && closed.in_msgs == 0;
   if (has_failed) return End::other;
   // One instance must come back.
@@ -369,7 +370,7 @@ findings::Findings ExpectedClients::findings() const {
     if (group.is_gone(key)) {
       found.push_back(group.missing(name));
     } else if (!group.successor.empty()) {
-      found.push_back(kFewerClients.at(name, group.successor + " has taken its place."));
+      found.push_back(kFewerClients.at(name, group.successor + " has replaced this application."));
     } else if (group.state != State::untouched && present < group.initial) {
       found.push_back(kFewerClients.at(
           name,
@@ -381,7 +382,7 @@ findings::Findings ExpectedClients::findings() const {
   return found;
 }
 
-bool ExpectedClients::is_back(const nats::ConnInfo& client) const {
+bool ExpectedClients::has_reconnected(const nats::ConnInfo& client) const {
   const auto group = groups_.find(key_of(client));
   return group != groups_.end() && group->second.state == State::back;
 }

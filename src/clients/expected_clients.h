@@ -15,90 +15,95 @@
 
 namespace clients {
 
-// The risk that an application, or most of it, is gone. Its subject is the name of the application.
+// Reported when all or most instances of an application fail to reconnect. The finding's subject is
+// the application name.
 extern const findings::Kind kMissingClients;
 
-// The applications that a run has disconnected, and what has become of them. Pure.
+// Tracks the applications that a run has disconnected, and whether they have reconnected. No I/O.
 //
-// Applications deploy and scale during a run, so their number of instances proves nothing. It only
-// tells how long to wait. An application is gone if none of its connections has been seen since it
-// was disconnected, and no other one has taken its place. The leaf nodes of an account count as one
-// application, which is never gone.
+// Applications deploy and scale during a run, so the instance count alone proves nothing; it only
+// determines how long to wait. An application is "gone" if none of its connections has been seen
+// since the disconnect and no other application has replaced it. The leaf nodes of an account count
+// as one application, which is never considered gone.
 //
-// Time and place tell a loss of instances from a deployment: most of those that natsctl has
-// disconnected are neither back nor replaced, while those on the other servers have stayed.
+// To rule out a deployment, instances count as lost only if most of those that natsctl disconnected
+// have neither reconnected nor been replaced, while those on other servers stayed connected.
 class ExpectedClients {
  public:
   using Clients = std::vector<nats::ConnInfo>;
 
-  // What must come back. A step that the upgrade does not need answers for every instance.
+  // Whether the application as a whole or every instance must reconnect. Optional steps require
+  // every instance.
   enum class Demand { application, every_instance };
 
-  // Expects the applications of the clients `leaving`. These are among `all` clients at `time`.
+  // Expects the applications in `leaving` to reconnect. `all` is every client connected at `time`,
+  // including `leaving`.
   void add(const Clients& leaving,
            const Clients& all,
            base::WallTime time,
            Demand demand = Demand::application);
 
-  // Notes that the clients of a node are disconnected although they could not be listed.
+  // Records that a node's clients could not be listed before they were disconnected.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
 
-  // No longer expects the clients that have left a draining server by themselves. `closed` has its
-  // closed connections, which end with the process.
+  // Stops expecting clients that left a draining server on their own. `closed` is that server's
+  // list of closed connections, which is lost when it exits.
   void remove_finished(const Clients& closed);
 
-  // Notes that these clients are back, for a caller that has followed them itself.
+  // Marks `clients` as reconnected, for callers that have verified this themselves.
   void confirm(const Clients& clients);
 
-  // Compares the expectations with the open and closed connections of all servers.
+  // Updates the state of each application from the open and closed connections of all servers.
   void update(const Clients& connections);
 
-  // The following functions refer to the last update().
+  // The following functions use the state from the last update().
 
-  // Returns the applications that lack instances, were added since the last give_up(), and for
-  // which kMissingClients is not accepted.
+  // Returns the applications still worth waiting for: those added since the last give_up() that are
+  // missing instances, unless kMissingClients is accepted for them.
   std::vector<std::string> awaited(const findings::Acceptances& accepted) const;
 
-  // Returns the `rejected` attempts to reconnect of the applications that lack instances and were
-  // added since the last give_up().
+  // Returns the connections in `rejected` that belong to applications that are still awaited.
   Clients find_locked_out(const Clients& rejected) const;
 
-  // Notes which of the awaited applications have lost most of their disconnected instances. They
-  // must have had their time, and the last update() must have seen every server.
+  // Marks the awaited applications that have lost most of their disconnected instances. Call it
+  // only after the reconnect timeout, and only if the last update() covered every server.
   void note_lost_instances();
 
-  // Ends the wait for all applications. Those of the `excused` connections can no longer be gone.
+  // Stops waiting for all applications. Applications with a connection in `excused` will not be
+  // reported as gone.
   void give_up(const Clients& excused = {});
 
-  // Returns whether the client's application was disconnected, and has all its instances again.
-  bool is_back(const nats::ConnInfo& client) const;
+  // Returns whether the client's application was disconnected and all its instances have
+  // reconnected.
+  bool has_reconnected(const nats::ConnInfo& client) const;
 
-  // Returns the names of the auth callout services, as far as their subjects were listed.
+  // Returns the names of the auth callout services. Only finds those whose subscriptions were
+  // listed.
   std::vector<std::string> auth_callouts() const;
 
-  // Returns those of findings() that the next restart would make worse: an application has lost
-  // instances and still has others, or an auth callout service is gone.
+  // Returns the subset of findings() that another restart would make worse: an application has lost
+  // some instances and could lose more, or an auth callout service is gone.
   findings::Findings reasons_to_pause() const;
 
-  // Forgets all applications that are not gone, so that a later run expects only the others.
+  // Keeps only the applications that are gone, so that a later run can continue to expect them.
   void keep_only_gone();
 
   // Returns kMissingClients for each application that is gone or has lost instances, and a note for
-  // each other one that has fewer than at the start of the run.
+  // any other application with fewer instances than at the start of the run.
   findings::Findings findings() const;
 
   struct Count {
     int expected = 0;
     int back = 0;
-    int instances = 0;       // of these applications at the start of the run
-    int instances_back = 0;  // additional ones do not count
+    int instances = 0;       // total at the start of the run
+    int instances_back = 0;  // capped at each application's initial count
   };
 
-  Count count() const;  // of applications, without leaf nodes
+  Count count() const;  // counts applications, excluding leaf nodes
 
   bool empty() const { return count_by_state(State::untouched) == groups_.size(); }
 
-  // Returns whether an application was added since the last give_up(), and is not back.
+  // Returns whether any application added since the last give_up() has yet to reconnect.
   bool is_waiting() const { return count_by_state(State::awaited) > 0; }
 
   const std::set<std::string>& unlisted_nodes() const { return unlisted_nodes_; }
@@ -111,7 +116,8 @@ class ExpectedClients {
 
   enum class State { untouched, awaited, overdue, back };
 
-  // A connection is listed before its login is complete, but has no subscriptions until then.
+  // Subscribers are counted separately, because a connection is listed before it has authenticated
+  // but can only subscribe afterwards.
   struct Presence {
     int connections = 0;
     int subscribers = 0;
@@ -119,18 +125,18 @@ class ExpectedClients {
     void add(bool is_subscriber);
   };
 
-  // The instances of an application when natsctl began to disconnect those of one server.
+  // An application's instance counts at the time natsctl started draining a server.
   struct Disconnect {
-    int leaving = 0;  // with those that an earlier disconnect has lost
-    int young = 0;    // among them
+    int leaving = 0;  // includes instances lost in an earlier disconnect
+    int young = 0;    // leaving connections younger than kShortLife
     int others = 0;
-    base::WallTime newest = {};  // the latest start of a connection, by the clocks of the servers
+    base::WallTime newest = {};  // start of the newest connection, in server time
   };
 
-  // What has become of them at the last update().
+  // What has happened to the instances since the disconnect, as of the last update().
   struct Aftermath {
-    int stayed = 0;    // connections that are not newer than the disconnect
-    int finished = 0;  // connections that their clients have closed since
+    int stayed = 0;    // connections that predate the disconnect
+    int finished = 0;  // connections since closed by the client
     int replaced = 0;  // additional connections of similar applications
   };
 
@@ -138,18 +144,19 @@ class ExpectedClients {
   struct Group {
     std::string account = {};
     State state = State::untouched;
-    int initial = 0;  // at the first add() of the run
+    int initial = 0;  // connection count at the run's first add()
     Presence expected = {};
     base::WallTime since = {};
     bool is_young = false;  // all disconnected connections were younger than kShortLife
     bool needs_every_instance = false;
-    bool was_seen = false;  // since it was disconnected
+    bool was_seen = false;  // seen connected since the disconnect
     Presence present = {};
-    std::string successor = {};  // the application that has taken its place
-    // The first tokens of the subjects to which it has subscribed; empty if they are not listed.
+    std::string successor = {};  // the application that replaced this one
+    // The first token of each subject that the application subscribes to. Empty if subjects were
+    // not listed.
     std::set<std::string> topics = {};
     bool is_auth_callout = false;
-    bool has_short_lived = false;  // it has closed a young connection by itself
+    bool has_short_lived = false;  // has closed a connection younger than kShortLife
     Disconnect disconnect = {};
     Aftermath aftermath = {};
     int lost = 0;  // see note_lost_instances()
@@ -159,12 +166,12 @@ class ExpectedClients {
     bool is_gone(const Key& key) const;
     bool has_lost_instances() const;
     int count_disconnected() const;
-    int count_absent() const;  // 0 unless they are most of the disconnected ones
+    int count_absent() const;  // 0 unless most disconnected instances are missing
     bool have_others_stayed() const;
     findings::Finding missing(const std::string& name) const;
   };
 
-  // Why a connection has ended. Only the first reason does not account for an expected instance.
+  // Why a connection was closed. With `other`, the instance is still expected to reconnect.
   enum class End { other, notification, own_accord };
 
   End note_end(const nats::ConnInfo& closed);

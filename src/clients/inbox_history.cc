@@ -43,7 +43,7 @@ bool looks_random(const std::string& token) {
 }
 
 // Any other subscription could fit, too, if the stalled client publishes a message for each of its own.
-bool may_be_inbox(const Census& census,
+bool may_be_inbox(const ClientSnapshot& census,
                   const nats::ConnInfo& client,
                   const nats::SubInfo& subscription) {
   const auto& subject = subscription.subject;
@@ -56,7 +56,7 @@ bool may_be_inbox(const Census& census,
 }
 
 // Returns the subscribers by account and subject.
-auto subscribers_in(const Census& census) {
+auto subscribers_in(const ClientSnapshot& census) {
   std::map<std::pair<std::string, std::string>, std::vector<Subscriber>> found;
   for (const auto& [node, clients] : census.clients) {
     for (const auto& client : clients) {
@@ -80,7 +80,7 @@ const InboxHistory::Count* InboxHistory::Inbox::at(std::size_t census) const {
                                                                                : &*std::prev(later);
 }
 
-void InboxHistory::add(const Census& census) {
+void InboxHistory::add(const ClientSnapshot& census) {
   const auto number = end();
   times_.emplace_back(census.requested, census.taken);
   for (; census.taken - times_.front().second > kTimeOfHistory; ++first_)
@@ -120,7 +120,7 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
   Inboxes silent;
   const auto inboxes = inboxes_.find(lost.account);
   // The notice of a new leader may be on its way while the first sample is taken.
-  const auto since = lost.since + cluster::ReaderWatch::kTimeToAsk / 4;
+  const auto since = lost.since + cluster::ConsumerWatch::kPullRetryTime / 4;
   const auto first =
       std::ranges::find_if(times_, [&](const auto& time) { return time.first >= since; });
   if (inboxes == inboxes_.end() || first == times_.end() || first + 1 == times_.end())
@@ -137,7 +137,8 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
   return silent;
 }
 
-// Goes back in time. `anchor` is the last census of a period in which no inbox has subscribed anew.
+// Iterates backwards in time. `anchor` is the last snapshot of a period in which no inbox
+// resubscribed.
 bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliveries) const {
   struct Point {
     std::vector<std::pair<Connection, std::string>> subscriptions = {};
@@ -173,7 +174,7 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
     if (!is_between(in_period, anchor.least - point.most, anchor.most - point.least + unobserved))
       return false;
   }
-  return std::cmp_greater_equal(compared + in_period, cluster::ReaderWatch::kMinDeliveries);
+  return std::cmp_greater_equal(compared + in_period, cluster::ConsumerWatch::kMinDeliveries);
 }
 
 InboxHistory::Inboxes InboxHistory::find_sharing(const cluster::LostPull& lost,
@@ -198,7 +199,8 @@ std::vector<StalledClient> InboxHistory::identify(
   }
   std::vector<StalledClient> stalled;
   for (std::size_t i = 0; i < lost.size(); ++i) {
-    if (times_.empty() || times_.back().first - lost[i].since < cluster::ReaderWatch::kTimeToAsk)
+    if (times_.empty() ||
+        times_.back().first - lost[i].since < cluster::ConsumerWatch::kPullRetryTime)
       continue;
     std::set<Connection> connections;
     for (const auto* inbox : fitting[i])

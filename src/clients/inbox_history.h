@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/reader_watch.h"
+#include "cluster/consumer_watch.h"
 #include "nats/monitoring.h"
 
 #include <cstdint>
@@ -11,27 +11,28 @@
 #include <utility>
 #include <vector>
 
-// Finds the client of a pull consumer, which monitoring does not name. It needs neither a subscription to the
-// subjects of applications nor their messages.
+// Identifies the client behind a pull consumer, which monitoring does not report. Works without
+// subscribing to application subjects or reading their messages.
 //
-// A consumer delivers to an inbox: a subject to which only its client subscribes. Client libraries give it
-// a random token, and no wildcard. /connz counts the messages
-// of each subscription, so the counter of that inbox grows with the consumer's deliveries, and stops with them.
-// An inbox fits a consumer if their counts agree between every census and the last one of its connection.
+// A consumer delivers to an inbox, a subject with a random token and no wildcard to which only its
+// client subscribes. /connz counts messages per subscription, so the inbox's counter tracks the
+// consumer's deliveries. An inbox matches a consumer if both counts grew by the same amount between
+// each snapshot and the connection's latest one.
 //
-// Consumers with equal rates cannot be told apart, and need not be: if as many of them have lost their request
-// as there are clients that fit, each of these clients has stalled. If more clients fit, none is identified.
-// Neither is one that also fits a consumer which has not lost its request.
-// The clients that share a consumer are identified if the sum of their counters fits.
+// Consumers with equal rates cannot be told apart. But if the number of consumers that lost their
+// pull request equals the number of matching clients, all those clients have stalled. If more
+// clients match, none is reported, and neither is a client that also matches a healthy consumer.
+// Clients that share a consumer are identified by the sum of their counters.
 namespace clients {
 
-// The clients of all servers, with the details of their subscriptions.
-struct Census {
+// A snapshot of the clients on all servers, with subscription details.
+struct ClientSnapshot {
   base::Time requested;
   base::Time taken;
   std::map<std::string, std::vector<nats::ConnInfo>> clients;  // by node
-  // Then a consumer may deliver to a leaf node or to a server that natsctl does not see. A subscription here
-  // could fit by chance, so only those with the default prefix count as inboxes.
+  // True if consumers may deliver to a leaf node or to a server that natsctl cannot see. A visible
+  // subscription could then match by chance, so only subjects with the default prefix count as
+  // inboxes.
   bool misses_clients = false;
 };
 
@@ -39,27 +40,28 @@ struct StalledClient {
   std::string node;
   std::uint64_t cid = 0;
   std::string name;      // cluster::instance_name()
-  std::string inbox;     // stays the same when it reconnects
-  std::string consumer;  // one that fits
+  std::string inbox;     // stable across reconnects
+  std::string consumer;  // a matching consumer
   base::Time since;      // LostPull::since of that consumer
 };
 
-// Not thread-safe.
+// Tracks the message counters of inboxes over time. Not thread-safe.
 class InboxHistory {
  public:
-  void add(const Census& census);
+  void add(const ClientSnapshot& census);
 
-  // Returns the clients that are identified beyond doubt, and have not asked for ReaderWatch::kTimeToAsk.
-  // Omits those that a reconnect is not known to help.
+  // Returns the clients that unambiguously match a consumer in `lost` and have sent no pull request
+  // for ConsumerWatch::kPullRetryTime. Omits clients whose library is not known to pull again after a
+  // reconnect.
   std::vector<StalledClient> identify(const std::vector<cluster::LostPull>& lost) const;
 
  private:
-  using Connection = std::pair<std::string, std::uint64_t>;  // node and cid; no node: none
+  using Connection = std::pair<std::string, std::uint64_t>;  // node and cid; empty if disconnected
 
   struct Count {
-    std::size_t census = 0;  // it holds from this one on
+    std::size_t census = 0;  // index of the first snapshot with this count
     Connection connection;
-    std::string sid;  // of the subscription
+    std::string sid;  // subscription ID
     std::int64_t messages = 0;
   };
 
@@ -80,8 +82,8 @@ class InboxHistory {
 
   std::size_t end() const { return first_ + times_.size(); }
 
-  std::size_t first_ = 0;                                // the number of the oldest census
-  std::deque<std::pair<base::Time, base::Time>> times_;  // when each was requested and taken
+  std::size_t first_ = 0;                                        // index of the oldest snapshot
+  std::deque<std::pair<base::Time, base::Time>> times_;          // request and response times
   std::map<std::string, std::map<std::string, Inbox>> inboxes_;  // by account and subject
 };
 

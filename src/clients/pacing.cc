@@ -74,14 +74,14 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
   return batch;
 }
 
-std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
-                                             const Connections& all,
-                                             const std::vector<nats::ConnInfo>& closed,
-                                             const ExpectedClients& expected,
-                                             base::WallTime now) {
+std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
+                                                    const Connections& all,
+                                                    const std::vector<nats::ConnInfo>& closed,
+                                                    const ExpectedClients& expected,
+                                                    base::WallTime now) {
   std::set<Application> short_lived;
   for (const auto& client : closed) {
-    if (has_ended_itself(client) && *client.stop - client.start < kShortLife)
+    if (was_closed_by_client(client) && *client.stop - client.start < kShortLife)
       short_lived.insert(application_of(client));
   }
   const auto subscribers = count_subscribers(all);
@@ -91,14 +91,14 @@ std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
     if (server != node || !is_application(client) || client.type == "mqtt") continue;
     if (now - client.start < kShortLife && short_lived.contains(application_of(client))) continue;
     const bool moves_well =
-        expected.is_back(client) && has_pauses(client) && !answers_servers(client);
+        expected.has_reconnected(client) && has_pauses(client) && !answers_servers(client);
     if (moves_well || std::ranges::none_of(subjects_of(client), has_only_one))
       clients.push_back(client);
   }
   return clients;
 }
 
-bool shows_login(const nats::ConnInfo& client) {
+bool is_auth_observable(const nats::ConnInfo& client) {
   return client.subscriptions > 0 ||
          (!client.account.empty() && client.account != nats::kGlobalAccount);
 }
@@ -122,7 +122,7 @@ Arrivals find_arrivals(const std::string& node,
       return (entry.second->subscriptions > 0) == is_subscriber;
     });
     if (match == last && is_subscriber) match = first;
-    if (match != last && cluster::has_tried_login(connection.client)) {
+    if (match != last && cluster::has_attempted_auth(connection.client)) {
       awaited.erase(match);
       ++(connection.node == node ? arrivals.returned : arrivals.moved);
     } else if (!is_subscriber && connection.client.in_msgs == 0) {

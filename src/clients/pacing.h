@@ -10,62 +10,65 @@
 #include <string>
 #include <vector>
 
-// Selects the clients that are disconnected together, and follows them to their next server. Pure.
+// Selects batches of clients to disconnect, and tracks where they reconnect. No I/O.
 namespace clients {
 
-// Returns the first `size` of the `candidates` that can be offline together. At least half of the
-// subscribers of each subject among `all` connections stay online, if it has more than one. A
-// responder to requests of the servers, such as an auth callout service, moves alone.
+// Returns up to `size` of the `candidates` that can safely be offline together. For each subject
+// with several subscribers in `all`, at least half stay online. A client that handles server
+// requests, such as an auth callout service, gets a batch of its own.
 std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& candidates,
                                          const Connections& all,
                                          int size);
 
-// Returns the clients of `node` that an optional step may disconnect. It spares the only subscriber
-// of a subject, such as a responder or the last member of a queue group, unless its application is back
-// from an earlier disconnect of `expected` and its traffic has pauses. It also spares the young
-// connections of applications that have `closed` short-lived ones, since those may not reconnect,
-// and MQTT clients: one came back without its subscription (MQTT.js on 2.15.1).
-std::vector<nats::ConnInfo> find_dispensable(const std::string& node,
-                                             const Connections& all,
-                                             const std::vector<nats::ConnInfo>& closed,
-                                             const ExpectedClients& expected,
-                                             base::WallTime now);
+// Returns the clients on `node` that an optional step may disconnect. Excludes:
+// - The only subscriber of a subject, such as a responder or the last member of a queue group,
+//   unless `expected` shows that it has reconnected before and its traffic has gaps.
+// - Recent connections of applications with short-lived connections in `closed`, which may not
+//   reconnect.
+// - MQTT clients, since one was seen to reconnect without its subscription (MQTT.js on 2.15.1).
+std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
+                                                    const Connections& all,
+                                                    const std::vector<nats::ConnInfo>& closed,
+                                                    const ExpectedClients& expected,
+                                                    base::WallTime now);
 
-// Returns whether monitoring shows when a login like that of this client is complete. A server lists
-// a connection at once, but assigns its account and accepts subscriptions only after the login.
-bool shows_login(const nats::ConnInfo& client);
+// Returns whether monitoring will show when this client has re-authenticated. A server lists a
+// connection immediately, but assigns the account and accepts subscriptions only after
+// authentication.
+bool is_auth_observable(const nats::ConnInfo& client);
 
-// What has become of a batch.
+// Where the clients of a disconnected batch ended up.
 struct Arrivals {
-  int moved = 0;     // logged in to another server
-  int returned = 0;  // logged in to the same server
+  int moved = 0;     // reconnected to another server
+  int returned = 0;  // reconnected to the same server
   std::vector<nats::ConnInfo> missing = {};
   std::set<std::pair<std::string, std::uint64_t>> logging_in = {};  // by Connection::id()
 };
 
-// Compares the connections `before` the `batch` of `node` was disconnected with those `now`. Any new
-// connection of the same application stands for a client, also from another address.
+// Determines where the clients in `batch` reconnected after leaving `node`, by comparing the
+// connections `before` and `now`. Any new connection from the same application counts, even from a
+// different address.
 Arrivals find_arrivals(const std::string& node,
                        const std::vector<nats::ConnInfo>& batch,
                        const Connections& before,
                        const Connections& now);
 
-// Returns whether a server other than `node` is short of CPU time, or has new slow consumers.
+// Returns whether any server other than `node` has high CPU usage or new slow consumers.
 bool are_others_busy(const std::string& node,
                      const cluster::Snapshot& before,
                      const cluster::Snapshot& now);
 
-// Follows the clients that have received a lame duck notification.
+// Tracks how clients react to a lame duck notification.
 class Departures {
  public:
   explicit Departures(const std::vector<nats::ConnInfo>& notified);
 
-  // Returns whether one of them has disconnected since the last call, or is draining its
-  // connection: it has unsubscribed and completes its work. Ignores other clients.
+  // Returns whether a notified client has disconnected since the last call, or is draining its
+  // connection (it has unsubscribed and is finishing its work). Ignores other clients.
   bool update(const std::vector<nats::ConnInfo>& connected);
 
  private:
-  std::map<std::uint64_t, std::int64_t> subscriptions_;  // at the notification, by client ID
+  std::map<std::uint64_t, std::int64_t> subscriptions_;  // count when notified, by client ID
 };
 
 }  // namespace clients

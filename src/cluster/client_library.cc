@@ -58,9 +58,9 @@ bool is_handover_client(const nats::ConnInfo& client) {
 }
 
 bool is_natsctl_client(const nats::ConnInfo& client) {
-  // A check of the port sends nothing. In a Pod it comes from the loopback, and stays for a second.
+  // A port check sends nothing. In a Pod, it comes from loopback and stays connected for a second.
   const bool is_port_check = (client.ip == "127.0.0.1" || client.ip == "::1") &&
-                             client.last_activity == client.start && !has_tried_login(client);
+                             client.last_activity == client.start && !has_attempted_auth(client);
   return is_port_check || client.name == kSystemClientName || client.name == kRequestClientName ||
          client.name.starts_with(kProbeName);
 }
@@ -69,14 +69,14 @@ bool is_leaf_node(const nats::ConnInfo& client) {
   return client.kind == "Leafnode";
 }
 
-bool has_tried_login(const nats::ConnInfo& client) {
+bool has_attempted_auth(const nats::ConnInfo& client) {
   return !client.name.empty() || !client.lang.empty() || !client.authorized_user.empty() ||
          client.subscriptions > 0 || client.in_msgs > 0;
 }
 
 // Source: nats-server server/monitor.go, ClosedState.String
 bool is_rejected(const nats::ConnInfo& closed) {
-  return closed.reason == "Authentication Failure" && has_tried_login(closed);
+  return closed.reason == "Authentication Failure" && has_attempted_auth(closed);
 }
 
 std::string application_name(const nats::ConnInfo& client) {

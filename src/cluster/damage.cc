@@ -14,24 +14,23 @@ namespace cluster {
 const findings::Kind kStreamNotCompared(
     {.id = "stream-not-compared",
      .severity = findings::Severity::note,
-     .why = "natsctl cannot tell whether a replica lacks messages.",
-     .explanation =
-         "natsctl compares the counters of the replicas. They do not always decide while a "
-         "stream removes messages, because each server does that at a time of its own. "
-         "This is no sign of damage. policy.jetstream.verify_content compares every "
-         "message."});
+     .why = "natsctl cannot tell whether a replica is missing messages.",
+     .explanation = "natsctl compares the message counters of the replicas. The result can be "
+                    "inconclusive while a stream is removing messages, because each server removes "
+                    "them independently. This does not indicate damage. Set "
+                    "policy.jetstream.verify_content to compare every message."});
 
 namespace {
 
 const findings::Kind kDropsMessages(
     {.id = "repair-drops-messages",
      .severity = findings::Severity::risk,
-     .why = "The repair deletes them for good, and its backup lacks them, too.",
-     .explanation =
-         "The replica that --good names lacks messages of another one. That is right only if the "
-         "other one has kept deleted or rejected messages. Accept the loss with its number, as in "
-         "repair-drops-messages:APP/ORDERS/130. The repair reads all replicas first, and stops if "
-         "it finds more."});
+     .why = "The repair deletes these messages permanently and does not back them up.",
+     .explanation = "The replica selected with --good is missing messages that another replica "
+                    "has. It is the right choice only if the other replica has retained deleted or "
+                    "rejected messages. To accept the loss, include the message count, as in "
+                    "repair-drops-messages:APP/ORDERS/130. The repair reads all replicas first, "
+                    "and stops if it would drop more messages than you accepted."});
 
 }  // namespace
 
@@ -39,11 +38,11 @@ Comparison compare_streams(const Snapshot& now, const RunKnowledge& run) {
   Comparison comparison;
   const auto groups = raft_groups(now);
   for (const auto& [key, group] : groups) {
-    auto judgment = judge(now, groups, group, run);
-    if (judgment.damage) {
-      comparison.damages[key] = *std::move(judgment.damage);
-    } else if (judgment.verdict() == Verdict::unknown) {
-      comparison.unknown[key] = std::move(judgment);
+    auto compared = compare_replicas(now, groups, group, run);
+    if (compared.damage) {
+      comparison.damages[key] = *std::move(compared.damage);
+    } else if (compared.verdict() == Verdict::unknown) {
+      comparison.unknown[key] = std::move(compared);
     }
   }
   return comparison;
@@ -60,8 +59,9 @@ findings::Findings to_findings(const Comparison& comparison) {
   findings::Findings found;
   for (const auto& [key, damage] : comparison.damages)
     found.push_back(kStreamDamaged.at(path_of(key), damage.describe(), "Run natsctl repair."));
-  for (const auto& [key, judgment] : comparison.unknown)
-    found.push_back(kStreamNotCompared.at(path_of(key), "Its replicas could not be compared."));
+  for (const auto& [key, compared] : comparison.unknown)
+    found.push_back(
+        kStreamNotCompared.at(path_of(key), "The stream's replicas could not be compared."));
   return found;
 }
 
@@ -69,12 +69,13 @@ findings::Finding dropped_messages(const std::string& path,
                                    const std::string& kept,
                                    std::uint64_t count,
                                    const std::string& which) {
-  return kDropsMessages.at(fmt::format("{}/{}", path, count),
-                           fmt::format("The replica on {} lacks {} that others have{}.",
-                                       kept,
-                                       base::count_of(count, "message"),
-                                       which.empty() ? "" : ": " + which),
-                           "Name another server, unless these messages are wrong.");
+  return kDropsMessages.at(
+      fmt::format("{}/{}", path, count),
+      fmt::format("The replica on {} is missing {} that other replicas have{}.",
+                  kept,
+                  base::count_of(count, "message"),
+                  which.empty() ? "" : ": " + which),
+      "Choose a different server, unless these messages should be dropped.");
 }
 
 bool accepts_dropping(const findings::Acceptances& accepted,

@@ -1,41 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "cluster/judge.h"
+#include "cluster/replica_comparison.h"
 #include "findings/finding.h"
 
 #include <functional>
 #include <map>
 #include <string>
 
-// Applies the judge (judge.h) to all streams, and reports the damage.
+// Runs the replica comparison (replica_comparison.h) on all streams and reports the damaged ones.
 namespace cluster {
 
-// What is not known to be equal, by the key of the stream in RaftGroups.
+// The streams whose replicas differ or could not be compared, keyed as in RaftGroups.
 struct Comparison {
   std::map<std::string, Damage> damages = {};
-  std::map<std::string, Judgment> unknown = {};
+  std::map<std::string, ReplicaComparison> unknown = {};
 };
 
-// Judges the streams of one snapshot. Pure.
+// Compares the replicas of every stream in a snapshot. No I/O.
 Comparison compare_streams(const Snapshot& now, const RunKnowledge& run = {});
 
-// Returns a node whose replica lacks nothing, if there is one. Prefers the leader.
+// Returns a node whose replica is not missing any messages, if there is one. Prefers the leader.
 std::string likely_good(const RaftGroupView& stream, const Damage& damage);
 
-// Returns the risks `stream-damaged`, and the notes `stream-not-compared`.
+// Converts a comparison into `stream-damaged` risks and `stream-not-compared` notes.
 findings::Findings to_findings(const Comparison& comparison);
 
 extern const findings::Kind kStreamNotCompared;
 
-// Returns the risk that a repair from the replica on `kept` drops messages. Its subject ends with their
-// number, as in "APP/ORDERS/130". `which` may describe them.
+// Returns the risk that repairing a stream from the replica on `kept` drops `count` messages. The
+// finding's subject ends with the count, as in "APP/ORDERS/130". `which` optionally describes the
+// messages.
 findings::Finding dropped_messages(const std::string& path,
                                    const std::string& kept,
                                    std::uint64_t count,
                                    const std::string& which = {});
 
-// Returns whether that risk is accepted with its number, or with a higher one.
+// Returns whether the operator has accepted dropping at least `count` messages from the stream.
 bool accepts_dropping(const findings::Acceptances& accepted,
                       const std::string& path,
                       std::uint64_t count);

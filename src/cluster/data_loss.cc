@@ -3,7 +3,7 @@
 
 #include "base/excess.h"
 #include "cluster/dead_letters.h"
-#include "cluster/judge.h"
+#include "cluster/replica_comparison.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
@@ -15,14 +15,14 @@ namespace cluster {
 const findings::Kind kDataLost(
     {.id = "data-lost",
      .severity = findings::Severity::risk,
-     .why = "The restart of the next server may lose more.",
+     .why = "Restarting the next server may lose more data.",
      .explanation =
-         "A stream, a consumer or messages were there directly before a server stopped, and were "
-         "gone after its start. No limit, acknowledgment or request explains it. Files of the "
-         "store may have been damaged or deleted earlier, which shows only at the next start.\n\n"
-         "Read the log of that server, and restore what is lost from a backup. Check the stores of "
-         "the other servers before you go on. An application that deletes something in the last "
-         "moment before a stop can cause this finding, too."});
+         "A stream, a consumer or messages existed immediately before a server stopped, but were "
+         "gone after it restarted. No limit, ack or API request explains the loss. Files in the "
+         "store may have been damaged or deleted earlier, which only becomes visible at the next "
+         "startup.\n\nCheck the server's log, and restore the lost data from a backup. Inspect the "
+         "stores on the other servers before you continue. This finding can also appear if an "
+         "application deletes data just before the server stops."});
 
 namespace {
 
@@ -70,7 +70,7 @@ bool may_have_been_full(const StreamBaseline& before, const nats::StreamDetail& 
   if (config.max_bytes <= 0) return false;
   const auto limit = static_cast<std::uint64_t>(config.max_bytes);
   if (before.bytes > limit) return true;  // the limit was lowered
-  // The last message that made room did not fit beside the present ones.
+  // The last message evicted must have been too large to fit alongside the remaining ones.
   const auto largest =
       now.first_seq > before.last_seq ? kMaxMessageSize : std::min(before.bytes, kMaxMessageSize);
   return now.last_seq > before.last_seq && now.bytes + largest > limit;
@@ -79,8 +79,8 @@ bool may_have_been_full(const StreamBaseline& before, const nats::StreamDetail& 
 // A rollup replaces the messages of its subject, or all. Nearly every one replaces a single message.
 enum class Rollups { any, usual };
 
-// Returns how many messages the limits of the stream, and headers of new messages, can have removed. A
-// schedule that is due becomes a new message, too.
+// Returns an upper bound on the messages removed by stream limits and by headers on new messages. A
+// schedule that fires also counts as a new message.
 std::uint64_t max_removed_by_limits(const StreamBaseline& before,
                                     const GroupReplica& replica,
                                     Rollups rollups) {
@@ -90,7 +90,7 @@ std::uint64_t max_removed_by_limits(const StreamBaseline& before,
     return kAnyNumber;
   const auto received = base::excess(replica.stream->state.last_seq, before.last_seq);
   if (received == 0) return 0;
-  if (!config.mirror.is_null()) return kAnyNumber;  // it skips the sequences that its origin lacks
+  if (!config.mirror.is_null()) return kAnyNumber;  // mirrors skip gaps in their origin
   if (!config.allow_rollup_hdrs) return config.max_msgs_per_subject > 0 ? received : 0;
   if (rollups == Rollups::any &&
       (config.max_msgs_per_subject <= 0 || replica.stream->state.first_seq > before.last_seq))
@@ -101,8 +101,9 @@ std::uint64_t max_removed_by_limits(const StreamBaseline& before,
   return received * std::min(history, kLargeHistory);
 }
 
-// Returns how many messages the consumers of a work queue can have acknowledged since the baseline.
-// Returns any number unless all have filters, since sequences then say more.
+// Returns an upper bound on the messages that a work queue's consumers have acked since the
+// baseline. Unbounded unless all consumers have filters, since sequences give a better bound
+// otherwise.
 std::uint64_t max_acknowledged(const JetStreamBaseline& before,
                                const RaftGroups& groups,
                                const RaftGroupView& stream) {
@@ -186,7 +187,7 @@ JetStreamBaseline make_later_baseline(const Snapshot& snapshot,
       removed = std::max(
           removed,
           previous->streams.at(key).removed + count_doubtful_removals(*previous, groups, group));
-    now->second.is_in_doubt = judge(snapshot, groups, group).verdict() != Verdict::equal;
+    now->second.is_in_doubt = compare_replicas(snapshot, groups, group).verdict() != Verdict::equal;
   }
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.jetstream)

@@ -7,25 +7,27 @@
 #include <cstdint>
 #include <optional>
 
-// Tells the messages that a stream removes by itself from the others. Pure.
+// Distinguishes normal message removal (limits and acks) from possible data loss. No I/O.
 namespace cluster {
 
 extern const findings::Kind kDataLost;  // subject: RaftGroupView::path(); raised only during a run
 
-// Returns how many messages every replica of the stream has removed since `before` although neither
-// its limits nor acknowledgments explain it. A request has deleted them, or they are lost. Counters do
-// not show each message, so this is a lower bound. It may include messages that arrived since.
+// Returns how many messages have disappeared from every replica since `before` that neither stream
+// limits nor acks account for. These messages were either deleted through the API or lost. The
+// result is a lower bound because it is derived from counters, and may include messages published
+// after `before`.
 std::uint64_t count_unexplained_removals(const StreamBaseline& before, const RaftGroupView& stream);
 
-// Returns whether applications may be connected to the servers, directly or through others.
+// Returns whether applications may be connected, either directly or through leaf nodes or gateways.
 bool has_clients(const Snapshot& snapshot);
 
-// Like make_jetstream_baseline(), and adds what shows the activity of applications. `first` is the
-// baseline of the start of the run, and `previous` the last result of this function.
+// Like make_jetstream_baseline(), but also records indicators of application activity. `first` is
+// the baseline from the start of the run, and `previous` is the last result of this function.
 //
-// StreamBaseline::removed also counts what natsctl cannot tell from a loss: a rollup may remove any number
-// of messages, and a filtered consumer skips those of others. That shows if a stream has shrunk by more than
-// its consumers have received. New messages hide it over a long time, so each interval is counted by itself.
+// StreamBaseline::removed includes removals that natsctl cannot distinguish from data loss: a
+// rollup may remove any number of messages, and a filtered consumer skips messages meant for other
+// consumers. Such removals are detected when a stream shrinks by more than its consumers received.
+// New messages would mask this over a long period, so each interval is counted separately.
 JetStreamBaseline make_later_baseline(const Snapshot& snapshot,
                                       const JetStreamBaseline& first,
                                       const std::optional<JetStreamBaseline>& previous = {});

@@ -8,13 +8,13 @@ namespace cluster {
 const findings::Kind kDeadLetters(
     {.id = "dead-letters",
      .severity = findings::Severity::risk,
-     .why = "A restart can delete them, also one by hand.",
+     .why = "Any restart, even a manual one, can delete these messages.",
      .explanation =
-         "A work queue or interest stream keeps a message that has reached the max_deliver of a "
-         "consumer, so that somebody can look at it. A server that starts takes such messages for "
-         "acknowledged ones, and deletes them.\n\n"
-         "If you need them, copy them first, for example with `nats stream backup`. natsctl raises "
-         "this risk only if the stream has such messages, and looks again before each server.",
+         "A work queue or interest stream retains messages that have reached a consumer's "
+         "max_deliver limit, so that they can be inspected. At startup, the server mistakes them "
+         "for acknowledged messages and deletes them.\n\nIf you need these messages, copy them "
+         "first, for example with `nats stream backup`. natsctl raises this risk only if the "
+         "stream contains such messages, and checks again before restarting each server.",
      .source = "nats-server issue 7817, PR 6575 and PR 7845"});
 
 namespace {
@@ -89,7 +89,8 @@ std::uint64_t count_dead_letters(const RaftGroupView& stream,
     if (consumer->num_redelivered > consumer->num_ack_pending)
       count = std::max(count, consumer->num_redelivered - consumer->num_ack_pending);
   }
-  // A new leader of a consumer forgets them, and max_deliver 1 does not count them from 2.11.4 on.
+  // A new consumer leader forgets dead letters, and since 2.11.4 they are not counted with
+  // max_deliver 1.
   if (count == 0 && has_limit && keeps_finished_message(stream, previous)) count = 1;
   return std::min(count, state.messages);
 }

@@ -7,23 +7,25 @@
 #include <cstdint>
 #include <vector>
 
-// Dead letters are the messages that a work queue or interest stream keeps after a consumer has given
-// them up at its max_deliver. Pure.
+// Detects dead letters: messages that a work queue or interest stream retains after they have
+// reached a consumer's max_deliver limit. No I/O.
 namespace cluster {
 
 extern const findings::Kind kDeadLetters;  // subject: RaftGroupView::path()
 
 bool has_filter(const nats::ConsumerDetail& consumer);
 
-// Returns the consumers of a stream as their leaders report them, since only these count what is pending.
+// Returns the stream's consumers as reported by their leaders, since only leaders count pending
+// messages.
 std::vector<const nats::ConsumerDetail*> consumer_states(const RaftGroups& groups,
                                                          const RaftGroupView& stream);
 
-// Returns the sequence up to which all of the consumers have acknowledged or given up the messages that
-// they need; 0 if there are no consumers.
+// Returns the sequence up to which every consumer has acked or given up on all its messages, or 0
+// if there are no consumers.
 std::uint64_t common_ack_floor(const std::vector<const nats::ConsumerDetail*>& consumers);
 
-// Returns a lower bound of the number of dead letters. `previous` are the groups at the previous poll.
+// Returns a lower bound on the number of dead letters. `previous` holds the groups from the
+// previous poll.
 std::uint64_t count_dead_letters(const RaftGroupView& stream,
                                  const RaftGroups& groups,
                                  const RaftGroups& previous);

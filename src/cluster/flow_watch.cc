@@ -13,12 +13,12 @@ namespace cluster {
 const findings::Kind kMessagesSkipped(
     {.id = "messages-skipped",
      .severity = findings::Severity::note,
-     .why = "Publishers have got a confirmation for messages that this consumer may never receive.",
+     .why = "Publishers received acks for messages that this consumer may never receive.",
      .explanation =
-         "The consumer of an interest stream received nothing for at least 15 seconds, although "
-         "its clients waited. Another replica kept messages that were not pending on the server of "
-         "the consumer. That server may have dropped them, as in edited-filter. natsctl cannot "
-         "tell, so it does not call the stream complete."});
+         "A consumer on an interest stream received nothing for at least 15 seconds while its "
+         "clients were waiting. Another replica held messages that were not pending on the "
+         "consumer's server, which may have dropped them (see edited-filter). natsctl cannot "
+         "confirm this, so it does not report the stream as complete."});
 
 namespace {
 
@@ -62,7 +62,7 @@ struct Evidence {
   std::string clause;
 };
 
-// Returns why a silent consumer should deliver; nothing if it need not.
+// Returns why an idle consumer should be delivering, or nullopt if it is legitimately idle.
 std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consumer,
                                                bool may_skip_messages) {
   const auto limit = consumer.config.max_ack_pending;
@@ -70,9 +70,9 @@ std::optional<Evidence> find_reason_to_deliver(const nats::ConsumerDetail& consu
     return std::nullopt;
   const bool is_awaited = consumer.num_waiting > 0 || consumer.push_bound;
   if (is_awaited && (consumer.num_pending > 0 || may_skip_messages))
-    return Evidence{Stall::Cause::no_deliveries, ", although its clients wait"};
+    return Evidence{Stall::Cause::no_deliveries, ", although clients are waiting"};
   if (consumer.num_pending > 0 && consumer.num_ack_pending == 0)
-    return Evidence{Stall::Cause::no_requests, ", because no client asks for its messages"};
+    return Evidence{Stall::Cause::no_requests, ", because no client is requesting them"};
   return std::nullopt;
 }
 
@@ -183,7 +183,7 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
     if (flow.seen - flow.leaderless_since.value_or(flow.seen) < kMinStall) return std::nullopt;
     evidence = {Stall::Cause::no_leader, ", because it has no leader"};
   } else if (flow.is_steady() && !leader->consumer) {
-    evidence = {Stall::Cause::no_messages, ", which is fine if its publishers have ended"};
+    evidence = {Stall::Cause::no_messages, ", which is expected if its publishers have stopped"};
   } else if (flow.is_steady()) {
     may_skip = skips_messages(groups.at(group->second.stream_key()), *leader);
     evidence = find_reason_to_deliver(*leader->consumer, may_skip);
@@ -192,7 +192,7 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
   const bool has_moved =
       evidence->cause == Stall::Cause::no_deliveries && flow.leader != flow.flowing_leader;
   return Stall{.key = key,
-               .what = fmt::format("{} has {} nothing for {}{}",
+               .what = fmt::format("{} has not {} any messages for {}{}",
                                    flow.name,
                                    flow.name.starts_with("stream") ? "stored" : "delivered",
                                    in_whole_seconds(silence),
@@ -215,7 +215,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
       update(at->second, group);
     }
   }
-  // A group that no server reports is offline with its only server, or out of sight, or deleted.
+  // A group that no server reports is offline along with its only server, unmonitored, or deleted.
   for (auto at = flows_.begin(); at != flows_.end();) {
     const auto* server = groups->contains(at->first) ? nullptr : now.find(at->second.leader);
     if (server && server->refused) {
@@ -239,12 +239,12 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
       if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)
         news.push_back(stall->what + (stall->cause == Stall::Cause::no_requests
                                           ? ""
-                                          : "; that began with " + stall->step));
+                                          : "; the stall began with step " + stall->step));
       if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
       if (stall->cause == Stall::Cause::no_leader) stalled_prefix = key + " > ";
       stalls_.push_back(*std::move(stall));
     } else if (known.contains(key) && flow.seen - flow.last_advance < kMinStall) {
-      news.push_back(flow.name + " flows again");
+      news.push_back(flow.name + " is no longer stalled");
     }
   }
   return news;

@@ -13,64 +13,67 @@
 #include <string>
 #include <vector>
 
-// Notices that a stream or durable consumer has stopped since a step of natsctl (I32).
+// Detects streams and durable consumers that have stalled since a natsctl step (I32).
 //
-// A stream flows while its last sequence grows, and a consumer while it delivers. Applications pause by
-// themselves, so silence is a stall only if all of this holds:
-// - It has lasted for kMinStall, and began during a step or within seconds of its end.
-// - The flow was steady: the silence is ten times as long as the mean time between two advances. A group
-//   without a leader needs only to have flowed.
-// - A consumer has a reason to deliver. It is not paused, its clients are not busy with what they have, and
-//   messages are pending. In an interest stream, those that only another replica keeps count, too.
+// A stream is making progress while its last sequence grows, and a consumer while it delivers
+// messages. Applications also pause on their own, so inactivity counts as a stall only if all of
+// the following hold:
+// - It has lasted for kMinStall, and began during a step or within seconds after one.
+// - Traffic was steady: the inactivity has lasted ten times the mean interval between advances. For
+//   a leaderless group, any earlier traffic is enough.
+// - A consumer is expected to deliver: it is not paused, its clients are not busy with earlier
+//   messages, and messages are pending. In an interest stream, messages retained only by another
+//   replica also count.
 //
-// A stall is reported, and may move the leader of a consumer back. It fails no step, since an application
-// may have ended just then (I23).
+// A stall is reported, and may cause natsctl to move a consumer leader back. It never fails a step,
+// because an application may simply have exited at that moment (I23).
 namespace cluster {
 
 extern const findings::Kind kMessagesSkipped;  // subject: one of consumers_in_doubt()
 
-// An election takes up to nine seconds, and a client then needs a few more to repeat its request.
+// An election takes up to nine seconds, and a client needs a few more seconds to retry its request.
 inline constexpr base::nanoseconds kMinStall = std::chrono::seconds(15);
 
 struct Stall {
   enum class Cause {
     no_leader,
-    no_requests,    // messages wait, and no client asks for them
-    no_deliveries,  // clients of a consumer wait, and get nothing
-    no_messages,    // a stream stores none; its publishers may have ended
+    no_requests,    // messages are pending, but no client is requesting them
+    no_deliveries,  // clients are waiting, but the consumer delivers nothing
+    no_messages,    // the stream gets no new messages; its publishers may have exited
   };
 
-  std::string key;  // in RaftGroups
-  std::string
-      what;  // "consumer APP > EV > W has delivered nothing for 16s, although its clients wait"
-  std::string step;  // the ID of the step with which it began
+  std::string key;   // key in RaftGroups
+  std::string what;  // e.g. "consumer APP > EV > W has not delivered any messages for 16s"
+  std::string step;  // ID of the step during which the stall began
   Cause cause = Cause::no_deliveries;
-  // The node that led it while it flowed, if another one leads now and that may be the cause.
+  // The leader before the stall. Set only if a leader change may have caused the stall.
   std::string previous_leader = {};
-  // Another replica of its interest stream keeps messages that its own server lacks.
+  // True if another replica of the interest stream holds messages that are missing on the
+  // consumer's server.
   bool may_skip_messages = false;
-  std::string flowing_leader = {};  // the last one under which it advanced
+  std::string flowing_leader = {};  // the last leader under which the group made progress
 };
 
-// How long the messages of active consumers have waited, whatever the cause: an election, a lost pull request or a lost
-// acknowledgment. Consumers are given as RaftGroupView::path().
+// Delivery delays of active consumers from any cause, such as an election, a lost pull request or a
+// lost ack. Consumers are identified by RaftGroupView::path().
 struct ConsumerDelays {
-  std::vector<std::string> stalled = {};  // they still wait
-  base::nanoseconds longest{};            // of those that began with a step
+  std::vector<std::string> stalled = {};  // consumers that are still delayed
+  base::nanoseconds longest{};            // longest delay that began during a step
   std::string longest_of = {};
 };
 
 // Thread-safe.
 class FlowWatch {
  public:
-  // Call these for each step that can disturb a flow.
+  // Call these around each step that can disrupt message flow.
   void begin_step(const std::string& id);
   void end_step(base::Time time);
 
-  // Call it with every sample. Returns a sentence for each stall that has begun or ended.
+  // Processes a snapshot; call it after every poll. Returns a message for each stall that began or
+  // ended.
   std::vector<std::string> observe(const Snapshot& now, base::Time time);
 
-  // Returns those of the last observation. It omits the consumers of a stream without a leader.
+  // Returns the stalls found by the last observe() call, omitting consumers of leaderless streams.
   std::vector<Stall> stalls() const;
 
   ConsumerDelays consumer_delays() const;
@@ -82,26 +85,25 @@ class FlowWatch {
   struct Flow {
     std::string name;
     std::uint64_t counter = 0;
-    std::string leader = {};          // the last one that was seen
-    std::string flowing_leader = {};  // the last one under which the counter advanced
+    std::string leader = {};          // most recently observed leader
+    std::string flowing_leader = {};  // last leader under which the counter advanced
     int advances = 0;
     base::Time first_advance{};
     base::Time last_advance{};
-    base::Time seen{};                     // the time of its newest sample
-    std::optional<std::string> step = {};  // of the first sample without an advance; empty: none
+    base::Time seen{};                     // time of the newest sample
+    std::optional<std::string> step = {};  // step during which progress stopped; empty if none
 
-    std::optional<base::Time> backlog_since = {};  // without a delivery
+    std::optional<base::Time> backlog_since = {};  // pending messages, but no deliveries
     std::optional<base::Time> leaderless_since = {};
     base::WallTime last_delivery{};
-    bool is_unasked = false;  // it has neither a pull request nor an unacknowledged message
-    bool has_exited =
-        false;  // a client has closed its connection just as the deliveries ended, as a cron job does
-    base::nanoseconds longest_break{};  // after which its client has asked again
+    bool is_unasked = false;  // no pending pull requests and no unacked messages
+    bool has_exited = false;  // a client disconnected as deliveries ended, e.g. a cron job
+    base::nanoseconds longest_break{};  // longest gap after which the client resumed pulling
 
-    // Returns whether it would usually have advanced so often since then.
+    // Returns whether the counter would normally have advanced `count` times since `since`.
     bool has_missed(int count, base::Time since) const;
     bool is_steady() const;
-    base::nanoseconds delay() const;  // of its backlog; zero if that is usual
+    base::nanoseconds delay() const;  // age of the backlog; zero if within the usual range
   };
 
   void update(Flow& flow, const RaftGroupView& group) const;

@@ -11,28 +11,28 @@
 #include <string>
 #include <vector>
 
-// Interest: the subjects to which a server's own clients, streams and services subscribe, and the
-// subscriptions that it knows of other servers and clusters. A message reaches a subscriber on another
-// server only if the server where it is published knows the subscription.
+// Subscription interest: the subjects that a server's own clients, streams and services subscribe
+// to, and the subscriptions it has learned from other servers and clusters. A message reaches a
+// remote subscriber only if the subscription has propagated to the publisher's server.
 //
-// Interest can be lost permanently: a server drops a subscription in an account that it does not
-// have yet, and no server resends it when a reload adds the account. Source: nats-server
+// Interest can be lost permanently: a server drops subscriptions for an account that it does not
+// have yet, and its peers do not resend them when a reload adds the account. Source: nats-server
 // server/route.go (processRemoteSub), issue 8560; observed on 2.9.10, 2.10.27 and 2.15.1.
 namespace cluster {
 
 struct Subscription {
-  // Account of the subject; for an import, the exporting account. Empty: not reported.
+  // The subject's account, or the exporting account for an import. Empty if not reported.
   std::string account;
   std::string subject;
 
   auto operator<=>(const Subscription&) const = default;
 };
 
-// Owner of a subscription on its own server.
+// Identifies the owner of a subscription on the server where it was created.
 struct Subscriber {
   std::string account = {};  // the importing account if the subject is imported
   std::uint64_t cid = 0;     // ID of a client, as in /connz, or of a stream or consumer
-  std::string leaf = {};     // name of the leaf node that owns it; empty: none
+  std::string leaf = {};     // name of the owning leaf node, if any
 
   auto operator<=>(const Subscriber&) const = default;
 };
@@ -41,21 +41,21 @@ struct Interest {
   std::string server_id = {};
   std::set<std::string> accounts = {};  // accounts on the server, except the system account
   std::map<Subscription, std::set<Subscriber>> own = {};
-  // Known subscriptions of other servers, by server ID.
+  // Subscriptions learned from other servers, keyed by server ID.
   std::map<std::string, std::set<Subscription>> of_others = {};
-  std::string gateway = {};  // name of its cluster at gateways; empty: it has none
-  // Known subscriptions of other clusters, by gateway name and account. Lacks the accounts whose
-  // messages it forwards regardless of interest.
+  std::string gateway = {};  // the cluster's gateway name; empty without gateways
+  // Subscriptions learned from other clusters, keyed by gateway name and account. Omits accounts
+  // whose messages are forwarded regardless of interest.
   std::map<std::string, std::map<std::string, std::set<std::string>>> of_gateways = {};
-  bool hides_gateways = false;  // releases before 2.10.26 do not list these subscriptions
+  bool hides_gateways = false;  // versions before 2.10.26 do not list gateway subscriptions
   std::vector<nats::SubjectPermissions> filters = {};  // cluster permissions: import, export
-  bool is_too_large = false;  // it has more than kMaxSubscriptions, which were not queried
+  bool is_too_large = false;  // subscriptions were not fetched: more than kMaxSubscriptions
 };
 
 inline constexpr std::int64_t kMaxSubscriptions = 100'000;
 
-// Subscription of `subscriber` at server `at` that server `unknown_to` does not know, although it
-// has the account.
+// A subscription on server `at` that has not propagated to server `unknown_to`, even though the
+// account exists there.
 struct MissingInterest {
   std::string at;
   std::string unknown_to;
@@ -65,8 +65,9 @@ struct MissingInterest {
   auto operator<=>(const MissingInterest&) const = default;
 };
 
-// Compares the servers, by node name, that have a route or gateway to each other. A recent subscription may not have propagated
-// yet, so only one that is missing in two consecutive calls is lost. Pure.
+// Returns the subscriptions that have not propagated between servers connected by a route or
+// gateway. `servers` is keyed by node name. A new subscription may still be in flight, so treat it
+// as lost only if two consecutive calls report it. No I/O.
 std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>& servers);
 
 }  // namespace cluster

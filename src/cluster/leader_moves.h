@@ -7,41 +7,41 @@
 #include <string>
 #include <vector>
 
-// Chooses the leaders that natsctl moves. Each move loses the requests in flight, and a consumer's new
-// leader does not know the pending pull requests. So a leader moves as seldom as possible. Pure.
+// Chooses which Raft leaders to move. Each move drops in-flight requests, and a new consumer leader
+// does not inherit pending pull requests, so leaders are moved as rarely as possible. No I/O.
 namespace cluster {
 
-// The next leader by the key of the group. An empty name leaves the choice to the servers.
+// Maps a group key to the group's next leader. An empty name lets the servers choose.
 using LeaderMoves = std::map<std::string, std::string>;
 
 // Returns whether clients would notice a move: the group is a stream, or a consumer with pending pull
 // requests or messages. Requires a leader.
 bool is_in_use(const RaftGroupView& group);
 
-// Returns the leaders that should leave `node` before its lame duck mode, which moves all others at
-// once and to any server. `later`: the nodes that restart after it, in their order.
+// Returns the leaders to move off `node` before it enters lame duck mode, which moves all remaining
+// leaders at once to arbitrary servers. `later` lists the nodes that restart afterwards, in order.
 //
-// From 2.11 on, a request can name the next leader. Each group in use then goes to a server that does not
-// restart anymore, or else to the one that restarts last.
+// Since 2.11, a step-down request can specify the next leader. Each active group then moves to a
+// server that will not restart again or, failing that, to the server that restarts last.
 //
-// Older servers move the consumers that are in use. They reject publishes for 250 ms in each step-down
-// of a stream. That is gentler than lame duck mode only on a server that leads many groups
-// (tests/system/e2e/bench/README.md).
+// On older servers, active consumers are moved. A stream step-down on these versions rejects
+// publishes for 250 ms, which is less disruptive than lame duck mode only if the server leads many
+// groups (docs/benchmarks.md).
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,
                               const std::vector<std::string>& later);
 
-// Returns the number of groups that each server with a replica leads.
+// Returns how many groups each server leads, for every server that hosts a replica.
 std::map<std::string, int> count_leaders(const std::vector<const RaftGroupView*>& groups);
 
-// Returns the moves after which no server leads more than 1.2 times the mean of these groups, or the
-// mean rounded up. Prefers idle consumers. A server before 2.11 chooses the next leader itself, so
-// that further rounds may be needed.
+// Returns the moves that balance the leaders of `groups`, so that no server leads more than 1.2
+// times the mean (or the mean rounded up). Prefers to move idle consumers. Servers before 2.11
+// choose the next leader themselves, so several rounds may be needed.
 LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupView*> groups);
 
-// Returns whether a step-down request to the node may name the new leader. Servers before 2.11
-// choose it themselves.
+// Returns whether a step-down request to the node can specify the new leader, which requires 2.11
+// or later.
 bool supports_placement(const Snapshot& snapshot, const std::string& node);
 
 }  // namespace cluster

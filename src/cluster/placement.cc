@@ -101,17 +101,17 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
     if (config.durable_name.empty()) return {};
     if ((config.mem_storage || stream.config.storage == "memory") &&
         one_lacks(during_run_, rules::kMemoryConsumerCatchesUp))
-      return "with 2.9, a restarted replica of a consumer in memory does not catch up";
+      return "on 2.9, a restarted replica of an in-memory consumer does not catch up";
     if (std::min(replicas, nats::replicas_of(config, stream.config)) == 1 &&
         one_lacks(running_, rules::kScaledConsumerReplicates))
-      return "before 2.9.16, a consumer that is scaled up delivers acknowledged messages again";
+      return "before 2.9.16, scaling up a consumer redelivers acknowledged messages";
     return {};
   };
   if (const auto* consumer = group.replicas.front().consumer) return of_consumer(*consumer);
   // Seen in three rollbacks from 2.10.29 to 2.9.25, whose plan still has the release of the upgrade.
   if (stream.config.max_msgs_per_subject > 0 && one_has(running_, rules::kBinaryStreamSnapshots) &&
       one_lacks(during_run_, rules::kBinaryStreamSnapshots))
-    return "on 2.9, the additional replica of a bucket may never catch up with a newer leader";
+    return "on 2.9, an added bucket replica may never catch up with a newer leader";
   // See the compatibility rule raft-delete-range.
   if (!stream.config.mirror.is_null() && one_lacks(during_run_, rules::kReadsDeleteRanges) &&
       one_has(during_run_, rules::kWritesDeleteRanges))
@@ -119,7 +119,7 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
   for (const auto& replica : group.replicas) {
     for (const auto& consumer : replica.stream->consumer_detail) {
       if (one_is_between(during_run_, rules::kAsyncMetaSnapshots, rules::kSnapshotsKeepConsumers))
-        return "2.12.5 can lose the consumers of a stream that is scaled";
+        return "2.12.5 can lose a stream's consumers when the stream is scaled";
       if (auto defect = of_consumer(consumer); !defect.empty()) return defect;
     }
   }
@@ -128,8 +128,9 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
       !recovers_earlier_replica_count(running_))
     return {};
   // A single replica leads without an election.
-  return replicas == 1 ? "on the running release, a crash after scaling up gives it two leaders"
-                       : "on the running release, a crash after scaling up can remove a replica";
+  return replicas == 1
+             ? "on the running version, a crash after scaling up leaves the stream with two leaders"
+             : "on the running version, a crash after scaling up can remove a replica";
 }
 
 std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest& request) {
@@ -139,15 +140,16 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
     if (remains(replica.node, request)) holders.push_back(&now_.nodes.at(replica.node));
   }
   const auto added = request.count - group.expected_replicas() + (request.leaving.empty() ? 0 : 1);
-  const auto takers = find_takers(group, request);
+  const auto takers = find_eligible_servers(group, request);
   if (is_stream &&
       std::ssize(takers) < std::max(added, request.count - static_cast<int>(holders.size()))) {
     return request.successor.empty() || group.replica_on(request.successor)
-               ? fmt::format("fewer than {} JetStream servers of the cluster match the placement",
+               ? fmt::format("fewer than {} JetStream servers in the cluster match the placement",
                              request.count)
-               : request.successor + " lacks its placement tags";
+               : request.successor + " is missing the stream's placement tags";
   }
-  // Only a replicated group counts as a Raft group, so a single replica becomes one where it is, too.
+  // Only replicated groups count as Raft groups, so scaling up an R1 group also adds one on its
+  // current server.
   auto growing = request.count > 1 && added > 0 ? takers : Servers();
   if (request.count > 1 && group.expected_replicas() == 1)
     growing.insert(growing.end(), holders.begin(), holders.end());
@@ -177,8 +179,8 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
   return {};
 }
 
-Placement::Servers Placement::find_takers(const RaftGroupView& group,
-                                          const ReplicaRequest& request) const {
+Placement::Servers Placement::find_eligible_servers(const RaftGroupView& group,
+                                                    const ReplicaRequest& request) const {
   const auto& cluster = plan_.cluster_of(group.replicas.front().node);
   const bool is_for_successor = !request.successor.empty() && !group.replica_on(request.successor);
   Servers takers;
@@ -209,7 +211,7 @@ std::string Placement::check_zones(const RaftGroupView& group,
       zones.insert(*zone);
   }
   if (std::ssize(zones) >= request.count) return {};
-  return fmt::format("unique_tag needs {} servers with different tags '{}'", request.count, prefix);
+  return fmt::format("unique_tag needs {} servers with different '{}' tags", request.count, prefix);
 }
 
 // A server that is asked for more refuses the group, and its /healthz fails from then on.
@@ -260,7 +262,7 @@ std::string Placement::check_account(const RaftGroupView& stream,
     if (account.name != stream.account || limit == 0) continue;
     if (!fits_limit((in_memory ? account.memory : account.storage) + bytes, limit) ||
         (reserves > 0 && room.reserved_by_account[stream.account] + reserves > limit))
-      return fmt::format("further replicas do not fit the account's limit of {}",
+      return fmt::format("more replicas would exceed the account's limit of {}",
                          base::format_bytes(limit));
   }
   return {};
@@ -280,7 +282,7 @@ std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers ta
     return taken + bytes > (in_memory ? jsz.config.max_memory : jsz.config.max_storage);
   });
   if (std::ssize(takers) < added)
-    return fmt::format("too few servers can reserve its max_bytes of {}",
+    return fmt::format("too few servers can reserve the configured max_bytes of {}",
                        base::format_bytes(bytes));
   std::ranges::sort(takers, {}, [&](const Sample* server) { return reserved[server->node]; });
   takers.resize(static_cast<std::size_t>(added));

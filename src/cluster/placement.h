@@ -10,31 +10,36 @@
 #include <string>
 #include <vector>
 
-// Decides whether a stream may get replicas, for upgrades, repairs and replacements. Pure.
-// Source: nats-server server/jetstream_cluster.go, selectPeerGroup; observed on 2.9.10, 2.10.27 and 2.15.1.
+// Decides whether replicas can be added to a stream during an upgrade, repair or replacement. No
+// I/O.
+// Source: nats-server server/jetstream_cluster.go, selectPeerGroup; observed on 2.9.10, 2.10.27 and
+// 2.15.1.
 namespace cluster {
 
-// The replicas that a stream or consumer is to have.
+// The desired replicas of a stream or consumer.
 struct ReplicaRequest {
   int count = 0;
-  std::string leaving = {};    // its replica is dropped after the new one has caught up
-  std::string successor = {};  // must take the new replica, unless it has one
-  std::string source = {};  // all other replicas are dropped first, and then copied from this one
+  std::string leaving = {};    // server whose replica is dropped once the new one catches up
+  std::string successor = {};  // server that must host the new replica, unless it has one
+  std::string source = {};     // server to copy from, after all other replicas are dropped
 };
 
-// Remembers what it has granted, so that several streams cannot get the same room.
+// Checks and reserves capacity for new replicas, so that two streams cannot claim the same
+// capacity.
 class Placement {
  public:
-  // The plan and the snapshot must outlive this object. `before` has the releases of a rollback.
+  // `plan` and `now` must outlive this object. `before` supplies the versions that a rollback would
+  // restore.
   Placement(const plan::Plan& plan, const Snapshot& now, const Baseline& before = {});
 
-  // Returns why the servers cannot give the group these replicas, or else reserves their room and returns
-  // an empty text. It looks at placement tags, unique_tag, max_ha_assets, and the limits of the servers
-  // and of the account. The meta leader chooses among the servers, so each of them must have the room.
+  // Reserves capacity for the requested replicas. Returns an empty string on success, or the reason
+  // why they cannot be placed. Checks placement tags, unique_tag, max_ha_assets, and server and
+  // account limits. The meta leader may pick any eligible server, so all of them must have enough
+  // capacity.
   std::string reserve(const RaftGroupView& group, const ReplicaRequest& request);
 
-  // Returns how one of the releases can damage a group that is scaled up from `replicas`; empty if none
-  // is known to.
+  // Describes a known bug in the nats-server versions involved that can damage the group when it is
+  // scaled up from `replicas`. Returns an empty string if there is none.
   std::string find_defect(const RaftGroupView& group, int replicas) const;
 
  private:
@@ -43,11 +48,11 @@ class Placement {
   struct Room {
     std::map<std::string, std::uint64_t> added_by_server;
     std::map<std::string, std::uint64_t> added_by_account;
-    std::map<std::string, std::uint64_t> reserved_by_server;  // these two with the present streams
+    std::map<std::string, std::uint64_t> reserved_by_server;  // includes existing streams
     std::map<std::string, std::uint64_t> reserved_by_account;
   };
 
-  Servers find_takers(const RaftGroupView& group, const ReplicaRequest& request) const;
+  Servers find_eligible_servers(const RaftGroupView& group, const ReplicaRequest& request) const;
   std::string check_zones(const RaftGroupView& group,
                           const ReplicaRequest& request,
                           Servers servers) const;
@@ -60,18 +65,19 @@ class Placement {
 
   const plan::Plan& plan_;
   const Snapshot& now_;
-  std::set<std::string> running_;     // releases
-  std::set<std::string> during_run_;  // also the target, and those of a rollback
+  std::set<std::string> running_;     // versions currently running
+  std::set<std::string> during_run_;  // running, target and rollback versions
   Room disk_;
   Room memory_;
   std::map<std::string, std::int64_t> added_groups_;  // by server
 };
 
-// Returns why no replica count may be changed with the releases that run now; empty if it may.
+// Returns why changing replica counts is unsafe with the versions currently running, or an empty
+// string if it is safe.
 std::string scaling_obstacle(const Snapshot& now);
 
-// Returns whether that many bytes leave enough of a storage limit for the messages that arrive
-// during the run.
+// Returns whether `bytes` fits within a storage limit, with headroom for messages published during
+// the run.
 bool fits_limit(std::uint64_t bytes, std::uint64_t limit);
 
 }  // namespace cluster

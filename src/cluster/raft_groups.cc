@@ -72,7 +72,7 @@ const std::vector<nats::RaftPeer>& GroupReplica::replicas() const {
 std::string RaftGroupView::name() const {
   auto text = (consumer.empty() ? "stream " : "consumer ") + account + " > " + stream;
   if (!consumer.empty()) text += " > " + consumer;
-  return domain.empty() ? text : text + " of domain " + domain;
+  return domain.empty() ? text : text + " in domain " + domain;
 }
 
 std::string RaftGroupView::path() const {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-// Raft groups of streams and consumers, assembled from the reports of all servers in a snapshot.
-// Pure. Results refer to the snapshot, which must outlive them.
+// Stream and consumer Raft groups, assembled from the reports of all servers in a snapshot. Results
+// point into the snapshot, which must outlive them. No I/O.
 namespace cluster {
 
 // A group's replica, as reported by the server that holds it.
@@ -18,10 +18,10 @@ struct GroupReplica {
   std::string node;
   const JetStreamSample* sample = nullptr;
   const nats::StreamDetail* stream = nullptr;
-  const nats::ConsumerDetail* consumer = nullptr;  // nullptr: the group of the stream itself
+  const nats::ConsumerDetail* consumer = nullptr;  // nullptr for a stream's own group
 
-  // Returns the leader that this server reports: the server itself if there is one replica and no
-  // cluster. Empty: no leader yet.
+  // Returns the leader according to this server, or an empty string if there is none yet. A
+  // non-clustered R1 replica is its own leader.
   const std::string& reported_leader() const;
   const std::vector<nats::RaftPeer>& replicas() const;
   int expected_replicas() const;
@@ -31,34 +31,37 @@ struct RaftGroupView {
   std::string domain;  // see domain_of; streams of different domains may have the same name
   std::string account;
   std::string stream;
-  std::string consumer;                // empty: the group of the stream itself
+  std::string consumer;                // empty for a stream's own group
   std::vector<GroupReplica> replicas;  // ordered by node name
 
   std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
   std::string path() const;        // as the subject of a finding: "APP/ORDERS", "APP/ORDERS/DUR"
-  std::string key() const;         // in RaftGroups
-  std::string stream_key() const;  // key in RaftGroups of the stream, also for a consumer
-  // The account as requests name it. In operator mode, monitoring may show another name for this key.
+  std::string key() const;         // key in RaftGroups
+  std::string stream_key() const;  // key of the stream, or of a consumer's parent stream
+  // Returns the account identifier to use in requests. In operator mode this is a public key, and
+  // monitoring may show a different name.
   std::string account_id() const;
   const GroupReplica* replica_on(const std::string& node) const;
-  // Returns the replica that reports itself as leader and is reported by the most servers; nullptr
-  // if there is none or a tie. A server that has just started may report itself as leader with an
+  // Returns the replica that claims leadership and is recognized by the most servers, or nullptr if
+  // there is no such replica or a tie. A server that has just started may claim leadership with an
   // empty replica (observed on 2.10.27).
   const GroupReplica* leader() const;
   int expected_replicas() const;  // from the configuration of the stream or consumer
-  bool is_in_memory() const;      // a consumer is, too, if its stream is
+  bool is_in_memory() const;      // also true for a consumer of a memory stream
   Storage storage() const;
-  // Returns the earliest creation time that a replica reports, or the epoch if none does. It may
-  // change by a moment with a restart, so compare it only with a time at which the group existed.
+  // Returns the earliest creation time reported by any replica, or the epoch if none is reported.
+  // The value can shift slightly after a restart, so compare it only with a time at which the group
+  // existed.
   base::WallTime created() const;
-  // Returns whether it is so new that its first election may not have ended.
+  // Returns whether the group is so new that its first election may still be in progress.
   bool is_forming() const;
 
-  // Returns whether this is a consumer without a durable name. Its server deletes it when it has no
-  // client for a while.
+  // Returns whether this is a consumer without a durable name, which the server deletes after a
+  // period of inactivity.
   bool is_ephemeral() const;
-  // Returns whether this is a consumer whose state may be lost, because its owner recreates it: an
-  // ephemeral one without acknowledgments, such as an ordered consumer, or one of the server itself.
+  // Returns whether this consumer can safely lose its state because its owner recreates it. This
+  // applies to ephemeral consumers without acks, such as ordered consumers, and to the server's
+  // internal consumers.
   bool may_be_recreated() const;
 };
 
@@ -67,14 +70,15 @@ using RaftGroups = std::map<std::string, RaftGroupView>;
 enum class SampleSelection { latest, previous };
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which = SampleSelection::latest);
 
-// Returns the consumers of a stream. `stream` may be of another snapshot.
+// Returns a stream's consumers. `stream` may come from a different snapshot than `groups`.
 std::vector<const RaftGroupView*> consumers_of(const RaftGroups& groups,
                                                const RaftGroupView& stream);
 
-// Assembles the groups again only if the JetStream data of a server has changed. Not thread-safe.
+// Caches the Raft groups, and rebuilds them only when a server's JetStream data changes. Not
+// thread-safe.
 class RaftGroupCache {
  public:
-  // Like raft_groups(). The result keeps the data alive to which it refers.
+  // Like raft_groups(), but the result keeps the underlying samples alive.
   std::shared_ptr<const RaftGroups> of(const Snapshot& snapshot, SampleSelection which);
 
  private:
@@ -89,35 +93,36 @@ class RaftGroupCache {
 // Sorts the accounts, streams and consumers of a response, as replica_in() requires.
 void sort_by_name(nats::Jsz& jsz);
 
-// Returns RaftGroupView::path() of the group with this key, which need not exist anymore.
+// Converts a group key to RaftGroupView::path(). Works even if the group no longer exists.
 std::string path_of(const std::string& key);
 
-// Returns the same group's replica from another sample of the server; nothing if it is not in
-// there.
+// Returns the group's replica in a different sample from the same server, or nullopt if that sample
+// does not contain it.
 std::optional<GroupReplica> replica_in(const RaftGroupView& group,
                                        const std::string& node,
                                        const JetStreamSample& sample);
 
-// Returns whether a replica contains everything that another one contained: the last message of a
-// stream; the delivered and acknowledged sequences of a consumer.
+// Returns whether `replica` has caught up with `other`. Compares the last sequence for a stream,
+// and the delivered and acked sequences for a consumer.
 bool has_reached(const GroupReplica& replica, const GroupReplica& other);
 
-// Returns the number of sequences after the last one that any consumer has received.
+// Returns how far the stream's last sequence is ahead of the highest sequence delivered to any
+// consumer.
 std::uint64_t count_undelivered(const nats::StreamDetail& stream);
 
-// Returns the most messages that one replica keeps although a consumer has received them.
+// Returns the largest number of already delivered messages that any replica still holds.
 std::uint64_t most_delivered_messages(const RaftGroupView& stream);
 
-// Returns whether an application has created the group since one of the baselines, or has changed how it
-// is stored. The operator cannot have been asked about its risks.
+// Returns whether an application has created the group or changed its storage since one of the
+// baselines was taken. If so, the operator has had no chance to review the group's risks.
 bool is_new_since(const Baseline& before, const std::string& key, const RaftGroupView& group);
 
-// Parses the time of a message. Returns the epoch if there is none: a stream that has not stored a
-// message since its server's start may report the year 1.
+// Parses a message timestamp. Returns the epoch if it is unset: a stream that has not stored a
+// message since the server started may report the year 1.
 base::WallTime time_of_message(const std::string& text);
 
-// Returns whether a mirror or source receives nothing from its origin stream. Heartbeats arrive
-// every second; a leader that misses them reconnects about every ten seconds.
+// Returns whether a mirror or source has lost contact with its origin stream. Heartbeats arrive
+// every second, and a leader that misses them reconnects about every ten seconds.
 bool is_silent(const nats::SourceInfo& source);
 std::string source_name(const std::string& key, const nats::SourceInfo& source);
 

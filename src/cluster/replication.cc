@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/replication.h"
 
-#include "cluster/judge.h"
+#include "cluster/replica_comparison.h"
 #include "cluster/restart_risks.h"
 #include "rules/changes.h"
 
@@ -15,14 +15,13 @@ const findings::Kind kStaleReads(
     {.id = "stale-reads",
      .severity = findings::Severity::risk,
      .why = "During the run, a read can return an old value or miss a new key.",
-     .explanation =
-         "A stream with one replica always returns the last write. With more replicas, followers "
-         "also answer direct gets, which most libraries use for key-value buckets, and a follower "
-         "can lag. So natsctl adds no replicas to a stream that was written in the last hour and "
-         "has answered direct gets, unless you choose that.\n\n"
-         "Accept stream-offline to keep reads consistent. Requests then fail for a few seconds "
-         "while the stream's server restarts, and locks in a bucket may expire. Accept stale-reads "
-         "to keep the stream online instead."});
+     .explanation = "An R1 stream always returns the latest write. With more replicas, followers "
+                    "also answer direct gets, which most client libraries use for key-value "
+                    "buckets, and followers can lag. By default, natsctl therefore does not add "
+                    "replicas to a stream that has served direct gets and was written to in the "
+                    "last hour.\n\nAccept stream-offline to keep reads consistent. Requests then "
+                    "fail for a few seconds while the stream's server restarts, and locks held in "
+                    "a bucket may expire. Accept stale-reads to keep the stream online instead."});
 
 namespace {
 
@@ -52,12 +51,13 @@ std::string find_drawback(const plan::Plan& plan,
   const auto& stream = *replica.stream;
   const auto max_size = plan.policy.jetstream.keep_online_max_size;
   if (stream.state.bytes > max_size) {
-    return fmt::format("larger than {} (policy.jetstream.keep_online_max_size)",
+    return fmt::format("the stream is larger than {} (policy.jetstream.keep_online_max_size)",
                        base::format_bytes(max_size));
   }
   // The leader counts a message of a source as stored when it proposes it, and a scale-down drops the
   // proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with 2.11.17 to 2.14.5.
-  if (!stream.sources.empty()) return "scaling it down again can skip a message of its sources";
+  if (!stream.sources.empty())
+    return "scaling the stream back down can skip a message from its sources";
   const auto pauses = [](const auto& node) {
     return has_jetstream(node.second) &&
            rules::kScalesByDesiredState.is_in(node.second.varz->version);
@@ -95,7 +95,8 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
   const auto for_all = scaling_obstacle(now);
   const auto find_obstacle = [&](const RaftGroupView& group) {
     auto obstacle = for_all;
-    if (obstacle.empty() && judge(now, groups, group, {&plan.policy.accept, &before}).damage)
+    if (obstacle.empty() &&
+        compare_replicas(now, groups, group, {&plan.policy.accept, &before}).damage)
       obstacle = "its replicas differ";
     for (const auto& replica : group.replicas) {
       if (obstacle.empty() && !replica.consumer) obstacle = find_drawback(plan, now, replica);

@@ -10,39 +10,42 @@
 #include <string>
 #include <vector>
 
-// Decides which streams and consumers get additional replicas during a run, so that they stay
-// online while their server restarts (policy.jetstream.keep_online). Key-value and object stores
-// are streams. Pure.
+// Decides which streams and consumers get extra replicas during a run, so that they stay online
+// while their server restarts (policy.jetstream.keep_online). Key-value and object stores count as
+// streams. No I/O.
 // Source: observed on 2.9.10, 2.10.27 and 2.15.1; see "Streams stay online" in playbooks/README.md.
 namespace cluster {
 
 extern const findings::Kind kStaleReads;
 
-// The obstacle of a stream for which the operator has to choose between stale reads and an outage (I29).
-inline constexpr const char* kStaleReadsObstacle = "its direct gets could then return stale values";
+// The reason given for not scaling up a stream when the operator must choose between stale reads
+// and an outage (I29).
+inline constexpr const char* kStaleReadsObstacle = "direct gets could then return stale values";
 
-// Returns whether more replicas would end the read-after-write consistency that the readers of this stream have now.
+// Returns whether adding replicas would break the read-after-write consistency that the stream's
+// clients currently have.
 bool may_get_stale_reads(const RaftGroupView& group);
 
-// The smallest group that keeps its quorum without one server.
+// The smallest replica count that keeps quorum while one server is down.
 inline constexpr int kOnlineReplicas = 3;
 
-// A stream, or a durable consumer with a replica count of its own, that has too few replicas.
+// A stream with too few replicas to stay online, or such a durable consumer with an explicit
+// replica count.
 struct ReplicationCandidate {
-  std::string key;            // of RaftGroups
-  RaftGroupView group;        // refers to the snapshot
-  std::string obstacle = {};  // why it cannot be kept online; empty: it can
+  std::string key;            // key in RaftGroups
+  RaftGroupView group;        // points into the snapshot
+  std::string obstacle = {};  // why the group cannot be kept online; empty if it can
 
   std::uint64_t bytes_to_copy() const;
 };
 
-// Returns the candidates that the plan selects, each stream before its consumers. `before`: has the
-// releases to which a rollback returns.
+// Returns the candidates selected by the plan, with each stream before its consumers. `before`
+// supplies the versions that a rollback would restore.
 std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Snapshot& now,
                                                          const Baseline& before = {});
 
-// Returns the total of the candidates without an obstacle.
+// Returns the totals for the candidates that can be kept online.
 plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates);
 
 }  // namespace cluster

@@ -25,94 +25,96 @@ std::ptrdiff_t count_old_voters(const plan::Plan& plan,
 const findings::Kind kSingleServer(
     {.id = "single-server",
      .severity = findings::Severity::risk,
-     .why = "Its clients are offline while it restarts.",
-     .explanation = "A rolling upgrade moves the clients of a server to the other servers of its "
-                    "cluster. This server has none, and no temporary node can join it. natsctl "
-                    "keeps the interruption short, but messages without JetStream are lost."});
+     .why = "Clients are offline while the server restarts.",
+     .explanation =
+         "A rolling upgrade moves each server's clients to other servers in the cluster. This "
+         "server has no peers, and a temporary node cannot join it. natsctl keeps the outage "
+         "short, but core NATS messages are lost during that time."});
 
 const findings::Kind kJetStreamApiOffline(
     {.id = "jetstream-api-offline",
      .severity = findings::Severity::risk,
-     .why = "No stream or consumer can be created or changed while one of them restarts.",
-     .explanation = "The JetStream API needs a leader of the meta group, and so more than half of "
-                    "its servers. A group of two has no leader without one of them. Accepting this "
-                    "does not let natsctl stop a server of a larger group that has lost others."});
+     .why = "Streams and consumers cannot be created or changed while a server restarts.",
+     .explanation =
+         "The JetStream API needs a meta leader, which requires a majority of the meta group. A "
+         "two-server group loses quorum when either server is down. Accepting this risk does not "
+         "allow natsctl to stop a server in a larger group that has already lost other members."});
 
 const findings::Kind kStreamOffline(
     {.id = "stream-offline",
      .severity = findings::Severity::risk,
-     .why = "It accepts and delivers no messages while a server with a replica restarts.",
-     .explanation = "A stream or consumer needs three replicas to keep its quorum without one "
-                    "server. natsctl adds replicas for the duration of a run where it can, also if "
-                    "you accept this risk. It names only what it cannot keep online. If adding "
-                    "replicas fails, it takes them back and pauses with this risk. No stored "
-                    "message is lost, but publishers get errors and have to retry."});
+     .why = "Publishing and delivery stop while a server that hosts a replica restarts.",
+     .explanation =
+         "A stream or consumer needs three replicas to keep quorum while one server is down. Where "
+         "possible, natsctl adds replicas for the duration of the run, even if you accept this "
+         "risk, and reports only the streams and consumers that it cannot keep online. If adding "
+         "replicas fails, natsctl reverts the change and pauses with this risk. No stored messages "
+         "are lost, but publishers get errors and have to retry."});
 
 const findings::Kind kStreamLost(
     {.id = "stream-lost",
      .severity = findings::Severity::risk,
-     .why = "A restart erases the messages of such a stream, and the progress of such a consumer.",
-     .explanation = "The only replica of this stream or consumer is in the memory of one server. A "
-                    "consumer that has lost its acknowledgments delivers all messages again. "
-                    "natsctl adds replicas for the duration of a run where it can, also if you "
-                    "accept this risk. The gates still watch all that is on disk or replicated.",
+     .why = "A restart erases the stream's messages or the consumer's progress.",
+     .explanation = "This stream or consumer has a single replica, which is stored in memory. A "
+                    "consumer that loses its acks redelivers all messages. Where possible, natsctl "
+                    "adds replicas for the duration of the run, even if you accept this risk. The "
+                    "health gates still protect all data that is on disk or replicated.",
      .source = "seen with 2.9.10, 2.10.27 and 2.15.1"});
 
 const findings::Kind kStoreLost(
     {.id = "store-lost",
      .severity = findings::Severity::risk,
-     .why = "The server starts without this stream, so its messages are lost.",
-     .explanation = "A container or Pod that is recreated keeps only the files on its volumes. "
-                    "Streams with replicas on other servers are restored from them. This one has "
-                    "none, and would be empty or gone while all health checks succeed.\n\n"
-                    "A server outside a cluster accepts an update to several replicas, but does "
-                    "not load such a stream at its next start."});
+     .why = "The server will restart without this stream, so its messages will be lost.",
+     .explanation = "When a container or Pod is recreated, only the files on its volumes survive. "
+                    "Replicated streams are restored from other servers. This stream has no other "
+                    "replica, so it would be empty or missing even though all health checks "
+                    "pass.\n\nA standalone server accepts an update that gives a stream several "
+                    "replicas, but fails to load that stream at the next startup."});
 
 const findings::Kind kStreamUnhealthy(
     {.id = "stream-unhealthy",
      .severity = findings::Severity::risk,
-     .why = "A restart can take away the replicas that still work.",
-     .explanation =
-         "This stream or consumer has no leader, lacks a replica, or makes /healthz of "
-         "a server fail. That may pass within a minute, so check again first. If you "
-         "accept it as broken, the gates no longer wait for its replicas or protect its "
-         "quorum, and natsctl neither backs it up nor keeps it online. A run still stops "
-         "if its replicas differ, or if it loses data."});
+     .why = "A restart can take down the remaining healthy replicas.",
+     .explanation = "This stream or consumer has no leader, is missing a replica, or causes a "
+                    "server's /healthz check to fail. The problem may clear within a minute, so "
+                    "check again first. If you accept this risk, the health gates no longer wait "
+                    "for its replicas or protect its quorum, and natsctl does not back it up or "
+                    "keep it online. The run still stops if the replicas differ or data is lost."});
 
 const findings::Kind kDeletedMessages(
     {.id = "deleted-messages",
      .severity = findings::Severity::risk,
-     .why = "natsctl cannot tell a deletion by an application from a loss.",
-     .explanation = "policy.jetstream.verify_content has found that messages of this stream "
-                    "disappeared during the run, and no limit explains it. Accept this if your "
-                    "applications delete or purge messages."});
+     .why = "natsctl cannot tell whether the messages were deleted by an application or lost.",
+     .explanation = "policy.jetstream.verify_content found that messages disappeared from this "
+                    "stream during the run, and no stream limit explains why. Accept this risk if "
+                    "your applications delete or purge messages."});
 
 const findings::Kind kStreamDamaged(
     {.id = "stream-damaged",
      .severity = findings::Severity::risk,
      .why = "Stored messages or acknowledgments may be wrong or lost.",
      .explanation =
-         "The replicas of a stream differ, its sequence or the acknowledgments of a consumer went "
-         "backwards, deleted messages reappeared, or a stream exceeded its limit.\n\n"
-         "The servers do not notice that replicas differ, and readers miss messages while a "
-         "damaged one leads. `natsctl repair` rebuilds it from a good one. Do not simply scale the "
-         "stream to one replica and back: that keeps the leader's replica, which may be the "
-         "damaged one.\n\n"
-         "If you accept this risk, natsctl no longer compares the content of this stream or "
-         "consumer. It keeps the leadership away from a damaged replica as far as it can."});
+         "A stream's replicas differ, a stream sequence or a consumer's acks went backwards, "
+         "deleted messages reappeared, or a stream exceeded its limit.\n\nThe servers do not "
+         "detect differences between replicas, and consumers miss messages while a damaged replica "
+         "is the leader. `natsctl repair` rebuilds the damaged replica from a good one. Do not "
+         "simply scale the stream down to R1 and back up: that keeps the leader's replica, which "
+         "may be the damaged one.\n\nIf you accept this risk, natsctl no longer compares the "
+         "content of this stream or consumer, but still tries to keep damaged replicas from "
+         "becoming the leader."});
 
 const findings::Kind kAcknowledgedMessages(
     {.id = "acknowledged-messages",
      .severity = findings::Severity::risk,
      .why = "Upgraded replicas keep acknowledged messages while the leader is older than 2.11.",
      .explanation =
-         "Before 2.11, each replica of a work queue or interest stream removes an acknowledged "
-         "message by itself. Since then it waits for an order of its leader, which an older leader "
-         "does not send. natsctl therefore makes the first upgraded server the leader, which needs "
-         "a user in the account of the stream. Servers before 2.10.10 cannot elect it.\n\n"
-         "A replica removes such messages later if it leads the stream while the leader of each "
-         "consumer changes: `nats stream cluster step-down`, then `nats consumer cluster "
-         "step-down`.",
+         "Before 2.11, each replica of a work queue or interest stream removes acknowledged "
+         "messages on its own. Since 2.11, replicas wait for an instruction from the leader, which "
+         "an older leader never sends. natsctl therefore moves the leader to the first upgraded "
+         "server, which requires a user in the stream's account. Servers older than 2.10.10 cannot "
+         "elect an upgraded server.\n\nTo remove the leftover messages later, make the affected "
+         "replica the stream leader and then change the leader of each consumer: run `nats stream "
+         "cluster step-down`, then `nats consumer cluster step-down`.",
      .source = "nats-server server/stream.go, ackMsg; seen with 2.10.27 and 2.15.1"});
 
 const findings::Kind* restart_risk(const RaftGroupView& group) {
@@ -125,7 +127,8 @@ const findings::Kind* restart_risk(const RaftGroupView& group) {
     const bool is_lost_with_stream = has_replicas_of_stream && stream.storage == "memory";
     return is_lost_with_stream ? nullptr : &kStreamLost;
   }
-  // An ephemeral consumer continues where it was once its server is back (observed on 2.10.27).
+  // An ephemeral consumer resumes where it left off once its server has restarted (observed on
+  // 2.10.27).
   if (group.expected_replicas() > 2 || has_replicas_of_stream || group.is_ephemeral())
     return nullptr;
   return &kStreamOffline;
@@ -162,7 +165,7 @@ findings::Finding queue_with_old_leader(const RaftGroupView& stream,
                                         const std::string& obstacle,
                                         std::string remedy) {
   return kAcknowledgedMessages.at(
-      stream.path(), "Its leader cannot be moved: " + obstacle + ".", std::move(remedy));
+      stream.path(), "The stream leader cannot be moved: " + obstacle + ".", std::move(remedy));
 }
 
 bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage) {

@@ -14,80 +14,81 @@
 #include <string>
 #include <vector>
 
-// Monitoring data of one node at one time. Unavailable data is absent, and absent data never counts
-// as healthy.
+// Point-in-time monitoring data for a node. Fields are left empty when data is unavailable, and
+// missing data never counts as healthy.
 namespace cluster {
 
-// A complete /jsz response of a node, assembled from all pages.
+// A node's complete /jsz response, assembled from all pages.
 struct JetStreamSample {
-  base::Time requested;                       // time of the request; no data is older
-  base::Time taken;                           // time of the last page's arrival
+  base::Time requested;                       // when the request was sent; no data is older
+  base::Time taken;                           // when the last page arrived
   nats::Jsz jsz;                              // see sort_by_name()
-  std::optional<nats::Healthz> healthz = {};  // directly before the request
-  // The streams with one replica that are being written and have answered direct gets, as "ACCOUNT/STREAM".
+  std::optional<nats::Healthz> healthz = {};  // fetched immediately before /jsz
+  // R1 streams that are being written to and have served direct gets, as "ACCOUNT/STREAM".
   std::set<std::string> directly_read = {};
 };
 
-// Values of an earlier poll of the same process, for conditions that evaluate changes.
+// Values from an earlier poll of the same process, for conditions that look at changes over time.
 struct EarlierSample {
   base::Time taken;
   bool healthy = false;
-  std::uint64_t newest_route = 0;  // its rid; connections are numbered in ascending order
+  std::uint64_t newest_route = 0;  // route ID (rid); IDs are assigned in ascending order
 };
 
 // Summary of a server's clients. Bounded, because there may be many clients on many servers.
 struct Clients {
   std::int64_t total = 0;
-  std::int64_t probe_clients = 0;        // natsctl's own, among the listed connections
-  std::vector<nats::ConnInfo> first{};   // the first few of the others
-  std::set<std::string> applications{};  // application_name() of the listed ones
+  std::int64_t probe_clients = 0;        // listed connections that belong to natsctl's probe
+  std::vector<nats::ConnInfo> first{};   // the first few non-probe connections
+  std::set<std::string> applications{};  // application_name() of each listed connection
 };
 
-// The logins among the last connections that a process has closed. See client_library.h for the
-// names.
-struct Logins {
-  std::set<std::string> accepted{};               // applications
-  std::map<std::string, std::string> rejected{};  // the application of each instance
+// Authentication outcomes of a server's most recently closed connections. See client_library.h for
+// how applications and instances are named.
+struct AuthResults {
+  std::set<std::string> accepted{};               // application names
+  std::map<std::string, std::string> rejected{};  // instance name -> application name
   std::vector<base::WallTime>
-      exits{};  // of clients that had received messages for some seconds, and closed the connection
+      exits{};  // when clients disconnected after receiving messages for a few seconds
 };
 
 struct Sample {
   std::string node;
   base::Time taken;      // time of the last response
-  std::string error;     // why data is absent: "connection refused"; empty: nothing is
+  std::string error;     // why data is missing, e.g. "connection refused"; otherwise empty
   bool refused = false;  // the monitoring port refuses connections: the server is not running
   std::optional<nats::Varz> varz;
   std::optional<Clients> clients;
   std::optional<nats::RoutePeers> routez;
-  std::optional<Logins> logins;
+  std::optional<AuthResults> logins;
   std::optional<nats::Healthz> healthz;
   std::optional<nats::Gatewayz> gatewayz;  // only for nodes with gateways
   std::optional<nats::Leafz> leafz;  // only for nodes that accept or create leaf node connections
 
-  // Only for nodes with JetStream. The latest complete response of this process, possibly from an
-  // earlier poll: large responses are requested less often, at the latest after `jetstream_interval`.
+  // The latest complete /jsz response from this process; null without JetStream. It may come from
+  // an earlier poll, because large responses are refreshed only every `jetstream_interval`.
   std::shared_ptr<const JetStreamSample> jetstream;
-  std::shared_ptr<const JetStreamSample> jetstream_before;  // the response before that
-  // Older responses, newest first, with increasing intervals. Servers are polled at different
-  // intervals, so the state of one is compared with earlier states of another.
+  std::shared_ptr<const JetStreamSample> jetstream_before;  // the previous response
+  // Older responses, newest first, at increasing intervals. Servers are polled at different rates,
+  // so one server's state is compared with earlier states of the others.
   std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier;
   base::nanoseconds jetstream_interval{};
-  // The first response of this process while it was healthy. It shows what the server has recovered.
+  // The first response after this process became healthy, which shows what the server recovered at
+  // startup.
   std::shared_ptr<const JetStreamSample> jetstream_first;
 
   std::optional<EarlierSample> previous_poll;  // at most a few seconds old
 };
 
-// Returns whether the server has JetStream, enabled or disabled. Uses /varz, which reports it in
-// every state, also in lame duck mode and after a peer removal, when /jsz reports "disabled".
+// Returns whether JetStream is configured on the server, even if currently disabled. Uses /varz,
+// because /jsz reports "disabled" in lame duck mode and after a peer removal.
 bool has_jetstream(const Sample& sample);
 
-// Returns the meta group if this server says that it leads it, and otherwise nullptr.
+// Returns the meta group if this server reports itself as the meta leader, or nullptr otherwise.
 const nats::MetaCluster* led_meta_group(const Sample& sample);
 
-// Returns the JetStream domain of the server; empty: the default domain. The servers of one domain
-// share one meta group, across all clusters of a super-cluster; a leaf node usually has another
+// Returns the server's JetStream domain, or an empty string for the default domain. All servers in
+// a domain share one meta group, even across a supercluster. A leaf node usually has its own
 // domain.
 std::string domain_of(const Sample& sample);
 
@@ -114,61 +115,61 @@ enum class Storage {
   one_memory,
 };
 
-// JetStream contents at one time, as reported by the leaders of its Raft groups; the reference for
-// detecting data loss. Keys are "ACCOUNT > STREAM" and "ACCOUNT > STREAM > CONSUMER". Omits the
-// consumers that their clients recreate; see RaftGroupView::may_be_recreated().
+// Point-in-time JetStream state as reported by the Raft leaders, used as the reference for
+// detecting data loss. Keys are "ACCOUNT > STREAM" and "ACCOUNT > STREAM > CONSUMER". Omits
+// consumers that clients recreate; see RaftGroupView::may_be_recreated().
 struct StreamBaseline {
   std::uint64_t messages = 0;
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
-  base::WallTime last_time{};  // of the last message; the epoch if there is none
-  // The most messages that one replica kept although a consumer had received them.
+  base::WallTime last_time{};  // timestamp of the last message; the epoch if there is none
+  // The largest number of already delivered messages that any replica still held.
   std::uint64_t delivered = 0;
   base::WallTime created{};  // see RaftGroupView::created()
   Storage storage = Storage::replicated;
-  std::string standalone = {};  // its server, if that is not part of a meta group
+  std::string standalone = {};  // the hosting server, if it is not in a meta group
   std::uint64_t bytes = 0;
-  base::WallTime first_time{};         // of the first message, like last_time
+  base::WallTime first_time{};         // timestamp of the first message, or the epoch
   bool has_expiring_consumer = false;  // see ConsumerBaseline::expires
   bool may_have_dead_letters = false;  // see dead_letters.h
-  // The messages removed since the start of the run that limits and acknowledgments do not clearly
-  // explain. Only make_later_baseline() sets it, and the next.
+  // The number of messages removed since the run started that limits and acks do not clearly
+  // explain. This field and the next are set only by make_later_baseline().
   std::uint64_t removed = 0;
-  bool is_in_doubt = false;  // its replicas are not known to be equal
+  bool is_in_doubt = false;  // the replicas are not known to be equal
   std::string leader = {};
 
   bool operator==(const StreamBaseline&) const = default;
 };
 
 struct ConsumerBaseline {
-  std::uint64_t ack_floor = 0;     // as a sequence of the stream
-  std::uint64_t acknowledged = 0;  // the same, as a sequence of the consumer
+  std::uint64_t ack_floor = 0;     // stream sequence
+  std::uint64_t acknowledged = 0;  // the ack floor as a consumer sequence
   base::WallTime created{};
   Storage storage = Storage::replicated;
-  bool expires = false;  // its server deletes it when it has no client for a while
+  bool expires = false;  // the server deletes the consumer after a period of inactivity
 
   bool operator==(const ConsumerBaseline&) const = default;
 };
 
 struct JetStreamBaseline {
-  // By the clocks of the servers. What was created later is another stream or consumer, even if it
-  // has a name of this baseline.
+  // When the baseline was taken, in server time. A stream or consumer created later is treated as a
+  // different one, even if its name appears in this baseline.
   base::WallTime taken{};
-  std::map<std::string, std::string> peers = {};  // of the meta group: names by ID
+  std::map<std::string, std::string> peers = {};  // meta group peers: ID -> name
   std::map<std::string, StreamBaseline> streams = {};
   std::map<std::string, ConsumerBaseline> consumers = {};
-  // Mirrors and sources that had contact with their origin; see source_name().
+  // Mirrors and sources that were in contact with their origin; see source_name().
   std::set<std::string> followed = {};
-  // The requests to the JetStream API that each process has answered, by server ID. Only in
-  // make_later_baseline(), like the next.
+  // The number of JetStream API requests served, by server ID. This field and the next are set only
+  // by make_later_baseline().
   std::map<std::string, std::uint64_t> requests = {};
-  bool has_clients = false;  // or leaf nodes or gateways, behind which there may be some
+  bool has_clients = false;  // also true if leaf nodes or gateways may have clients
 
   bool operator==(const JetStreamBaseline&) const = default;
 };
 
-// State of a node before its change; the reference for conditions such as a new server ID.
-// Journaled before the first change, so that it survives a restart of natsctl.
+// A node's state before natsctl changes it, used as the reference for conditions such as a new
+// server ID. It is journaled before the first change, so that it survives a natsctl restart.
 struct NodeBaseline {
   std::string server_id = {};
   std::string version = {};
@@ -177,16 +178,17 @@ struct NodeBaseline {
   std::uint64_t server_pid = 0;
   base::nanoseconds up{};  // uptime of the server
   bool has_jetstream = false;
-  std::set<std::string> gateways = {};  // clusters to which it had a gateway connection
-  bool is_leaf_of_member = false;       // it had dialed another server of the plan as a leaf node
-  std::set<std::string> accepted_applications = {};  // as in Clients and Logins
-  std::set<std::string> rejected_instances = {};     // as in Logins
-  // Of the cluster, immediately before the node's change.
+  std::set<std::string> gateways = {};  // clusters connected through a gateway
+  bool is_leaf_of_member = false;       // was connected to another plan node as a leaf node
+  std::set<std::string> accepted_applications = {};  // as in Clients and AuthResults
+  std::set<std::string> rejected_instances = {};     // as in AuthResults
+  // Cluster-wide JetStream state immediately before the node was changed.
   std::optional<JetStreamBaseline> jetstream = {};
-  // The same directly before its stop, until a gate has compared it with the restarted server.
+  // Cluster-wide JetStream state immediately before the server was stopped. Kept until a gate has
+  // compared it with the restarted server.
   std::optional<JetStreamBaseline> at_stop = {};
-  // The paths of the streams and consumers for whose loss the run has stopped. They follow from the
-  // ending of the run, and are not part of the journaled baseline.
+  // Paths of the streams and consumers whose loss stopped the run. Derived from the run's outcome
+  // rather than journaled with the baseline.
   std::set<std::string> lost = {};
   base::WallTime config_loaded{};  // changes with each start and reload
 

@@ -28,8 +28,8 @@ void SampleHistory::store_jetstream(JetStreamSample sample, base::nanoseconds in
   interval_ = interval;
 }
 
-void SampleHistory::hurry_jetstream(base::Time now) {
-  if (latest_ && now - latest_->taken >= interval_ / kHurry) expire_jetstream();
+void SampleHistory::expedite_jetstream(base::Time now) {
+  if (latest_ && now - latest_->taken >= interval_ / kExpediteFactor) expire_jetstream();
 }
 
 void SampleHistory::clear_jetstream() {

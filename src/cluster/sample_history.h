@@ -10,8 +10,8 @@
 
 namespace cluster {
 
-// Earlier polls of one node, so that conditions can evaluate changes. Cleared when the server ID
-// changes or is missing, because the data belongs to one process.
+// Keeps a node's earlier polls, so that conditions can look at changes over time. The data is
+// specific to one process, so it is cleared when the server ID changes or is missing.
 //
 // Not thread-safe.
 class SampleHistory {
@@ -19,21 +19,22 @@ class SampleHistory {
   // Returns whether the next JetStream request is due.
   bool needs_jetstream(const std::string& server_id, base::Time now) const;
 
-  // The next request is due after `interval`, or at once if a request fails.
+  // The next request is due after `interval`, or immediately after a failed request.
   void store_jetstream(JetStreamSample sample, base::nanoseconds interval);
   void clear_jetstream();
 
   void expire_jetstream() { interval_ = {}; }  // the next request is due now
 
-  // A poll for which a caller waits includes JetStream so many times as often as the others.
-  static constexpr int kHurry = 4;
-  void hurry_jetstream(base::Time now);
+  // Factor by which JetStream is polled more often while a caller is waiting.
+  static constexpr int kExpediteFactor = 4;
+  void expedite_jetstream(base::Time now);
 
-  // Returns whether a client may have been rejected since the last request. A server counts each
-  // connection at once, but rejects it up to two seconds later if the client sends no credentials.
+  // Returns whether a client may have been rejected since closed connections were last fetched. A
+  // server counts a connection immediately, but takes up to two seconds to reject a client that
+  // sends no credentials.
   bool needs_logins(const nats::Varz& varz, base::Time now);
 
-  void store_logins(std::optional<Logins> logins) { logins_ = std::move(logins); }
+  void store_logins(std::optional<AuthResults> logins) { logins_ = std::move(logins); }
 
   // Maximum age of `jetstream_earlier`: longer than the polling interval of any server.
   static constexpr base::nanoseconds kHistoryWindow = std::chrono::minutes(2);
@@ -41,9 +42,9 @@ class SampleHistory {
   // Adds the earlier data to the sample and stores the sample's values.
   void complete(Sample& sample);
 
-  // What a server has shown of itself, and so which requests a poll will probably make.
+  // The server features seen so far, used to predict which requests the next poll will need.
   struct Outline {
-    std::string server_id = {};  // empty: it has not responded
+    std::string server_id = {};  // empty if the server has not responded
     bool has_new_logins = false;
     bool has_gateways = false;
     bool has_leafs = false;
@@ -52,16 +53,16 @@ class SampleHistory {
   };
 
   std::set<std::string>
-      directly_read;  // see JetStreamSample; it outlasts restarts, which reset the counters
+      directly_read;  // see JetStreamSample; kept across restarts, which reset the counters
   std::optional<base::Time> direct_gets_counted;
   Outline outline;
-  std::optional<base::nanoseconds> round_trip;  // the fastest /varz of any of its processes
+  std::optional<base::nanoseconds> round_trip;  // fastest /varz response, across restarts
 
  private:
   void prune(base::Time now);
 
   std::string server_id_;
-  std::shared_ptr<const JetStreamSample> first_;  // outlasts polls without a response
+  std::shared_ptr<const JetStreamSample> first_;  // kept even if a poll fails
   std::shared_ptr<const JetStreamSample> latest_;
   std::shared_ptr<const JetStreamSample> before_;
   std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // as in Sample
@@ -69,9 +70,9 @@ class SampleHistory {
   std::optional<EarlierSample> previous_poll_;
 
   std::string logins_of_;  // server ID
-  std::optional<Logins> logins_;
+  std::optional<AuthResults> logins_;
   std::optional<std::int64_t> total_connections_;  // at the previous poll
-  std::optional<std::int64_t> connections_;        // likewise
+  std::optional<std::int64_t> connections_;        // at the previous poll
   base::Time last_connection_;
 };
 

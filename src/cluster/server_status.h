@@ -13,23 +13,23 @@ namespace cluster {
 // The Raft groups that a server leads.
 struct Leadership {
   bool of_meta_group = false;
-  std::int64_t groups = 0;  // of streams and consumers
-  std::int64_t lag = 0;     // the log entries that the other replicas of these groups lack
+  std::int64_t groups = 0;  // stream and consumer groups
+  std::int64_t lag = 0;     // log entries by which the followers in these groups are behind
 
   bool operator==(const Leadership&) const = default;
 };
 
-// The few values of a sample that an operator watches during a run.
+// The subset of a sample that is shown to the operator during a run.
 struct ServerStatus {
   std::string state = "unknown";  // see state_of()
-  std::string version = {};       // empty: the server does not respond
+  std::string version = {};       // empty if the server is not responding
   std::int64_t clients = 0;
-  std::int64_t routes = 0;  // the number of servers to which it has a route
+  std::int64_t routes = 0;  // number of route peers
   std::int64_t in_msgs = 0;
   std::int64_t out_msgs = 0;
-  std::string error = {};                     // why it does not respond
-  base::milliseconds uptime{};                // by the server's clock, when it counted the messages
-  std::optional<Leadership> leadership = {};  // nothing without JetStream
+  std::string error = {};                     // why the server is not responding
+  base::milliseconds uptime{};                // server uptime when the message counters were read
+  std::optional<Leadership> leadership = {};  // unset without JetStream
 
   bool operator==(const ServerStatus&) const = default;
 };

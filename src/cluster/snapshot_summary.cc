@@ -205,7 +205,7 @@ Clients summarize_clients(nats::Connz connz) {
       ++clients.probe_clients;
       continue;
     }
-    if (has_tried_login(client)) clients.applications.insert(application_name(client));
+    if (has_attempted_auth(client)) clients.applications.insert(application_name(client));
     if (clients.first.size() < kMaxListedClients) clients.first.push_back(std::move(client));
   }
   return clients;
@@ -227,7 +227,7 @@ std::string describe_clients(const Sample& sample) {
     if (!base::contains(names, name)) names.push_back(name);
   }
   constexpr std::size_t kMaxNames = 3;
-  return names.empty() ? text : text + " of " + base::first_few(names, kMaxNames);
+  return names.empty() ? text : text + " from " + base::first_few(names, kMaxNames);
 }
 
 std::set<std::string> route_peers(const Sample& sample) {

@@ -8,43 +8,45 @@
 #include <set>
 #include <string>
 
-// Derives plain values from samples. All functions are pure.
+// Derives summary values from samples. No I/O.
 namespace cluster {
 
 // Creates the cluster view for compile(). Contains every node of the plan, and the temporary node
 // if it responds.
 plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot);
 
-// Returns the current state of a node, to be recorded before its change. Server ID and version are
-// empty if the node does not respond.
+// Returns a node's current state, to be recorded before the node is changed. The server ID and
+// version are empty if the node is not responding.
 NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot);
 
-// "http://127.0.0.1:8222", "the system account": how a node is monitored.
+// Describes how a node is monitored, e.g. "http://127.0.0.1:8222" or "the system account".
 std::string describe_monitoring(const plan::Node& node);
 
-// Returns why the monitoring port belongs to another server than the node: name, cluster or client
-// port differ from the plan. Empty: they match.
+// Checks that `varz` comes from the expected server. Describes how the name, cluster or client port
+// differs from the plan, or returns an empty string if they all match.
 std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz);
 
 // Reduces a /connz response to the data that a sample keeps.
 Clients summarize_clients(nats::Connz connz);
 
-// Returns the number of client connections without those of natsctl's probe; 0 if not reported. If
-// the server has more clients than a sample lists, some of the probe's may be included.
+// Returns the number of client connections, excluding natsctl's probe, or 0 if not reported. Some
+// probe connections may be counted if the server has more clients than a sample lists.
 int client_count(const Sample& sample);
 
-// Returns "12 clients of billing, 10.0.0.7". A client without a name is known by its host.
+// Returns a summary such as "12 clients from billing, 10.0.0.7". Unnamed clients are identified by
+// host.
 std::string describe_clients(const Sample& sample);
 
-// Returns the applications and leaf nodes whose login the process has accepted, as far as the sample lists them.
+// Returns the applications and leaf nodes in the sample that have successfully authenticated with
+// this server process.
 std::set<std::string> accepted_applications(const Sample& sample);
 
-// Returns the IDs of the servers to which it has routes. A 2.10 peer has four route connections but
-// counts as one server.
+// Returns the IDs of the server's route peers. A 2.10 peer has four route connections but is listed
+// once.
 std::set<std::string> route_peers(const Sample& sample);
 
-// Returns the ID of its latest route connection, which increases when routes reconnect; 0: no
-// routes.
+// Returns the ID of the server's newest route connection, or 0 if it has no routes. The ID
+// increases whenever a route reconnects.
 std::uint64_t newest_route(const Sample& sample);
 
 }  // namespace cluster

@@ -122,7 +122,7 @@ std::vector<std::string> differences(const NamedValues& a,
     }
   }
   for (const auto& [name, value] : b) {
-    if (!a.contains(name)) found.push_back(name + " is not expected");
+    if (!a.contains(name)) found.push_back(name + " is unexpected");
   }
   return found;
 }
@@ -142,7 +142,7 @@ std::vector<std::string> describe_setting(const std::string& key,
   if (value_at(a, "auth_callout") != value_at(b, "auth_callout"))
     details.emplace_back("auth_callout differs");
   if (value_at(a, "token") != value_at(b, "token"))
-    details.emplace_back("the token of the clients differs");
+    details.emplace_back("the client token differs");
   if (details.empty()) details.push_back(key + " differs");
   return details;
 }
@@ -160,14 +160,15 @@ std::vector<std::string> access_differences(const ServerConfig& a, const ServerC
 }
 
 std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
-  constexpr std::pair<const char*, const char*> kBlocks[] = {{"authorization", "client logins"},
-                                                             {"accounts", "client logins"},
-                                                             {"websocket", "WebSocket logins"},
-                                                             {"mqtt", "MQTT logins"},
-                                                             {"cluster", "routes"},
-                                                             {"gateway", "gateways"},
-                                                             {"leafnodes", "leaf nodes"},
-                                                             {"jetstream", "stored streams"}};
+  constexpr std::pair<const char*, const char*> kBlocks[] = {
+      {"authorization", "client authentication"},
+      {"accounts", "client authentication"},
+      {"websocket", "WebSocket authentication"},
+      {"mqtt", "MQTT authentication"},
+      {"cluster", "routes"},
+      {"gateway", "gateways"},
+      {"leafnodes", "leaf nodes"},
+      {"jetstream", "stored streams"}};
   auto redacted = config;
   ConfigEditor(redacted).remove_secrets();
   std::vector<std::string> found;
@@ -178,7 +179,7 @@ std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
   return found;
 }
 
-bool is_subject_to_logins(const nats::ConnInfo& client, const ServerConfig& config) {
+bool uses_client_auth(const nats::ConnInfo& client, const ServerConfig& config) {
   if (!client.kind.empty() && client.kind != "Client") return false;
   // An MQTT client may also use the WebSocket listener.
   if (client.type == "websocket" || client.type == "mqtt") {
@@ -196,7 +197,7 @@ std::string account_of(const nats::ConnInfo& client) {
   return client.account.empty() ? nats::kGlobalAccount : client.account;
 }
 
-std::optional<std::string> next_account(const nats::ConnInfo& client, const Logins& logins) {
+std::optional<std::string> next_account(const nats::ConnInfo& client, const AuthSettings& logins) {
   if (!logins.needed) return nats::kGlobalAccount;
   if (client.authorized_user.empty() || is_generated_user(client.authorized_user))
     return logins.anonymous;

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-// Compares whom configs admit. Each server enforces its own users and permissions. Pure.
+// Compares the authentication and authorization settings of server configs. No I/O.
 namespace config {
 
 // Returns how `b` differs from `a` in authentication and authorization, without secrets: "user 'bob'
@@ -16,16 +16,19 @@ namespace config {
 // what is specific to a host, such as TLS files and salted hashes. Empty if they are equivalent.
 std::vector<std::string> access_differences(const ServerConfig& a, const ServerConfig& b);
 
-// Returns what the secrets in the config protect: "client logins", "routes", "stored streams".
+// Returns what the config's secrets are used for, such as "client authentication", "routes" or
+// "stored streams".
 std::vector<std::string> protected_by_secrets(const ServerConfig& config);
 
-// Returns whether the config's logins() decide about this connection. They do not if it has not logged
-// in, like the health check of a load balancer, or if its listener has logins of its own.
-bool is_subject_to_logins(const nats::ConnInfo& client, const ServerConfig& config);
+// Returns whether ServerConfig::client_auth() governs this connection. It does not if the
+// connection never authenticated (such as a load balancer health check), or if its listener has
+// separate authentication settings.
+bool uses_client_auth(const nats::ConnInfo& client, const ServerConfig& config);
 
 std::string account_of(const nats::ConnInfo& client);
 
-// Returns the account that these logins give a connected client; nothing if they reject it.
-std::optional<std::string> next_account(const nats::ConnInfo& client, const Logins& logins);
+// Returns the account that a connected client would be placed in under these settings, or nullopt
+// if the client would be rejected.
+std::optional<std::string> next_account(const nats::ConnInfo& client, const AuthSettings& logins);
 
 }  // namespace config

@@ -69,7 +69,7 @@ nats::Url first_url_in(const ConfigValue& value) {
   return urls.empty() ? nats::Url() : urls.front();
 }
 
-// Returns a URL for each address, with the scheme and login of `url`.
+// Returns a URL for each address, with the scheme and credentials of `url`.
 ConfigValue urls_like(nats::Url url, const Addresses& addresses) {
   // nats-server would take the host from a scheme such as "//example.net/".
   if (url.scheme != base::url_encode(url.scheme)) url.scheme = "nats";
@@ -263,7 +263,7 @@ void ConfigEditor::replace_certificates(const std::map<std::string, KeyPair>& re
   });
 }
 
-void ConfigEditor::replace_authorities(const std::string& ca_file) {
+void ConfigEditor::replace_ca_files(const std::string& ca_file) {
   for_each_block(tree_, [&](ConfigValue& block) {
     if (auto* path = block.find("ca_file")) *path = ConfigValue::text(ca_file);
   });
@@ -289,7 +289,7 @@ bool ConfigEditor::add_user(const std::string& account,
     block = &std::ranges::find(accounts, account, &nats::ConfigField::key)->value;
   } else if (account == nats::kGlobalAccount &&
              (has_key(tree_, "authorization") || has_key(tree_, "accounts"))) {
-    // A single login becomes the first of a list.
+    // Convert a single user into the first entry of a user list.
     block = &block_at(tree_, "authorization");
     if (const auto single = text_at(*block, "user"); !single.empty())
       append_item(*block, "users", make_user(single, text_at(*block, "password")));

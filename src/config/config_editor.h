@@ -21,8 +21,9 @@ struct KeyPair {
   std::string key_file;
 };
 
-// Changes a config in place, to derive that of a temporary node or of a sandbox server from it.
-// Whatever no function mentions is kept, including unknown keys, unless confine() is called. Pure.
+// Edits a config in memory, to derive the config for a temporary node or a sandbox server. Settings
+// that are not explicitly changed are preserved, including unknown keys, unless confine() is
+// called.
 //
 //   auto copy = member;
 //   ConfigEditor editor(copy);
@@ -41,82 +42,87 @@ class ConfigEditor {
   void set_tags(const std::vector<std::string>& tags);
   void set_lame_duck(const LameDuck& lame_duck);
 
-  // Removes what two servers on one host cannot share: log and PID files, syslog, and the ports
-  // for monitoring and profiling.
+  // Removes settings that two servers on the same host cannot share: log and PID files, syslog, and
+  // the monitoring and profiling ports.
   void remove_outputs();
 
-  // Removes what could give the author of the config access to the server's host (known_keys.h).
-  // Call it after the paths have been replaced.
+  // Removes settings that could give the config's author access to the host (see known_keys.h).
+  // Must be called after paths have been replaced.
   Confinement confine(const std::filesystem::path& directory, TlsFiles tls_files);
 
   // Replaces the paths of certificates, keys, the store and the account directory.
   void replace_paths(const Replace& replace);
 
-  // Replaces passwords, tokens, seeds and keys, also in URLs and variables. The result is a valid
-  // config of the same structure. Public keys, JWTs and the names of files are kept.
+  // Redacts passwords, tokens, seeds and keys, including those in URLs and variables. The result is
+  // a valid config with the same structure. Public keys, JWTs and file names are preserved.
   void remove_secrets();
 
   // ---- Connections
 
-  // Adds the listener if it is missing, and removes its advertised address.
+  // Sets the listen address, adding the listener if necessary, and clears its advertised address.
   void listen_on(Listener listener, const nats::HostPort& address);
-  void stop_listening(Listener listener);  // keeps its remote servers; not for clients
+  void stop_listening(Listener listener);  // keeps remotes; invalid for Listener::clients
   void advertise(Listener listener, const nats::HostPort& address);
-  void remove(Listener listener);  // with its whole block; not for clients
+  void remove(Listener listener);  // removes the whole block; invalid for Listener::clients
   void monitor_on(const nats::HostPort& address);
-  void monitor_with_tls_on(const nats::HostPort& address);  // uses the certificate for clients
+  void monitor_with_tls_on(const nats::HostPort& address);  // uses the client port's certificate
 
-  // The routes get the login of the cluster, or else that of the first previous route.
+  // Replaces the routes. The new URLs use the credentials from cluster.authorization, falling back
+  // to those of the first existing route.
   void set_routes(const Addresses& routes);
 
-  // Keeps the servers of the cluster from announcing this one to their clients.
+  // Prevents the other servers from advertising this server to their clients.
   void hide_from_clients();
 
-  // Leaves only the gateways to these clusters. Existing ones keep their logins and options.
+  // Replaces the gateway list with `clusters`. Existing entries keep their credentials and options.
   void set_gateways(const std::map<std::string, Addresses>& clusters);
 
-  // Replaces the addresses of each leaf node remote. Removes a remote that gets none.
+  // Maps each leaf node remote's addresses through `redirect`. An empty result removes the remote.
   void redirect_leaf_remotes(const std::function<Addresses(const Addresses&)>& redirect);
 
-  // Replaces each certificate, by its file, and its key. Removes pinned certificates.
+  // Replaces certificates and their keys, and removes pinned_certs. `replacements` is keyed by the
+  // current certificate path.
   void replace_certificates(const std::map<std::string, KeyPair>& replacements);
-  void replace_authorities(const std::string& ca_file);
+  void replace_ca_files(const std::string& ca_file);
 
-  // Replaces all TLS settings for clients, so that these need no certificate. Does nothing without TLS.
+  // Replaces the client TLS block with one that uses `pair` and does not require client
+  // certificates. No-op if TLS is disabled.
   void replace_client_tls(const KeyPair& pair);
 
   // ---- Accounts and users
 
-  void add_account(const std::string& account);  // does nothing if it exists
+  void add_account(const std::string& account);  // no-op if the account exists
 
-  // Adds a user who may do everything in the account, and whom no authorization service is asked
-  // about. A token cannot be combined with users and is removed. Returns false and changes nothing
-  // if the account does not exist, or if the config admits everybody.
+  // Adds a user with full permissions in `account`, exempt from auth callout. Any token is removed,
+  // because tokens cannot be combined with users. Returns false and changes nothing if the account
+  // does not exist or the config has no authentication.
   bool add_user(const std::string& account, const std::string& name, const std::string& password);
 
-  // Makes a user of the global account the one of clients without credentials. It must have been added.
-  // `is_refused`: these clients are refused, which a server before 2.10.2 would not always do by itself.
+  // Sets no_auth_user to `name`, which must be an existing user in the global account. If
+  // `is_refused` is true, clients without credentials are rejected, which servers before 2.10.2 do
+  // not always do on their own.
   void set_no_auth_user(const std::string& name, bool is_refused);
 
-  // Removes every way to log in: users, tokens, no_auth_user and authorization services.
+  // Removes all client authentication: users, tokens, no_auth_user and auth callout.
   void remove_users();
 
-  // Replaces each operator, which is a JWT or the path of a file.
+  // Maps each `operator` entry (a JWT or a file path) through `replace`.
   void replace_operators(const Replace& replace);
   void set_operator(const std::string& jwt);
   void preload_account(const std::string& public_key, const std::string& jwt);
 
-  // Does nothing if the resolver has no directory.
+  // Sets the account resolver's directory. No-op if the resolver does not use one.
   void set_account_directory(const std::string& directory);
 
-  // Replaces a resolver that asks a URL by one that knows only the preloaded accounts.
+  // Replaces a URL resolver with a memory resolver that serves only the preloaded accounts.
   void remove_remote_resolver();
 
   // ---- JetStream
 
   void remove_jetstream();
 
-  // `defaults` are set where the config has no limit. Without JetStream, it removes the store.
+  // Sets the JetStream store directory, and applies `defaults` to any unset storage limit. If
+  // JetStream is disabled, only removes store_dir.
   void set_store(const std::string& directory, const StorageLimits& defaults);
 
  private:

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "config/config_editor.h"
 #include "config/read_config.h"
-#include "platform/one_look.h"
+#include "platform/fact_cache.h"
 #include "platform/platform.h"
 
 #include <algorithm>
@@ -23,8 +23,8 @@ namespace {
 
 constexpr int kCannotExecuteStatus = 126;  // of a shell
 
-// Its answer is the digest that the last test of any binary has printed.
-platform::Question digest_question(const plan::Node& node) {
+// The cache key for the digest printed by the most recent config test, with any binary.
+platform::HostQuery digest_question(const plan::Node& node) {
   return {"config-digest", node.config.string()};
 }
 
@@ -84,7 +84,7 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   if (node.config.empty()) return std::string();
   const auto outcome = TRY(test_config(executor, node, binary));
   if (outcome.ok()) {
-    platform::remember(node.executor, digest_question(node), digest_in(outcome.output));
+    platform::cache_response(node.executor, digest_question(node), digest_in(outcome.output));
     return std::string();
   }
   return reason_of(outcome);
@@ -138,8 +138,9 @@ std::string digest_in(const std::string& output) {
 std::optional<bool> has_same_digest(const ServerOnHost& server) {
   const auto loaded = server.varz.config_digest.value_or("");
   if (loaded.empty() || server.node.config.empty()) return std::nullopt;
-  // Another digest proves nothing, since another release may compute it differently.
-  if (platform::recall(server.node.executor, digest_question(server.node)) == loaded) return true;
+  // A mismatch proves nothing, because other versions may compute the digest differently.
+  if (platform::find_cached_response(server.node.executor, digest_question(server.node)) == loaded)
+    return true;
   if (platform::traits_of(server.node.executor).uses_images) {
     const auto text = server.executor.read_file(server.node.config);
     if (!text || may_use_environment(*text)) return std::nullopt;

@@ -11,30 +11,31 @@
 #include <string>
 #include <vector>
 
-// Finds out whether a binary accepts the config files on a host, and whether the running server
-// has loaded them.
+// Validates the config files on a host, and detects whether the running server has loaded them.
 namespace config {
 
-// Returns why the binary rejects the node's config with -t; empty if it accepts it. The binary is
-// on the node's host if that has foreign paths, and otherwise on this host. Returns an error if the
-// test could not be run, which says nothing about the config.
+// Validates the node's config with `binary -t`. Returns the reason for rejection, or an empty
+// string if the config is valid. `binary` is a path on the node's host if the platform has its own
+// file system (has_foreign_paths), and a local path otherwise. An error means that the test could
+// not be run, not that the config is invalid.
 base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary);
 
-// The same for a config that may have new files, which are not on the host yet.
+// Like the overload above, but `config` may include new files that are not on the host yet.
 base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary,
                                          const ServerConfig& config);
 
-// Reads a file that the config names, as the server will find it.
+// Reads a file referenced by the config. Returns the pending new content if there is any, otherwise
+// the content on the host.
 base::Result<std::string> read_next_file(platform::Executor& executor,
                                          const ServerConfig& config,
                                          const plan::fs::path& file);
 
-// "nats-server: configuration file a.conf is valid (sha256:82ba…)" -> "sha256:82ba…". Empty for a
-// release before 2.11 or any other output. Pure.
+// Extracts the config digest from `nats-server -t` output, such as "sha256:82ba…". Returns an empty
+// string if there is none, as with versions before 2.11.
 std::string digest_in(const std::string& output);
 
 // A running server and its host.
@@ -42,36 +43,38 @@ struct ServerOnHost {
   const plan::Node& node;
   const nats::Varz& varz;
   platform::Executor& executor;
-  const platform::Facts* host = nullptr;  // if null, the executor is asked when they are needed
+  const platform::Facts* host = nullptr;  // if null, fetched from the executor on demand
 };
 
-// Compares the digest that the server reports (2.11+) with the one that its binary prints with -t.
-// Returns nothing if one is unavailable. That includes a config with variables or includes in a
-// container or a Pod, where -t does not run in the server's own environment.
+// Returns whether the config digest that the server reports (2.11+) matches the one its binary
+// prints with -t. Returns nullopt if either is unavailable. This is the case in a container or Pod
+// if the config uses variables or includes, because -t does not run in the server's environment
+// there.
 std::optional<bool> has_same_digest(const ServerOnHost& server);
 
-// What the server's next start or reload may load for the first time.
+// A config change that the running server may not have loaded yet.
 struct PendingEdit {
-  // Those that were written after the server loaded its config; all if their times do not tell.
+  // The files modified since the config was loaded, or all files if timestamps are inconclusive.
   std::vector<std::string> files = {};
-  // The digests differ. Otherwise the files may have been written again with the same content.
+  // True if the digests differ. If false, the files may have been rewritten with the same content.
   bool is_certain = false;
 };
 
-// Returns nothing if the server has loaded the config, which then has no new files.
+// Returns the pending edit, or nullopt if the server has already loaded this config.
 std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
                                              const ServerConfig& config);
 
-// Returns false if it is certain that a file of the config, such as a certificate, is as the server has loaded it.
+// Returns whether a file used by the config, such as a certificate, may have changed since the
+// server loaded it. Returns true when in doubt.
 bool may_have_changed(const ServerOnHost& server,
                       const ServerConfig& config,
                       const plan::fs::path& file);
 
-// Returns whether the server has loaded its config, by a start or a reload, since the baseline was
-// taken. Compares only times of the server's own clock. Pure.
+// Returns whether the server has restarted or reloaded its config since the baseline was taken.
+// Uses only the server's own timestamps, so clock skew does not matter.
 bool has_loaded_since(const cluster::NodeBaseline& before, const nats::Varz& varz);
 
-// Returns the digest of the config file as computed by the running binary; empty if it has none.
+// Returns the config digest computed by the running binary, or an empty string if it prints none.
 base::Result<std::string> digest_of_file(const ServerOnHost& server);
 
 }  // namespace config

@@ -9,7 +9,8 @@
 #include <string>
 #include <vector>
 
-// What a config changes, for the operator to read, and whether a reload can apply that.
+// Computes a human-readable diff between configs, and the input for predicting whether a reload can
+// apply it.
 namespace config {
 
 struct Difference {
@@ -20,8 +21,8 @@ struct Difference {
   bool operator==(const Difference&) const = default;
 };
 
-// Ignores comments, variables, aliases, and the order of keys and of items. The values of unknown keys are
-// not shown, since they may be secrets under a misspelled name. Pure.
+// Returns the differences between two configs, ignoring comments, variables, aliases and ordering.
+// Values of unknown keys are masked, because they may be secrets under a misspelled key.
 std::vector<Difference> differences_between(const ServerConfig& present, const ServerConfig& next);
 
 struct ChangedSetting {
@@ -32,13 +33,14 @@ struct ChangedSetting {
   Difference to_difference() const;
 };
 
-// Compares a config with what monitoring shows of the node's running server, which has these accounts.
+// Returns the settings that differ between `config` and the running server's monitoring data.
+// `accounts` lists the running server's accounts.
 std::vector<ChangedSetting> changed_settings(const plan::Node& node,
                                              const cluster::Sample& sample,
                                              const std::vector<std::string>& accounts,
                                              const ServerConfig& config);
 
-// Returns the catalog's input for a server of that version, which is to load `next`. Pure.
+// Builds the input to rules::predict_reload() for a server that is about to load `next`.
 rules::ReloadFacts reload_facts(const nats::Version& version,
                                 bool has_jetstream,
                                 const ServerConfig& next,

@@ -13,37 +13,40 @@ namespace config {
 // A file that the operator supplies for a reload.
 struct SuppliedFile {
   std::string text;
-  std::string name = {};             // its path within the directory of --config; otherwise empty
-  std::string original_digest = {};  // in a draft: the SHA-256 of the file that was fetched
+  std::string name = {};             // path relative to the --config directory, if any
+  std::string original_digest = {};  // drafts only: SHA-256 of the file when it was fetched
 
-  // Returns whether someone else has changed the file on the host, which now has this content.
+  // Returns whether someone else changed the file on the host after it was fetched. `current` is
+  // the file's current content on the host.
   bool conflicts_with(const std::string& current) const;
 };
 
 using SuppliedFiles = std::map<plan::fs::path, SuppliedFile>;  // by path on the host
 
-// A draft is a private directory with the copies of `natsctl reload --edit`. It is a valid path for a
-// playbook::FileSource. Servers share one copy of the files that have the same name and content:
+// Returns whether `directory` is a draft: a private directory holding the working copies for
+// `natsctl reload --edit`. A draft can be used as a playbook::FileSource path. Files with the same
+// name and content on several servers share one copy:
 //
 //   all/users.conf   n1/nats.conf   n2+1/nats.conf   .manifest.json
 //
-// The manifest maps each file of each node to its copy, and has the digest of what was fetched.
+// The manifest maps each node's files to their copies and records the original checksums.
 bool is_draft(const plan::fs::path& directory);
 
-// Returns the node's files as they were edited.
+// Returns the node's files from the draft, including any edits.
 base::Result<SuppliedFiles> read_draft(const plan::fs::path& directory, const std::string& node);
 
 using FilesByNode = std::map<std::string, platform::Files>;
 
 enum class DraftState {
-  unchanged,  // it equals the files on the hosts, or does not exist
+  unchanged,  // the draft matches the files on the hosts, or does not exist
   edited,
-  conflict,  // it was edited, and the files on the hosts have changed since they were fetched
+  conflict,  // both the draft and the files on the hosts have changed since the fetch
 };
 
 DraftState compare_draft(const plan::fs::path& directory, const FilesByNode& current);
 
-// Bases the draft on the current files, and returns the paths of its copies. Keeps existing copies.
+// Creates a draft from the `current` files, or rebases an existing draft on them without
+// overwriting its copies. Returns the paths of the copies.
 base::Result<std::vector<std::string>> write_draft(const plan::fs::path& directory,
                                                    const FilesByNode& current);
 

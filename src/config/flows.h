@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-// The imports and subject mappings of accounts, in the same words for a config and for a running
-// server, so that they can be compared. Pure.
+// Extracts account imports and subject mappings from a config or a running server, in a common
+// format so that the two can be compared. No I/O.
 namespace config {
 
 struct Flows {
@@ -19,8 +19,8 @@ struct Flows {
 
 std::optional<Flows> flows_in(const ServerConfig& config);  // absent in operator mode
 
-// Reads an `account_detail` of /accountz. Omits what servers add by themselves, for JetStream and
-// the system account.
+// Extracts imports and mappings from a /accountz `account_detail`. Omits the internal entries that
+// servers add for JetStream and the system account.
 Flows flows_of(const base::Json& account);
 
 }  // namespace config

@@ -7,28 +7,29 @@
 #include <string>
 #include <string_view>
 
-// Access to the tree of a config by dotted paths, such as "cluster.tls.ca_file". Only for this
-// directory: all other code asks ServerConfig.
+// Accesses a config tree by dotted path, such as "cluster.tls.ca_file". Internal to src/config;
+// other code should use ServerConfig.
 namespace config {
 
 bool has_key(const nats::ConfigValue& tree, std::string_view path);
 
-// Returns an empty text if the path does not exist. The empty path is the tree itself.
+// Returns the value at `path`, or an empty string value if there is none. An empty path refers to
+// the root.
 const nats::ConfigValue& value_at(const nats::ConfigValue& tree, std::string_view path);
 
-// Returns a text or an integer as text, and `fallback` for anything else.
+// Returns the string or integer at `path` as a string, or `fallback` for anything else.
 std::string text_at(const nats::ConfigValue& tree,
                     std::string_view path,
                     const std::string& fallback = {});
 
-// Returns the block at the path. Creates it if it is missing or has another type.
+// Returns the block at `path`, creating it if the value is missing or is not a block.
 nats::ConfigValue& block_at(nats::ConfigValue& tree, std::string_view path);
 
-// Sets a value as the last one of its block, which is created if necessary.
+// Sets the value at `path` and makes it the last entry in its block. Creates missing parent blocks.
 void put(nats::ConfigValue& tree, std::string_view path, nats::ConfigValue value);
 void put(nats::ConfigValue& tree, std::string_view path, const std::string& text);
 
-// Removes those of the paths that exist.
+// Removes the given paths, ignoring any that do not exist.
 void erase_keys(nats::ConfigValue& tree, std::initializer_list<std::string_view> paths);
 
 }  // namespace config

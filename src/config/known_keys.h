@@ -7,20 +7,20 @@
 #include <set>
 #include <string>
 
-// The keys of nats-server 2.9 to 2.15, in all blocks. Pure. Source: nats-server server/opts.go.
+// The config keys recognized by nats-server 2.9 to 2.15. Source: nats-server server/opts.go.
 namespace config {
 
-// nats-server accepts several names for many keys, in any case. Gives each key that natsctl reads
-// or compares one name, in lower case, so that no other code needs to know the alternatives:
+// Normalizes every key that natsctl uses to one canonical lowercase name. nats-server keys are
+// case-insensitive and many have aliases:
 //
 //   Leaf { Net: a }, accounts: [ APP ]   ->   leafnodes { host: a }, accounts { APP {} }
 //
-// Every release that knows an alias also knows its replacement. Names of accounts, subjects and
-// variables stay as they are. Afterwards a block has each key once: blocks with the same key are
-// merged, and of other values the last one stays.
+// Every version that accepts an alias also accepts the canonical name. Account, subject and
+// variable names are unchanged. Duplicate keys are collapsed: blocks are merged, and for other
+// values the last one wins.
 void replace_aliases(nats::ConfigValue& tree);
 
-// Also removes variables. Lists keep all their items.
+// Removes unrecognized keys and variable definitions. List items are never removed.
 void remove_unknown_keys(nats::ConfigValue& tree);
 
 // What confine() does with a certificate or a private key outside the directory.
@@ -31,12 +31,12 @@ struct Confinement {
   std::set<std::string> kept_files = {};    // outside the directory, with TlsFiles::keep
 };
 
-// Prepares a config without aliases for a server that has other rights than the author of the
-// config (I30). It keeps only known keys with which the server stays in `directory` and asks no
-// other service. Variables are removed without a report, because their values are already in place.
+// Sanitizes a config for a server that runs with different privileges than the config's author
+// (I30). Keeps only known keys that do not make the server access files outside `directory` or
+// contact other services. Aliases must already be normalized. Variable definitions are dropped
+// silently, because they have already been expanded.
 //
-// The addresses of listeners, routes, gateways and leaf node remotes are kept. The caller must
-// replace them.
+// Listener, route, gateway and leaf node remote addresses are kept. The caller must replace them.
 Confinement confine(nats::ConfigValue& tree,
                     const std::filesystem::path& directory,
                     TlsFiles tls_files);

@@ -10,12 +10,14 @@
 
 namespace config {
 
-// The subjects of one direction. An entry for subscriptions may name a queue group: "orders.* workers".
+// The allow and deny lists for either publishing or subscribing. Subscribe entries may include a
+// queue group: "orders.* workers".
 struct SubjectPermission {
-  std::optional<std::vector<std::string>> allow = {};  // absent: all subjects
+  std::optional<std::vector<std::string>> allow = {};  // if unset, all subjects are allowed
   std::vector<std::string> deny = {};
 
-  // Decides as the server does, so a subscription with wildcards is denied only as a whole.
+  // Returns whether the subject is permitted. As in nats-server, a wildcard subscription is denied
+  // only if a deny entry covers all of it.
   // Source: nats-server server/client.go, canSubscribe and pubAllowedFullCheck.
   bool allows(const std::string& subject, const std::string& queue = {}) const;
 };
@@ -25,11 +27,12 @@ struct Permissions {
   SubjectPermission subscribe;
 };
 
-// Returns the users that the config restricts, by name or public key, with default_permissions applied.
-// Omits the users whose permissions come from a JWT or an auth callout. Pure.
+// Returns the effective permissions (including default_permissions) of each restricted user, keyed
+// by name or public key. Omits users whose permissions come from a JWT or an auth callout.
 std::map<std::string, Permissions> permissions_by_user(const ServerConfig& config);
 
-// Returns a part of `filter` that `before` allows and `after` denies, or nothing if there is none. Pure.
+// Returns a subject within `filter` that `before` allows and `after` denies, or nullopt if there is
+// none.
 std::optional<std::string> find_revoked_subject(const SubjectPermission& before,
                                                 const SubjectPermission& after,
                                                 const std::string& filter);

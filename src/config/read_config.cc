@@ -43,7 +43,7 @@ class ServerProcessContext {
 
   // Returns the node's arguments with their secrets.
   base::Result<std::vector<std::string>> arguments() {
-    if (!plan::has_secret_marks(node_.args)) return node_.args;
+    if (!plan::has_redacted_secrets(node_.args)) return node_.args;
     const auto& context = fetch();
     if (!context) return context.error();
     return plan::with_secrets(node_.args, context->arguments);
@@ -104,7 +104,7 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
       files[config.parent_path() / name] = {TRY(base::read_file(entry->path())), name};
     }
     if (files.size() > kMaxFiles)
-      return mistake(from.string() + " has too many files for a config");
+      return mistake(from.string() + " contains too many files to be a config directory");
   }
   if (failure) return mistake(from.string() + ": " + failure.message());
   if (files.empty()) return mistake(from.string() + " has no files");
@@ -159,7 +159,7 @@ class NextFiles {
       if (matches.size() > 1)
         return base::Error(base::ErrorCode::invalid,
                            file.name + " could replace " + base::join(matches, " or ") +
-                               "; put it in a subdirectory named like the one on the host");
+                               "; put it in a subdirectory that matches its path on the host");
       if (!matches.empty()) supplied_[matches.front()] = file;
     }
     return {};
@@ -173,7 +173,7 @@ class NextFiles {
     std::optional<std::string> next;
     if (supplied != supplied_.end()) next = supplied->second.text;
     if (!source_.restores.empty())
-      next = TRY(read_if_present(platform::copy_of(node_, source_.restores, file)));
+      next = TRY(read_if_present(platform::backup_path(node_, source_.restores, file)));
     if (!next) return next;
     const auto current = TRY(read_if_present(file));
     if (next == current) return next;

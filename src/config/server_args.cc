@@ -111,7 +111,7 @@ void apply_value(ConfigValue& tree, const Flag& flag, ConfigValue value) {
   *address = ConfigValue::text(changed.text());
 }
 
-// An address without a login removes the login of the config. An empty address disables clustering.
+// A URL without credentials clears those in the config. An empty URL disables clustering.
 void apply_cluster(ConfigValue& tree, const std::string& text) {
   const auto url = nats::Url::parse(text);
   if (text.empty() || !url) return erase_keys(tree, {"cluster"});
@@ -151,7 +151,7 @@ void apply_flag(ConfigValue& tree, const Flag& flag, const std::string& value) {
 
 // nats-server adds a user or token of the command line to those of the config, and then uses only
 // the users, or, if there are none, only the token. A single config with both is rejected.
-void remove_unused_logins(ConfigValue& tree) {
+void remove_unused_credentials(ConfigValue& tree) {
   const bool has_users = has_key(tree, "authorization.users");
   if (has_users) erase_keys(tree, {"authorization.token"});
   if (has_users || has_key(tree, "authorization.token"))
@@ -192,7 +192,7 @@ void apply_arguments(ConfigValue& tree, const std::vector<std::string>& args) {
   for (const auto& argument : arguments) {
     if (const auto* flag = find_flag(argument.name)) apply_flag(tree, *flag, argument.value);
   }
-  if (!args.empty()) remove_unused_logins(tree);
+  if (!args.empty()) remove_unused_credentials(tree);
 }
 
 }  // namespace config

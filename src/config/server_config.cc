@@ -98,7 +98,7 @@ std::vector<const nats::ConfigField*> account_fields(const ConfigValue& tree) {
   return accounts;
 }
 
-void add_login(Logins& logins, const ConfigValue& user, const std::string& account) {
+void add_credentials(AuthSettings& logins, const ConfigValue& user, const std::string& account) {
   const auto name = text_at(user, "user", text_at(user, "nkey"));
   if (!name.empty()) logins.accounts[name] = account;
   const auto secret = text_at(user, name.empty() ? "token" : "password");
@@ -140,7 +140,7 @@ std::string ServerConfig::cluster_name() const {
   return text_at(tree_, "cluster.name", text_at(tree_, "gateway.name"));
 }
 
-std::vector<nats::Url> ServerConfig::route_logins() const {
+std::vector<nats::Url> ServerConfig::route_credentials() const {
   std::vector<nats::Url> logins;
   const auto add = [&](const std::string& user, const std::string& password) {
     const auto is_same = [&](const nats::Url& known) {
@@ -300,17 +300,17 @@ bool ServerConfig::has_token() const {
   return has_key(tree_, "authorization.token");
 }
 
-std::optional<Logins> ServerConfig::logins() const {
+std::optional<AuthSettings> ServerConfig::client_auth() const {
   if (is_operator_mode() || has_key(tree_, "authorization.auth_callout") ||
       value_at(tree_, "tls.verify_and_map").as_boolean())
     return std::nullopt;
-  Logins result{.token = has_token()};
-  add_login(result, value_at(tree_, "authorization"), nats::kGlobalAccount);
+  AuthSettings result{.token = has_token()};
+  add_credentials(result, value_at(tree_, "authorization"), nats::kGlobalAccount);
   for (const auto& user : value_at(tree_, "authorization.users").items())
-    add_login(result, user, nats::kGlobalAccount);
+    add_credentials(result, user, nats::kGlobalAccount);
   for (const auto* account : account_fields(tree_)) {
     for (const auto& user : value_at(account->value, "users").items())
-      add_login(result, user, account->key);
+      add_credentials(result, user, account->key);
   }
   result.needed = result.token || !result.accounts.empty();
   const auto no_auth_user = result.accounts.find(text_at(tree_, "no_auth_user"));
@@ -323,15 +323,15 @@ std::optional<Logins> ServerConfig::logins() const {
   return result;
 }
 
-std::optional<Logins> ServerConfig::logins_of_leaf_nodes() const {
+std::optional<AuthSettings> ServerConfig::leaf_node_auth() const {
   if (is_operator_mode() || value_at(tree_, "leafnodes.tls.verify_and_map").as_boolean())
     return std::nullopt;
   const auto& own = value_at(tree_, "leafnodes.authorization");
-  Logins result{.needed = true};
-  add_login(result, own, text_at(own, "account", nats::kGlobalAccount));
+  AuthSettings result{.needed = true};
+  add_credentials(result, own, text_at(own, "account", nats::kGlobalAccount));
   for (const auto& user : value_at(own, "users").items())
-    add_login(result, user, text_at(user, "account", nats::kGlobalAccount));
-  return result.accounts.empty() ? logins() : result;
+    add_credentials(result, user, text_at(user, "account", nats::kGlobalAccount));
+  return result.accounts.empty() ? client_auth() : result;
 }
 
 JetStreamOptions ServerConfig::jetstream() const {

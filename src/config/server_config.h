@@ -15,18 +15,18 @@
 #include <string>
 #include <vector>
 
-// The effective config of a nats-server: its config file, overridden by its arguments. Only this
-// directory knows the names of keys, their aliases and their defaults.
+// The effective config of a nats-server: its config file with command-line overrides applied. All
+// knowledge of key names, aliases and defaults is confined to this directory.
 //
-//   read_config.h       reads it from a node's host
-//   config_editor.h     changes it
-//   access.h            compares the users of two configs
-//   permissions.h       evaluates the permissions of a user
-//   server_settings.h   compares it with a running server, as does flows.h
-//   differences.h       lists what a new config changes
-//   draft.h             holds the local copies of `reload --edit`
-//   store_key.h         tries its keys on the store of a server
-//   config_files.h      asks a host and a binary about its files
+//   read_config.h       reads a config from a node's host
+//   config_editor.h     edits a config
+//   access.h            compares the users in two configs
+//   permissions.h       evaluates user permissions
+//   server_settings.h   compares a config with a running server (see also flows.h)
+//   differences.h       diffs two configs
+//   draft.h             manages the working copies for `reload --edit`
+//   store_key.h         tests encryption keys against a server's store
+//   config_files.h      validates config files and detects pending edits
 //
 // Source: nats-server server/opts.go and server/const.go.
 namespace config {
@@ -41,133 +41,138 @@ inline constexpr Listener kListeners[] = {Listener::clients,
                                           Listener::websocket,
                                           Listener::mqtt};
 
-// Returns the key of the listener's block. It is empty for clients, whose keys are at the top.
+// Returns the name of the listener's config block. Empty for clients, whose keys are top-level.
 std::string block_of(Listener listener);
 
 struct TlsOptions {
-  std::vector<std::string> certificates = {};  // files; the first one is the default
-  std::string key_file = {};                   // of a block with a single certificate
+  std::vector<std::string> certificates = {};  // file paths; the first is the default
+  std::string key_file = {};                   // set only if there is a single certificate
   std::string ca_file = {};
-  bool verifies = false;         // peers need a certificate
-  bool insecure = false;         // it does not verify the servers to which it connects
-  bool handshake_first = false;  // it accepts a handshake before its INFO line
+  bool verifies = false;         // peers must present a certificate
+  bool insecure = false;         // skips verification on outbound connections
+  bool handshake_first = false;  // accepts a TLS handshake before sending INFO
 
   bool operator==(const TlsOptions&) const = default;
 };
 
 struct LameDuck {
   base::nanoseconds duration = std::chrono::minutes(2);
-  base::nanoseconds grace = std::chrono::seconds(10);  // before the first client is disconnected
+  base::nanoseconds grace = std::chrono::seconds(10);  // delay before the first disconnect
 };
 
-// In bytes. A server chooses absent limits at its start. An account has none then.
+// JetStream storage limits in bytes. If a limit is unset, a server picks one at startup, whereas an
+// account is unlimited.
 struct StorageLimits {
   std::optional<std::uint64_t> file = {};
   std::optional<std::uint64_t> memory = {};
 };
 
-// The store of a server whose config names none.
+// The store directory used if the config does not set one.
 inline constexpr const char* kDefaultStore = "/tmp/nats/jetstream";
 
 struct JetStreamOptions {
   bool enabled = false;
-  std::string key = {};  // of an encrypted store
+  std::string key = {};  // the store encryption key, if any
   std::string previous_key = {};
   std::string store_dir = {};
   StorageLimits limits = {};
 };
 
-struct Logins {
+struct AuthSettings {
   std::map<std::string, std::string> accounts = {};  // by user name or public key
-  std::optional<std::string> anonymous = {};         // the account of clients without credentials
-  // By user name, and the token under the empty name. Lacks those that the config has as a hash.
+  std::optional<std::string> anonymous = {};         // the account for clients without credentials
+  // Plaintext passwords by user name. The token, if any, is stored under the empty name. Hashed
+  // secrets are omitted.
   std::map<std::string, std::string> passwords = {};
   bool token = false;
   bool needed = false;  // clients need credentials, or no_auth_user applies
 };
 
-// A value that may contain secrets.
+// A parsed server config. Copyable. May contain secrets.
 class ServerConfig {
  public:
   ServerConfig() = default;
   explicit ServerConfig(nats::ConfigValue file, const std::vector<std::string>& args = {});
 
-  // All keys, also unknown ones, without aliases (known_keys.h).
+  // The full config tree, including unknown keys, with aliases normalized (known_keys.h).
   const nats::ConfigValue& tree() const { return tree_; }
 
-  // The keys of the files alone, as they were read.
+  // The config tree before command-line flags were applied.
   const nats::ConfigValue& tree_without_flags() const { return tree_without_flags_; }
 
-  // Returns a config file with the same effect, without includes.
+  // Serializes the config as a single equivalent file with no includes.
   std::string text() const;
 
   // The config file and all files that it includes.
   const std::set<std::string>& files() const { return tree_.files(); }
 
-  // The files that were read from a playbook::FileSource, as far as they differ from those on the host.
+  // The files from a playbook::FileSource that differ from those on the host.
   const std::map<std::filesystem::path, std::string>& new_files() const { return new_files_; }
 
-  // Returns the text that new_files() has for a file as the config names it, or null.
+  // Returns the content of `file` from new_files(), or null if the file is unchanged.
   const std::string* new_text_of(const std::filesystem::path& file) const {
     const auto found = new_files_.find(file.lexically_normal());
     return found == new_files_.end() ? nullptr : &found->second;
   }
 
-  // The config that the new files replace. Null without new files, or if that config cannot be read.
+  // The config currently on the host. Null if there are no new files or that config is unreadable.
   const ServerConfig* replaced() const { return replaced_.get(); }
 
-  // The files in the operator's directory, each with whether this config uses it.
+  // Maps each file in the --config directory to whether this config uses it.
   const std::map<std::string, bool>& supplied_files() const { return supplied_files_; }
 
-  // Both are empty if the server generates one at its start.
+  // The configured server and cluster names. Empty if the server generates the name at startup.
   std::string name() const;
   std::string cluster_name() const;
 
-  std::vector<std::string> tags() const;  // if they are a list
+  std::vector<std::string> tags() const;  // empty unless server_tags is a list
 
   LameDuck lame_duck() const;
 
-  // Returns a duration at the top of the config, given as "30s" or as a number of seconds.
+  // Returns a top-level duration setting, written either as "30s" or as a number of seconds.
   base::nanoseconds duration(const std::string& key, base::nanoseconds fallback) const;
 
-  // Returns the log file and the PID file, as far as it has them.
+  // Returns the paths of the log file and the PID file, if configured.
   std::vector<std::string> output_files() const;
-  std::string log_file() const;  // empty if it logs to stderr or syslog
+  std::string log_file() const;  // empty if logging to stderr or syslog
 
   // ---- Connections
 
-  // Returns whether it has the listener's block, which may also just name remote servers.
+  // Returns whether the config has a block for this listener, even one that only lists remotes.
   bool has(Listener listener) const;
 
-  // The port is 0 if the server does not listen, and -1 if the system chooses it.
+  // Returns the listen address. The port is 0 if the listener is disabled, and -1 for a random
+  // port.
   nats::HostPort address(Listener listener) const;
   nats::HostPort http_address() const;
   nats::HostPort https_address() const;
   std::string http_base_path() const;
 
-  // Returns the address that it announces instead, if any.
+  // Returns the listener's advertised address, if one is configured.
   std::optional<nats::HostPort> advertised(Listener listener) const;
 
-  // Returns each distinct user and password that it demands of routes or has in their URLs, except hashes.
-  std::vector<nats::Url> route_logins() const;
+  // Returns the distinct credentials in cluster.authorization and the route URLs. Hashed passwords
+  // are omitted.
+  std::vector<nats::Url> route_credentials() const;
 
-  // Returns the clusters to which it has configured gateways.
+  // Returns the names of the remote clusters configured as gateways.
   std::vector<std::string> gateways() const;
 
   std::optional<TlsOptions> tls(Listener listener) const;
-  std::vector<TlsOptions> tls_of_remotes() const;   // of its connections to gateways and hubs
-  std::set<std::string> certificate_files() const;  // of all blocks
-  std::set<std::string> tls_files() const;          // also their keys and authorities
+  std::vector<TlsOptions> tls_of_remotes() const;   // for outbound gateway and leaf connections
+  std::set<std::string> certificate_files() const;  // from all TLS blocks
+  std::set<std::string> tls_files() const;          // certificates, keys and CA files
 
   // ---- Accounts and users
 
-  // Returns whether accounts and users are JWTs, signed by an operator, and not part of the config.
+  // Returns whether accounts and users are defined by operator-signed JWTs instead of in the
+  // config.
   bool is_operator_mode() const;
-  std::string operator_jwt() const;       // of the first operator; empty if there is none
-  std::string account_directory() const;  // of the resolver; empty if it has none
+  std::string operator_jwt() const;       // the first operator's JWT, or empty
+  std::string account_directory() const;  // the resolver's directory, or empty
   std::map<std::string, std::string> preloaded_accounts() const;  // JWTs by public key
 
-  std::vector<std::string> accounts() const;  // those that it defines, in their order
+  std::vector<std::string> accounts() const;  // account names in definition order
   std::string system_account() const;
 
   // Returns an account for ordinary clients: the first one with users, or else the global one.
@@ -176,16 +181,17 @@ class ServerConfig {
   bool has_no_auth_user() const;
   bool has_token() const;
 
-  // Absent if JWTs, certificates or an authorization service decide who may connect.
-  std::optional<Logins> logins() const;
-  std::optional<Logins> logins_of_leaf_nodes()
-      const;  // the same, unless their listener has its own
+  // Returns the client authentication settings, or nullopt if authentication is handled by JWTs,
+  // certificate mapping or an auth callout.
+  std::optional<AuthSettings> client_auth() const;
+  std::optional<AuthSettings> leaf_node_auth() const;  // falls back to client_auth()
 
   // ---- JetStream
 
   JetStreamOptions jetstream() const;
 
-  // Returns the accounts with JetStream: "$G" if it defines none. Absent in operator mode.
+  // Returns the JetStream-enabled accounts and their limits ("$G" if the config defines no
+  // application accounts), or nullopt in operator mode.
   std::optional<std::map<std::string, StorageLimits>> jetstream_accounts() const;
 
  private:

@@ -8,28 +8,29 @@
 #include <string>
 #include <vector>
 
-// The settings that monitoring shows, in the same form for a config and for a running server, so
-// that they can be compared. Pure.
+// Extracts the settings visible in monitoring from a config or a running server, in a common format
+// so that the two can be compared. No I/O.
 namespace config {
 
-// Values as text, by dotted config key: {"cluster.name", "shop"}. Values that are unknown or chosen
-// at the start are absent. "listen" is the advertised address if there is one.
+// String values keyed by dotted config path: {"cluster.name", "shop"}. Values that are unknown or
+// chosen at startup are omitted. "listen" holds the advertised address if there is one.
 using Settings = std::map<std::string, std::string>;
 
-// The values of switches. An address that is not used is also kOff.
+// The values of boolean settings. A disabled listener's address is also kOff.
 inline constexpr const char* kOn = "on";
 inline constexpr const char* kOff = "off";
 
 Settings settings_in(const ServerConfig& config);
 
-// Lacks "accounts", which needs another request.
+// Returns a running server's settings, except "accounts", which requires a separate request.
 Settings settings_of(const cluster::Sample& sample);
 
-// Returns the value of "accounts" for a server with these accounts.
+// Formats a list of account names as the value of the "accounts" setting.
 std::string accounts_text(std::vector<std::string> names, const std::string& system);
 
-// A server without a cluster name generates one of 22 letters and digits, and adopts that of a
-// server that has one. Source: nats-server server/route.go, processRouteConnect.
+// Returns whether `name` looks auto-generated (22 letters and digits). A server without a
+// configured cluster name generates one, and adopts a peer's configured name if there is one.
+// Source: nats-server server/route.go, processRouteConnect.
 bool is_generated_cluster_name(const std::string& name);
 
 }  // namespace config

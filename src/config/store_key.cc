@@ -80,7 +80,9 @@ std::map<std::string, std::string> key_files_of(const cluster::Sample& sample) {
 
 }  // namespace
 
-bool opens_key_file(const std::string& key, const std::string& context, const std::string& sealed) {
+bool decrypts_key_file(const std::string& key,
+                       const std::string& context,
+                       const std::string& sealed) {
   const auto derived = derive_key({key.begin(), key.end()}, {context.begin(), context.end()});
   const Bytes bytes(sealed.begin(), sealed.end());
   return !key.empty() && (opens_with_chacha(derived, bytes) || opens_with_aes(derived, bytes));
@@ -93,7 +95,7 @@ base::Result<StoreAccess> find_store_access(platform::HostAccess& host,
   auto access = StoreAccess::unencrypted;
   if (!sample.varz || !sample.jetstream) return access;
   const auto options = config.jetstream();
-  // Another store is a change of its own.
+  // A changed store directory is reported separately.
   const auto store = absolute_path(node, sample.jetstream->jsz.config.store_dir).lexically_normal();
   if (!options.enabled ||
       (store != options.store_dir && store != plan::fs::path(options.store_dir) / "jetstream"))
@@ -103,8 +105,8 @@ base::Result<StoreAccess> find_store_access(platform::HostAccess& host,
     if (!sealed && sealed.error().code == base::ErrorCode::not_found) continue;
     if (!sealed) return sealed.error();
     access = std::max(access,
-                      opens_key_file(options.key, context, *sealed) ? StoreAccess::key
-                      : opens_key_file(options.previous_key, context, *sealed)
+                      decrypts_key_file(options.key, context, *sealed) ? StoreAccess::key
+                      : decrypts_key_file(options.previous_key, context, *sealed)
                           ? StoreAccess::previous_key
                           : StoreAccess::none);
   }

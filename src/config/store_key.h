@@ -8,25 +8,28 @@
 
 #include <string>
 
-// Finds out whether a config can open the encrypted store of a server. A server does not show its key. But each
-// stream and each Raft log has a file meta.key, with a random seed that is sealed by a key derived from
-// the one in the config. Only the right key opens that seal. A server tries both ciphers, and so does this.
+// Determines whether a config's keys can decrypt a server's store. Servers do not expose their key,
+// but every stream and Raft log has a meta.key file holding a random seed, encrypted with a key
+// derived from the configured one. Decryption succeeds only with the right key. Like nats-server,
+// this code tries both ciphers.
 // Source: nats-server server/jetstream.go, decryptMeta; server/filestore.go, genEncryptionKeys.
 namespace config {
 
 enum class StoreAccess {
-  unencrypted,   // any config opens it
-  key,           // the key of the config does
-  previous_key,  // only its prev_key does
+  unencrypted,   // the store needs no key
+  key,           // jetstream.key decrypts the store
+  previous_key,  // only jetstream.prev_key decrypts the store
   none,
 };
 
-// Returns whether `key` opens the content of a meta.key. `context` is the name of the account followed by
-// that of the stream. Pure.
-bool opens_key_file(const std::string& key, const std::string& context, const std::string& sealed);
+// Returns whether `key` decrypts `sealed`, the content of a meta.key file. `context` is the account
+// name followed by the stream name.
+bool decrypts_key_file(const std::string& key,
+                       const std::string& context,
+                       const std::string& sealed);
 
-// Tries the config on the files of one stream and of the meta group, as the server's user. `sample` tells
-// where they are.
+// Tests the config's keys against the key files of one stream and the meta group. The files are
+// located using `sample` and read as the server's user.
 base::Result<StoreAccess> find_store_access(platform::HostAccess& host,
                                             const plan::Node& node,
                                             const cluster::Sample& sample,

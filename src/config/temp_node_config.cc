@@ -33,22 +33,22 @@ constexpr const char* kAnonymousUser = "natsctl-anonymous";
 const findings::Kind kTempNodeFiles(
     {.id = "temp-node-files",
      .severity = findings::Severity::risk,
-     .why = "Whoever can edit that config chooses which keys of this host the node uses.",
-     .explanation =
-         "The temporary node copies the config of a member, but runs on another host or outside "
-         "that member's container. The config names certificates and private keys, which the "
-         "node would read on its own host and with its own rights. With `temp_node: { use: auto "
-         "}`, the run goes on without the node unless you have accepted this risk."});
+     .why = "Anyone who can edit that config controls which of this host's keys the temporary node "
+            "uses.",
+     .explanation = "The temporary node copies a cluster member's config, but runs on a different "
+                    "host or outside that member's container. The config refers to certificates "
+                    "and private keys, which the temporary node would read from its own host with "
+                    "its own privileges. With `temp_node: { use: auto }`, the run continues "
+                    "without a temporary node unless you accept this risk."});
 
 const findings::Kind kTempNodeKeysOmitted(
     {.id = "temp-node-keys-omitted",
      .severity = findings::Severity::note,
      .why = "The temporary node runs without these settings.",
-     .explanation =
-         "The temporary node copies the config of a member, but runs on another host or outside "
-         "that member's container. The config must not give its author access to that host. "
-         "natsctl therefore omits the keys that it does not know, and those that make a server "
-         "use other files or services, such as `ocsp`."});
+     .explanation = "The temporary node copies a cluster member's config, but runs on a different "
+                    "host or outside that member's container. To keep the config's author from "
+                    "gaining access to that host, natsctl omits unrecognized keys and keys that "
+                    "make a server use other files or services, such as `ocsp`."});
 
 // Returns an IPv4 address in IPv6 notation, other hosts unchanged. If a discovered server has the
 // same host and port as a configured route, nats-server does not connect to it immediately, but
@@ -152,9 +152,9 @@ std::string quoted_list(const std::set<std::string>& texts) {
   return base::join(all, ", ");
 }
 
-// Confines the config if the node has other rights than the member.
+// Confines the config if the node's privileges differ from the member's.
 findings::Findings confine_if_foreign(ServerConfig& config, const plan::Plan& plan) {
-  if (platform::has_rights_of(plan, model_of(plan))) return {};
+  if (platform::temp_node_runs_as(plan, model_of(plan))) return {};
   const auto& node = plan.temp_node->node;
   const auto& model = model_of(plan).name;
   const auto confined = ConfigEditor(config).confine(node.executor.dir, TlsFiles::keep);
@@ -162,16 +162,17 @@ findings::Findings confine_if_foreign(ServerConfig& config, const plan::Plan& pl
   if (!confined.removed_keys.empty()) {
     found.push_back(
         kTempNodeKeysOmitted.at(node.name,
-                                fmt::format("It does not get these keys of the config of {}: {}.",
+                                fmt::format("These keys are not copied from the config of {}: {}.",
                                             model,
                                             quoted_list(confined.removed_keys))));
   }
   if (!confined.kept_files.empty()) {
     found.push_back(kTempNodeFiles.at(
         node.name,
-        fmt::format("The config of {} makes it read these files of its own host: {}.",
-                    model,
-                    quoted_list(confined.kept_files)),
+        fmt::format(
+            "The config of {} would make the temporary node read these files on its own host: {}.",
+            model,
+            quoted_list(confined.kept_files)),
         "Check that these files are meant for NATS."));
   }
   return found;
@@ -187,10 +188,10 @@ std::string text_with_header(const plan::Plan& plan, const ServerConfig& config)
       config.text());
 }
 
-// Returns whether clients get into the global account because the config has no login for it.
+// Returns whether clients can join the global account without credentials.
 // Source: nats-server server/server.go, configureAccounts.
 bool is_open(const ServerConfig& config) {
-  const auto logins = config.logins();
+  const auto logins = config.client_auth();
   if (!logins || !logins->anonymous || config.has_no_auth_user()) return false;
   return !logins->needed || (config.accounts() == std::vector{config.system_account()} &&
                              !has_key(config.tree(), "authorization"));
@@ -228,7 +229,7 @@ bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs) {
          !would_open;
 }
 
-void admit_natsctl(ServerConfig& config, const std::string& password) {
+void add_natsctl_users(ServerConfig& config, const std::string& password) {
   const bool was_open = is_open(config);
   add_access_users(config, password);
   if (!was_open) return;
@@ -255,7 +256,7 @@ Result<std::string> write_temp_config(const plan::Plan& plan,
   }
   TRY(findings::refusal(confined, plan.policy.accept));
   if (can_share_temp_node(plan, configs)) {
-    admit_natsctl(config, new_password());
+    add_natsctl_users(config, new_password());
     ConfigEditor(config).set_tags({cluster::kTakesClientsTag, cluster::kGivesAccessTag});
   }
   return text_with_header(plan, config);
@@ -271,7 +272,7 @@ Result<std::string> write_access_config(const plan::Plan& plan,
                  "`system_auth` to the plan");
   }
   ConfigEditor editor(config);
-  editor.remove_outputs();  // a monitoring port asks for no login
+  editor.remove_outputs();  // the monitoring port is unauthenticated
   editor.remove_users();
   const auto certificate = cluster::access_certificate_file(*plan.temp_node).string();
   editor.replace_client_tls({certificate, certificate});

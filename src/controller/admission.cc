@@ -17,7 +17,7 @@ namespace {
 using base::Json;
 
 constexpr int kForbidden = 403;
-constexpr int kTooManyRequests = 429;  // which every evictor tries again
+constexpr int kTooManyRequests = 429;  // eviction clients retry on this status
 
 Json admitted() {
   return Json::object({{"allowed", true}});
@@ -36,8 +36,9 @@ Json review_eviction(const std::string& name,
                      const Workload& workload,
                      const Admission& admission) {
   const auto pod = std::ranges::find(workload.pods, name, &platform::Pod::name);
-  if (pod == workload.pods.end() || !workload.why_not_served().empty()) return admitted();
-  // A Pod that is starting may already hold the only replica of a stream. Any other one that is not ready is of no use.
+  if (pod == workload.pods.end() || !workload.unmanaged_reason().empty()) return admitted();
+  // A starting Pod may already hold the only replica of a stream. Any other unready Pod is safe to
+  // evict.
   const auto& status = workload.status;
   const bool is_rejoining =
       !pod->terminating && pod->running && status.state == platform::ControllerState::evicting;
@@ -58,7 +59,7 @@ Json review_own_eviction(const std::string& name, const Admission& admission) {
   const auto replicas = admission.find_replicas(name);
   const auto own = std::ranges::find(replicas, name, &platform::Pod::name);
   if (own == replicas.end() || !own->is_serving()) return admitted();
-  // Of the replicas on one node, that with the highest name leaves last.
+  // Among replicas on the same node, the one whose name sorts last is evicted last.
   const auto takes_over = [&](const platform::Pod& other) {
     return other.is_serving() && (other.node_name != own->node_name || other.name > name);
   };
@@ -71,10 +72,12 @@ Json review_own_eviction(const std::string& name, const Admission& admission) {
       std::ranges::none_of(admission.workloads, has_member_here) || has_timed_out(*own, admission))
     return admitted();
   return denied(kTooManyRequests,
-                "This is the last replica of natsctl, and NATS still runs on its node.");
+                "This is the last natsctl controller replica, and a NATS Pod is still running on "
+                "the same node.");
 }
 
-// A Scale omits a count of zero. With that count, no server goes on without the data of the others.
+// A Scale object omits a count of zero. Scaling to zero is allowed, because no server keeps running
+// without the others' data.
 Json review_count(const Json& request, const Workload& workload, const Admission& admission) {
   const auto count = request["object"]["spec"]["replicas"].integer();
   auto response = admitted();
@@ -90,20 +93,21 @@ Json review_count(const Json& request, const Workload& workload, const Admission
     leaving.push_back(pod.name);
     if (!streams && pod.is_serving())
       return denied(kForbidden,
-                    fmt::format("natsctl cannot read /jsz of {}, which may have streams. Try "
+                    fmt::format("natsctl cannot read /jsz on {}, which may still host streams. Try "
                                 "again, or remove the label {} to skip this check.",
                                 pod.name,
                                 platform::kControllerLabel));
     if (!streams)
-      warnings.push_back(fmt::format("natsctl cannot see whether {} has streams", pod.name));
+      warnings.push_back(
+          fmt::format("natsctl cannot determine whether {} hosts any streams", pod.name));
     if (streams && *streams > 0) holders.push_back(pod.name);
   }
   if (!warnings.empty()) response.set("warnings", warnings);
   if (holders.empty()) return response;
   return denied(
       kForbidden,
-      fmt::format("The streams of {} would be lost. This moves them, and says when to lower the "
-                  "replicas: natsctl replace {} --statefulset {} --namespace {}",
+      fmt::format("The streams on {} would be lost. Move them first with this command, which tells "
+                  "you when to scale down: natsctl replace {} --statefulset {} --namespace {}",
                   base::first_few(holders, 3),
                   base::join(leaving, ","),
                   workload.set.name,
@@ -135,10 +139,10 @@ Json answer_review(const Json& review, const Admission& admission) {
       {{"apiVersion", "admission.k8s.io/v1"}, {"kind", "AdmissionReview"}, {"response", response}});
 }
 
-base::Result<std::int64_t> count_streams_of(const platform::Pod& pod) {
+base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod) {
   constexpr int kDefaultPort = 8222;
   constexpr std::size_t kMaxBytes = 64 * 1024;
-  if (!pod.running) return base::Error(base::ErrorCode::not_found, "it does not run");
+  if (!pod.running) return base::Error(base::ErrorCode::not_found, "the Pod is not running");
   net::HttpClient::Server server{
       .host = pod.address, .port = kDefaultPort, .max_response_bytes = kMaxBytes};
   const auto& spec = pod.object["spec"];

@@ -8,9 +8,10 @@
 #include <string>
 #include <vector>
 
-// The admission webhook. It holds up the eviction of a member, and refuses a count of replicas that would
-// remove streams. It also keeps one replica of itself available. Anybody may send a request, so one only names a Pod or a
-// StatefulSet, and all else comes from the API server.
+// The admission webhook. It delays the eviction of a NATS Pod until the Pod is safe to evict,
+// rejects a scale-down that would lose streams, and keeps one controller replica available.
+// Requests are unauthenticated, so they are only trusted to identify a Pod or StatefulSet; all
+// other state is read from the API server.
 //
 // Source: kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers
 namespace controller {
@@ -21,14 +22,14 @@ struct Admission {
   base::WallTime now;
   std::function<base::Result<std::int64_t>(const platform::Pod&)> count_streams;
   std::function<bool(const platform::Pod&)> is_on_draining_node;
-  // Returns the Pods of the controller if this may be the name of one.
+  // Returns the controller's own Pods, or nothing if `name` cannot be one of them.
   std::function<std::vector<platform::Pod>(const std::string& name)> find_replicas;
 };
 
-// Returns the AdmissionReview that answers this one.
+// Returns the response to an AdmissionReview request.
 base::Json answer_review(const base::Json& review, const Admission& admission);
 
-// Asks the monitoring port of the Pod's server, for three seconds at most.
-base::Result<std::int64_t> count_streams_of(const platform::Pod& pod);
+// Fetches the stream count from the Pod's monitoring port, with a three-second timeout.
+base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod);
 
 }  // namespace controller

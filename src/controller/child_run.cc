@@ -30,7 +30,7 @@ base::Result<std::unique_ptr<ChildRun>> ChildRun::start(std::vector<std::string>
   std::error_code failure;
   arguments.insert(arguments.begin(),
                    {std::filesystem::read_symlink("/proc/self/exe", failure), "--output", "jsonl"});
-  // The controller sends the notifications, since it knows which failures it tries again.
+  // Only the controller sends notifications, because it knows which failures will be retried.
   return std::unique_ptr<ChildRun>(std::make_unique<ChildProcess>(
       TRY(base::start_piped(arguments, STDERR_FILENO, {{"NATSCTL_NOTIFY", ""}}))));
 }
@@ -38,7 +38,7 @@ base::Result<std::unique_ptr<ChildRun>> ChildRun::start(std::vector<std::string>
 ChildProcess::~ChildProcess() {
   ::kill(-process_.pid, SIGKILL);
   ::waitpid(process_.pid, nullptr, 0);
-  // The first process of a container inherits what a killed run leaves.
+  // As PID 1 in a container, reap the orphans of a killed run.
   while (::getpid() == 1 && ::waitpid(-1, nullptr, WNOHANG) > 0) {
   }
 }

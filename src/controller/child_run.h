@@ -11,15 +11,16 @@
 
 namespace controller {
 
-// A command of this program in a process of its own, so that the controller stays small, and outlives its
-// failure. The destructor kills it: the next run finishes its work (I28). Not thread-safe.
+// Runs a natsctl command in a child process, which keeps the controller's memory use low and
+// isolates it from crashes. The destructor kills the child; the next run completes any unfinished
+// work (I28). Not thread-safe.
 class ChildRun {
  public:
   static base::Result<std::unique_ptr<ChildRun>> start(std::vector<std::string> arguments);
 
   virtual ~ChildRun() = default;
 
-  // Reads what it has printed, without blocking. Returns whether it has ended.
+  // Reads the child's pending output without blocking. Returns true once the child has exited.
   virtual bool read(const std::function<void(const std::string& line)>& log) = 0;
 
   virtual const RunOutput& output() const = 0;

@@ -25,7 +25,7 @@ namespace {
 
 constexpr base::nanoseconds kIdleInterval = std::chrono::seconds(3);
 constexpr base::nanoseconds kBusyInterval = std::chrono::milliseconds(500);
-constexpr std::size_t kMaxReviewBytes = 512 * 1024;  // it has a StatefulSet twice
+constexpr std::size_t kMaxReviewBytes = 512 * 1024;  // a review holds the old and new StatefulSet
 
 // Requests to an unavailable API server are retried for two minutes.
 constexpr auto kMaxStepDuration = std::chrono::minutes(10);
@@ -33,7 +33,7 @@ constexpr auto kMaxReviewDuration = std::chrono::seconds(5);
 // A Service still sends requests to a terminating Pod for a moment.
 constexpr auto kShutdownDelay = std::chrono::seconds(3);
 
-// What the last step has seen, for the threads of the servers.
+// The result of the last reconciliation pass, shared with the HTTP server threads.
 struct View {
   std::vector<Workload> workloads;
   std::map<std::string, int> unprepared = {};
@@ -43,15 +43,14 @@ struct View {
 
 std::string controller_metrics(const View& view) {
   std::string states =
-      "# HELP natsctl_controller_state 1 for the state of the StatefulSet, and 0 for the others.\n"
-      "# TYPE natsctl_controller_state gauge\n";
+      "# HELP natsctl_controller_state 1 for the StatefulSet's current state, 0 for all other "
+      "states.\n# TYPE natsctl_controller_state gauge\n";
   std::string outdated =
-      "# HELP natsctl_controller_outdated_pods The Pods that lack the present template.\n"
-      "# TYPE natsctl_controller_outdated_pods gauge\n";
+      "# HELP natsctl_controller_outdated_pods Number of Pods with an outdated template.\n# TYPE "
+      "natsctl_controller_outdated_pods gauge\n";
   std::string unprepared =
-      "# HELP natsctl_controller_unprepared_disruptions_total Members that left without "
-      "preparation.\n"
-      "# TYPE natsctl_controller_unprepared_disruptions_total counter\n";
+      "# HELP natsctl_controller_unprepared_disruptions_total Pods evicted or deleted without "
+      "being drained.\n# TYPE natsctl_controller_unprepared_disruptions_total counter\n";
   for (const auto& workload : view.workloads) {
     const auto& name = workload.set.name;
     unprepared +=
@@ -114,10 +113,10 @@ class Endpoints {
   web::HttpResponse report(const web::HttpRequest& request) const {
     if (request.path == "/metrics") return {.body = controller_metrics(*view())};
     if (request.path != "/healthz")
-      return {.status = 404, .body = "only /metrics and /healthz are here\n"};
+      return {.status = 404, .body = "not found; use /metrics or /healthz\n"};
     if (base::current_clock().now() - view()->time < kMaxStepDuration) return {.body = "ok\n"};
     return {.status = 503,
-            .body = "the controller has not seen its StatefulSets for ten minutes\n"};
+            .body = "the controller has not synced its StatefulSets for ten minutes\n"};
   }
 
   std::vector<platform::Pod> find_replicas(const std::string& name) const {
@@ -155,7 +154,7 @@ class Endpoints {
     const Admission admission{current ? *current : latest->workloads,
                               evictions_,
                               base::wall_now(),
-                              count_streams_of,
+                              fetch_stream_count,
                               is_draining,
                               std::bind_front(&Endpoints::find_replicas, this)};
     return {.type = "application/json", .body = answer_review(*body, admission).dump()};
@@ -187,7 +186,8 @@ void reconcile_until_stopped(Reconciler reconciler,
   };
   auto due = base::current_clock().now();
   static_cast<void>(base::wait_until({.interval = kBusyInterval}, [&] {
-    if (!evictions.take_news() && !reconciler.has_run() && base::current_clock().now() < due)
+    if (!evictions.take_new_eviction_flag() && !reconciler.has_run() &&
+        base::current_clock().now() < due)
       return false;
     if (const auto done = step(); !done && done.error().code != base::ErrorCode::canceled)
       output::print_error(done.error().what);
@@ -196,7 +196,7 @@ void reconcile_until_stopped(Reconciler reconciler,
   }));
 }
 
-// Returns the arguments that mean the same to a run, such as the namespace and the logins.
+// Returns the arguments to forward to child runs, such as the namespace and credentials.
 std::vector<std::string> arguments_for_runs(const std::vector<std::string>& arguments) {
   static const std::vector<std::string> own = {"--listen",
                                                "--webhook-cert",
@@ -269,20 +269,22 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
   Workload workload;
   const auto has_ended = base::wait_until(wait, [&]() -> base::Result<bool> {
     workload = read_workload(TRY(kubectl.get("statefulset", options.stateful_set)), {}, {}, {});
-    if (!is_for_controller(workload.set))
+    if (!is_managed_by_controller(workload.set))
       return base::Error(base::ErrorCode::invalid,
-                         fmt::format("StatefulSet {} lacks the label {}=true",
+                         fmt::format("StatefulSet {} is missing the label {}=true",
                                      workload.set.name,
                                      platform::kControllerLabel));
-    const bool is_seen = workload.set.is_observed && is_still(workload.status.state, workload);
+    const bool is_seen =
+        workload.set.is_observed && is_still_in_state(workload.status.state, workload);
     wait.progress =
-        is_seen ? workload.status.text() : "waiting for the controller to see the template";
+        is_seen ? workload.status.text() : "waiting for the controller to observe the Pod template";
     return is_seen && base::contains(std::vector{current, refused, failed}, workload.status.state);
   });
   const auto text = workload.status.text();
   if (settings.graceful().stop_requested())
-    return output::fail(
-        settings.output, run::Reason::interrupted, "no longer waiting; the controller goes on");
+    return output::fail(settings.output,
+                        run::Reason::interrupted,
+                        "stopped waiting; the controller is not affected");
   if (!has_ended)
     return output::fail(
         settings.output,
@@ -291,7 +293,7 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
   if (!*has_ended)
     return output::fail(settings.output,
                         run::Reason::deadline_exceeded,
-                        "no outcome after " + options.deadline + ": " + wait.progress);
+                        "timed out after " + options.deadline + ": " + wait.progress);
   if (workload.status.state != current)
     return output::fail(
         settings.output,

@@ -13,15 +13,15 @@ inline constexpr int kWebhookPort = 8443;
 
 struct ControllerOptions {
   plan::ExecutorSpec kubernetes;
-  std::string listen;       // the address for the metrics and the webhook; empty: it serves neither
-  std::string certificate;  // PEM files of the webhook; empty: there is none
+  std::string listen;       // address for metrics and the webhook; empty disables both
+  std::string certificate;  // PEM file for the webhook; empty disables the webhook
   std::string key;
   std::string eviction_timeout = "10m";
-  std::string
-      lease;  // the Lease of the leader election, and the Deployment; empty: this is the only replica
+  std::string lease;  // name of the Lease and the Deployment; empty disables leader election
 };
 
-// `natsctl controller`: serves the StatefulSets of a namespace until a signal. Returns the exit code.
+// Implements `natsctl controller`: manages the labeled StatefulSets in a namespace until
+// interrupted by a signal. Returns the exit code.
 int run_controller(const upgrade::Settings& settings, const ControllerOptions& options);
 
 struct WaitOptions {
@@ -30,8 +30,8 @@ struct WaitOptions {
   std::string deadline = "1h";
 };
 
-// `natsctl wait`: waits until the controller has rolled out the present template, has refused it, or has
-// failed. Returns the exit code.
+// Implements `natsctl wait`: blocks until the rollout of the current Pod template has succeeded,
+// been refused or failed. Returns the exit code.
 int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& options);
 
 }  // namespace controller

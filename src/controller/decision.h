@@ -7,14 +7,13 @@
 #include <string>
 #include <vector>
 
-// What the controller does next with a StatefulSet for which it has no run. That depends only on what
-// Kubernetes shows, so the controller can be killed at any time. Pure.
+// Decides the controller's next action for a StatefulSet that has no active run. The decision
+// depends only on state stored in Kubernetes, so the controller can be killed at any time. No I/O.
 namespace controller {
 
-// A run of `natsctl restart`. It also finishes or undoes what an earlier one has left.
+// A `natsctl restart` run to start. The run also completes or undoes any unfinished earlier run.
 struct Job {
-  std::string evicted =
-      {};  // the Pod that it prepares for an eviction; empty: it replaces the outdated ones
+  std::string evicted = {};  // Pod to drain for eviction; empty: replace the outdated Pods
   std::vector<std::string> accept = {};
 };
 
@@ -24,10 +23,12 @@ struct Decision {
   std::optional<Job> job = {};
 };
 
-// `evicted` is a Pod whose eviction is requested, or empty.
+// Returns the next state and the job to start, if any. `evicted` is the name of a Pod with a
+// pending eviction request, or empty.
 Decision decide(const Workload& workload, const std::string& evicted);
 
-// Returns whether the status has this state for the present template and acceptances.
-bool is_still(platform::ControllerState state, const Workload& workload);
+// Returns whether the workload is in `state`, and neither the Pod template nor the accepted risks
+// have changed since that state was recorded.
+bool is_still_in_state(platform::ControllerState state, const Workload& workload);
 
 }  // namespace controller

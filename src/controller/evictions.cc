@@ -33,7 +33,7 @@ bool Evictions::request(const std::string& uid, bool is_drain, base::WallTime no
                                        interval <= kMaxRetryInterval ? 2 * interval : limit_});
   if (!continues(eviction, is_drain, now)) {
     eviction = {now, now, expires, is_drain};
-    has_news_ = true;
+    has_new_eviction_ = true;
   } else if (interval >= kRenewalInterval) {
     eviction.last = now;
     eviction.expires = expires;
@@ -53,9 +53,9 @@ std::optional<Eviction> Evictions::pending(const std::string& uid, base::WallTim
                                                             : std::nullopt;
 }
 
-bool Evictions::take_news() {
+bool Evictions::take_new_eviction_flag() {
   const std::lock_guard lock(mutex_);
-  return std::exchange(has_news_, false);
+  return std::exchange(has_new_eviction_, false);
 }
 
 base::Json Evictions::merge(const std::string& uid, const base::Json& stored) {

@@ -11,28 +11,29 @@
 
 namespace controller {
 
-// The requests to evict one Pod, from the first one until the Pod is gone or the evictor gives up.
+// A pending Pod eviction. It lasts from the first request until the Pod is gone or the client stops
+// retrying.
 struct Eviction {
   base::WallTime first;
   base::WallTime last;
-  base::WallTime expires;  // unless it is requested again; the Pod is kept prepared until then
-  bool is_drain = false;   // its node is cordoned or tainted, which a forged request cannot cause
-
-  bool operator==(const Eviction&) const = default;
+  base::WallTime expires;  // the Pod stays drained until this time; retries extend it
+  bool is_drain = false;   // the node is cordoned or tainted, which a request cannot fake
 };
 
-// The evictions of all Pods, by UID. One is admitted unprepared when the time limit has passed since its first request,
-// however often that was repeated, so that no drain hangs (I27).
+// Tracks pending evictions by Pod UID. Once the time limit has elapsed since the first request, an
+// eviction is admitted even if the Pod is not safe to evict, so a node drain never hangs (I27).
 //
-// Anybody who reaches the webhook can begin an eviction. So the limit begins anew when the node starts draining, and an
-// eviction that has expired grants nothing. An evictor that is slower than the limit gets a longer expiry instead.
+// Anyone who can reach the webhook can start an eviction. The timer therefore restarts when the
+// node starts draining, and an expired eviction does not count toward the limit. A client whose
+// retry interval exceeds the limit gets a longer expiry instead.
 //
-// Each replica of the controller gets some of the requests. They exchange them in an annotation. Thread-safe.
+// Each controller replica receives only some of the requests, so the replicas share them through an
+// annotation. Thread-safe.
 class Evictions {
  public:
   explicit Evictions(base::nanoseconds limit) : limit_(limit) {}
 
-  // Returns whether the time limit has passed.
+  // Records an eviction request. Returns whether the time limit has elapsed.
   bool request(const std::string& uid, bool is_drain, base::WallTime now);
   void cancel(const std::string& uid, base::WallTime now);
 
@@ -40,17 +41,18 @@ class Evictions {
 
   base::nanoseconds limit() const { return limit_; }
 
-  // Returns whether an eviction has begun since the last call.
-  bool take_news();
+  // Returns whether a new eviction has started since the last call.
+  bool take_new_eviction_flag();
 
-  // Merges what the other replicas have stored about the Pod. Returns what to store, or null.
+  // Merges in the eviction state that other replicas stored for the Pod. Returns the merged state
+  // to store, or null if there is none.
   base::Json merge(const std::string& uid, const base::Json& stored);
 
  private:
   const base::nanoseconds limit_;
-  mutable std::mutex mutex_;  // protects all that follows
+  mutable std::mutex mutex_;  // guards the members below
   std::map<std::string, Eviction> evictions_;
-  bool has_news_ = false;
+  bool has_new_eviction_ = false;
 };
 
 }  // namespace controller

@@ -6,8 +6,9 @@
 
 namespace controller {
 
-// Elects one replica of the controller with a Lease. A replica measures the expiry on its own clock, from when it last saw
-// the Lease change. If two lead for a moment, the lease of their runs still lets only one change a server. Not thread-safe.
+// Lease-based leader election among controller replicas. Each replica measures expiry on its own
+// clock, starting from when it last saw the Lease change. If two replicas briefly both act as
+// leader, the run lease still ensures that only one of them modifies a server. Not thread-safe.
 //
 // Source: kubernetes.io/docs/concepts/architecture/leases
 class LeaderElection {
@@ -17,9 +18,10 @@ class LeaderElection {
   LeaderElection(platform::Kubectl& kubectl, std::string lease, std::string identity)
       : kubectl_(kubectl), name_(std::move(lease)), identity_(std::move(identity)) {}
 
-  // Acquires or renews the Lease if it can. Returns whether this replica leads. Call it every few seconds.
+  // Tries to acquire or renew the Lease, and returns whether this replica is the leader. Must be
+  // called every few seconds.
   base::Result<bool> update();
-  // Lets another replica take over at once.
+  // Releases the Lease so that another replica can take over immediately.
   void resign();
 
  private:

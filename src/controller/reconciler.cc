@@ -24,11 +24,12 @@ namespace {
 using base::Json;
 using State = platform::ControllerState;
 
-// What the servers change inside is not visible in Kubernetes, so a run is also repeated after a time.
+// Kubernetes does not show changes in the servers' internal state, so runs are also retried with
+// backoff.
 constexpr auto kFirstDelay = std::chrono::seconds(10);
 constexpr int kMaxDoublings = 7;  // 21 minutes
 constexpr auto kNotifyTimeout = std::chrono::seconds(5);
-constexpr std::size_t kMaxCauseBytes = 600;  // an Event has 1,024
+constexpr std::size_t kMaxCauseBytes = 600;  // an Event message is limited to 1,024 bytes
 constexpr const char* kEvictionsAnnotation = "natsctl/evictions";
 
 void log_line(const std::string& stateful_set, const std::string& text) {
@@ -52,7 +53,7 @@ std::string how_to_accept(const std::vector<std::string>& risks) {
                      platform::kAcceptAnnotation);
 }
 
-// Returns whether the run has stopped for a cause that is no fault of the template or of the cluster.
+// Returns whether the run stopped for a reason unrelated to the template or the cluster.
 bool is_transient(run::Reason reason) {
   using enum run::Reason;
   return run::exit_code_of(reason) == run::kPaused || reason == locked || reason == drift ||
@@ -119,11 +120,13 @@ void Reconciler::review_evictions(const Workload& workload) {
       evictions_.cancel(pod.uid, now);
     } else if (now - eviction->first >= evictions_.limit() && workload.status.prepared != pod.uid &&
                std::exchange(timed_out_[pod.name], eviction->first) != eviction->first) {
-      announce(workload,
-               "EvictionTimedOut",
-               fmt::format(
-                   "The eviction of {} is no longer delayed. {}", pod.name, workload.status.text()),
-               true);
+      announce(
+          workload,
+          "EvictionTimedOut",
+          fmt::format("Timed out waiting for {} to become safe to evict; allowing the eviction. {}",
+                      pod.name,
+                      workload.status.text()),
+          true);
     }
   }
 }
@@ -153,7 +156,7 @@ void Reconciler::track_members(Workload& workload) {
   const auto before = std::exchange(status.members, {});
   for (const auto& pod : workload.pods) {
     const bool is_replaced = output && active_->job.evicted.empty() && output->member == pod.name;
-    if (is_replaced || !workload.why_not_served().empty()) continue;
+    if (is_replaced || !workload.unmanaged_reason().empty()) continue;
     if (pod.is_serving() && pod.uid != status.prepared) status.members[pod.uid] = pod.name;
     const auto has_left = [&](const auto& member) {
       return member.second == pod.name && (member.first != pod.uid || pod.terminating);
@@ -163,8 +166,8 @@ void Reconciler::track_members(Workload& workload) {
     announce(workload,
              "UnpreparedDisruption",
              pod.name +
-                 " was evicted or deleted before natsctl had prepared it. Its streams may have "
-                 "been offline.",
+                 " was evicted or deleted before natsctl had drained it. Its streams may have been "
+                 "offline.",
              true);
   }
   set_status(workload, status);
@@ -182,7 +185,7 @@ void Reconciler::patch_reloadable_pods(Workload& workload, const Json& metadata)
   }
 }
 
-// Their last state would stay, and no longer be true.
+// Resets the status of StatefulSets whose label was removed, which would otherwise go stale.
 void Reconciler::release_unlabeled(const std::vector<Workload>& workloads) {
   std::erase_if(attempts_, [&](const auto& seen) {
     if (std::ranges::any_of(workloads, [&](const auto& one) { return one.set.name == seen.first; }))
@@ -191,7 +194,8 @@ void Reconciler::release_unlabeled(const std::vector<Workload>& workloads) {
     if (!object) return true;
     auto workload = read_workload(*object, {}, {}, {});
     const auto reason = fmt::format(
-        "The label {} is gone. With the update strategy OnDelete, nothing replaces the Pods.",
+        "The label {} was removed. While the update strategy is OnDelete, Pods will not be "
+        "updated.",
         platform::kControllerLabel);
     set_status(workload, status_with(workload, State::waiting, reason));
     if (workload.set.strategy == platform::kOnDelete)
@@ -200,7 +204,8 @@ void Reconciler::release_unlabeled(const std::vector<Workload>& workloads) {
   });
 }
 
-// A newer template supersedes a run. Another eviction does if that of the run is complete, or has not happened and is less urgent.
+// A newer template supersedes a run. So does another eviction, if the run's own eviction is
+// complete, or is still pending and less urgent.
 bool Reconciler::is_obsolete(const Workload& workload) const {
   const auto& uid = active_->evicted_uid;
   if (workload.set.revision != active_->revision) return true;
@@ -229,22 +234,23 @@ void Reconciler::reconcile(Workload& workload) {
   const bool ends_drain =
       job->evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
   if (attempts.input != input) attempts = {input, 0, ends_drain ? now + kFirstDelay : now};
-  // The eviction will come anyway, so it had better come with help.
+  // The eviction will happen anyway, so draining despite the risks is better than not draining.
   const bool takes_risks = eviction && !job->evicted.empty() &&
                            base::wall_now() - eviction->first >= evictions_.limit() / 2 &&
                            !attempts.risks.empty();
-  if (attempts.count == 0 && !is_still(State::refused, workload))
-    set_status(workload,
-               active_ ? status_with(workload,
-                                     State::waiting,
-                                     "StatefulSet " + active_->stateful_set + " has its turn.")
-                       : status_with(workload, state, reason));
+  if (attempts.count == 0 && !is_still_in_state(State::refused, workload))
+    set_status(
+        workload,
+        active_ ? status_with(workload,
+                              State::waiting,
+                              "StatefulSet " + active_->stateful_set + " is being processed first.")
+                : status_with(workload, state, reason));
   if (active_ || (now < attempts.due && !(takes_risks && attempts.count < kMaxDoublings))) return;
   if (takes_risks) {
     job->accept.insert(job->accept.end(), attempts.risks.begin(), attempts.risks.end());
     announce(workload,
              "RisksTaken",
-             fmt::format("The eviction of {} goes ahead with {}.",
+             fmt::format("Draining {} for eviction despite these risks: {}.",
                          job->evicted,
                          findings::value_that_accepts(attempts.risks, 3)),
              true);
@@ -287,18 +293,19 @@ base::Result<void> Reconciler::start(const Workload& workload,
   return {};
 }
 
-// A refusal stands until a repeated run has come to its first member.
+// A refusal stands until a retry reaches its first server.
 void Reconciler::follow(Workload& workload) {
   const auto& output = active_->child->output();
   auto status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
   if (base::contains(workload.outdated_pods(), output.member)) {
     status.state = State::rolling_out;
-    status.reason = fmt::format("{} gets the template with {}.", output.member, workload.set.image);
+    status.reason = fmt::format(
+        "{} is being updated to the current template ({}).", output.member, workload.set.image);
     status.desired = active_->desired;
   } else if (output.awaits_next_eviction) {
     status.reason = active_->job.evicted +
-                    " is back. Waiting briefly for the next eviction before cleaning up.";
+                    " has rejoined. Waiting briefly for the next eviction before cleaning up.";
   } else if (!output.member.empty() && output.member == active_->job.evicted) {
     const auto pod = std::ranges::find(workload.pods, active_->evicted_uid, &platform::Pod::uid);
     status.state = State::evicting;
@@ -306,7 +313,7 @@ void Reconciler::follow(Workload& workload) {
         output.member + (pod == workload.pods.end() || pod->terminating
                              ? " was evicted. Waiting for its replacement."
                          : output.is_ready_for_eviction ? " is safe to evict."
-                                                        : " is being prepared for its eviction.");
+                                                        : " is being drained for eviction.");
   }
   set_status(workload, status);
 }
@@ -317,7 +324,7 @@ void Reconciler::finish(Workload& workload) {
   attempts.due =
       base::current_clock().now() + kFirstDelay * (1 << std::min(attempts.count, kMaxDoublings));
   attempts.risks.insert(attempts.risks.end(), output.risks.begin(), output.risks.end());
-  const bool is_repeated = attempts.count++ > 0 || is_still(State::refused, workload);
+  const bool is_repeated = attempts.count++ > 0 || is_still_in_state(State::refused, workload);
   auto status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
   if (output.reason == run::Reason::succeeded) {
@@ -345,12 +352,13 @@ void Reconciler::finish(Workload& workload) {
     status.state = State::failed;
     auto risks = output.risks;
     risks.push_back("unfinished-run:" + output.run);
-    status.reason += " Revert the template. Or, to go on, " + how_to_accept(risks) + ".";
-  } else if (is_repeated) {  // the first one may be the effect of a Pod that has only just started
+    status.reason += " Revert the template or, to continue anyway, " + how_to_accept(risks) + ".";
+  } else if (is_repeated) {  // the first refusal may be due to a Pod that just started
     status.state = State::refused;
-    status.reason += output.risks.empty() ? " Resolve this, or revert the template."
-                                          : " Avoid this, or " + how_to_accept(output.risks) + ".";
-    status.reason += " Until then, an eviction would start the refused template.";
+    status.reason += output.risks.empty()
+                         ? " Resolve this, or revert the template."
+                         : " Resolve this, or " + how_to_accept(output.risks) + ".";
+    status.reason += " Until then, an evicted Pod would restart with the refused template.";
   }
   set_status(workload, status);
 }

@@ -12,28 +12,30 @@
 
 namespace controller {
 
-// Carries out the decisions (decision.h), with one run at a time in the namespace, and reports the state of
-// each StatefulSet. Not thread-safe.
+// Executes the decisions made by decide() and publishes the status of each StatefulSet. At most one
+// run is active per namespace. Not thread-safe.
 class Reconciler {
  public:
   struct Settings {
-    std::vector<std::string> arguments;  // that every run gets
+    std::vector<std::string> arguments;  // passed to every run
     plan::fs::path state_dir;
-    std::string notify_url;  // empty: none
+    std::string notify_url;  // empty disables notifications
     std::function<decltype(ChildRun::start)> start_run = ChildRun::start;
   };
 
-  // The referenced objects must outlive it.
+  // `kubectl` and `evictions` must outlive the Reconciler.
   Reconciler(platform::Kubectl& kubectl, Evictions& evictions, Settings settings)
       : kubectl_(kubectl), evictions_(evictions), settings_(std::move(settings)) {}
 
-  // Looks at the namespace and takes the next step. Returns what it has seen. A standby only shares its evictions.
+  // step() performs one reconciliation pass and returns the workloads it observed. A standby
+  // replica only shares the eviction requests it has received.
   enum class Role { leader, standby };
   base::Result<std::vector<Workload>> step(Role role = Role::leader);
 
   bool has_run() const { return active_.has_value(); }
 
-  // The members that have left without preparation while this replica was the leader, by StatefulSet.
+  // Returns, per StatefulSet, how many Pods were evicted or deleted without being drained while
+  // this replica was the leader.
   const std::map<std::string, int>& unprepared() const { return unprepared_; }
 
  private:
@@ -46,12 +48,12 @@ class Reconciler {
     std::unique_ptr<ChildRun> child;
   };
 
-  // The runs that have found the same template, acceptances and Pods.
+  // Retry state for runs with the same Pod template, accepted risks and Pods.
   struct Attempts {
     std::string input;
     int count = 0;
     base::Time due = {};
-    std::vector<std::string> risks = {};  // that have stopped them
+    std::vector<std::string> risks = {};  // risks that blocked earlier attempts
   };
 
   void share_evictions(const Workload& workload);
@@ -77,10 +79,9 @@ class Reconciler {
   Evictions& evictions_;
   const Settings settings_;
   std::optional<Active> active_;
-  std::map<std::string, Attempts> attempts_;  // for each StatefulSet that it has seen
+  std::map<std::string, Attempts> attempts_;  // by StatefulSet name
   std::map<std::string, int> unprepared_;
-  std::map<std::string, base::WallTime>
-      timed_out_;  // Eviction::first of the last one reported, by the name of its Pod
+  std::map<std::string, base::WallTime> timed_out_;  // by Pod: start of the last reported eviction
 };
 
 }  // namespace controller

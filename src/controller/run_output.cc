@@ -50,7 +50,7 @@ std::string RunOutput::add(const std::string& line) {
   if (const auto* ending = event->ending()) {
     reason = ending->reason;
     risks = ending->risks;
-    auto sentences = ending->harm;
+    auto sentences = ending->impact;
     // A refusal has much the same line for each Pod.
     const bool is_refusal = exit_code_of(reason) == run::kRefused;
     sentences.insert(
@@ -66,7 +66,7 @@ std::string RunOutput::add(const std::string& line) {
     if (!conditions.empty() &&
         std::ranges::all_of(conditions, [](const auto& one) { return one.met; }))
       return {};
-    return event->step + " waits: " + one_line(event->text);
+    return event->step + " is waiting: " + one_line(event->text);
   }
   if (event->is<run::StepStarted>()) {
     is_ready_for_eviction = false;

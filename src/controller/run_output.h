@@ -8,17 +8,18 @@
 
 namespace controller {
 
-// What a natsctl with `--output jsonl` has said so far. Pure.
+// The state of a child run, parsed incrementally from its `--output jsonl` stream. No I/O.
 struct RunOutput {
-  std::string run = {};     // its ID; empty: it has not got beyond the checks
-  std::string member = {};  // whose turn it is
+  std::string run = {};     // run ID; empty until the preflight checks have passed
+  std::string member = {};  // the server currently being processed
   bool is_ready_for_eviction = false;
-  bool awaits_next_eviction = false;  // it has verified its member, and only delays the cleanup
-  run::Reason reason = run::Reason::internal_error;  // until it says another one
-  std::string text = "natsctl has ended without a result; the log of the controller has the cause.";
-  std::vector<std::string> risks = {};  // accepting these entries would let it go on
+  bool awaits_next_eviction = false;                 // the server is verified; only cleanup remains
+  run::Reason reason = run::Reason::internal_error;  // default until the run reports a result
+  std::string text =
+      "natsctl exited without reporting a result; see the controller log for the cause.";
+  std::vector<std::string> risks = {};  // risks that must be accepted for the run to continue
 
-  // Takes the next line. Returns what the log should say about it, which may be nothing.
+  // Parses the next output line. Returns the text to log, which may be empty.
   std::string add(const std::string& line);
 };
 

@@ -10,11 +10,11 @@
 
 namespace controller {
 
-std::string Workload::why_not_served() const {
-  if (set.image.empty()) return "No container is named nats, or has a nats image.";
+std::string Workload::unmanaged_reason() const {
+  if (set.image.empty()) return "No container is named nats or uses a nats image.";
   if (set.strategy != platform::kOnDelete)
-    return "Kubernetes replaces the Pods by itself. Set the update strategy OnDelete.";
-  return other_user.empty() ? "" : "The run of " + other_user + " is not finished.";
+    return "Kubernetes is managing Pod updates itself. Set the update strategy to OnDelete.";
+  return other_user.empty() ? "" : "A run started by " + other_user + " has not finished.";
 }
 
 std::vector<std::string> Workload::outdated_pods() const {

@@ -12,21 +12,22 @@
 
 namespace controller {
 
-// A StatefulSet with the controller's label, as it is now.
+// A snapshot of a StatefulSet that carries the controller's label.
 struct Workload {
   platform::StatefulSet set = {};
-  std::vector<platform::Pod> pods = {};  // by ordinal; one that does not exist has only a name
+  std::vector<platform::Pod> pods = {};  // by ordinal; a missing Pod has only its name set
   platform::ControllerStatus status = {};
-  std::optional<run::RunRecord> record = {};  // of an unfinished run
-  std::string other_user = {};  // who has that run or the lease, unless it is the controller
+  std::optional<run::RunRecord> record = {};  // set if a run is unfinished
+  std::string other_user = {};  // owner of the unfinished run or lease, if not the controller
 
-  // Says why the controller leaves it alone; empty: it does not.
-  std::string why_not_served() const;
+  // Returns the reason why the controller is not managing this StatefulSet, or "" if it is.
+  std::string unmanaged_reason() const;
 
   std::vector<std::string> outdated_pods() const;
 };
 
-// `user` is the one under which the controller's own runs are recorded. Pure.
+// Builds a Workload from a StatefulSet object and a Pod list. `user` is the name under which the
+// controller's own runs are recorded. No I/O.
 Workload read_workload(const base::Json& object,
                        const base::Json& pods,
                        const std::string& user,

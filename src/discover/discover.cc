@@ -36,8 +36,8 @@ bool is_generated_name(const std::string& name) {
          });
 }
 
-// Returns an address that the server's own host has, and that the other members reach. The name by
-// which ssh knows the host may be one of a NAT gateway, or mean nothing there.
+// Returns an address that is local to the server's host and reachable by its peers. The ssh
+// hostname may belong to a NAT gateway, or may not resolve on that host.
 std::string inner_host(const std::string& host, const DiscoveredServer& server) {
   const auto& place = server.installation;
   const bool is_ssh_name = host == place.host && place.published.empty() &&
@@ -45,7 +45,7 @@ std::string inner_host(const std::string& host, const DiscoveredServer& server) 
   return is_ssh_name && !server.peer_address.empty() ? server.peer_address : host;
 }
 
-// A server without a name keeps its place when a restart changes its ID.
+// Sort key that stays stable when a restart changes the ID of an unnamed server.
 std::tuple<std::string, std::string, int> place_in_plan(const DiscoveredServer* server) {
   const auto& varz = server->varz;
   const auto address = client_address(*server);
@@ -130,7 +130,7 @@ class Discovery {
     node.pid_file = line.pid_file;
     node.executor = server.installation.executor;
     node.executor.dir = state_directory_for(node);
-    if (plan::has_secret_marks(node.args)) {
+    if (plan::has_redacted_secrets(node.args)) {
       result_.comments[path + ".args"] = fmt::format(
           "{}: natsctl reads the value from the arguments of the running server.", plan::kSecret);
     }
@@ -146,8 +146,9 @@ class Discovery {
     result_.plan.nodes.push_back(std::move(node));
   }
 
-  // The model is the first member that runs, if possible on the host of a running temporary node. In a
-  // replacement it has the newest release, so that the temporary node can borrow its binary.
+  // Picks the member that the temporary node copies: the first running one, preferably on the host
+  // of an existing temporary node. A replacement prefers the newest version, so that the temporary
+  // node can reuse its binary.
   void choose_model() {
     const auto rank = [&](const DiscoveredServer* server) {
       const auto& place = server->installation;
@@ -166,14 +167,15 @@ class Discovery {
 
   void note_foreign_temp_node(const std::string& name, const std::string& host) {
     result_.notes.push_back(
-        fmt::format("{} at {} calls itself a temporary node, but natsctl has no record of it and "
-                    "leaves it alone",
+        fmt::format("{} at {} claims to be a temporary node, but natsctl has no record of it and "
+                    "will not touch it",
                     name,
                     host));
   }
 
-  // Returns natsctl's directory for the node that is being added. A server chooses its name, which must
-  // not lead elsewhere. The plan's reader rejects such a name, but the operator may correct a draft.
+  // Returns the state directory for the node being added. The server name is untrusted and must not
+  // escape the directory. The plan parser rejects such names, but the operator may still fix a
+  // draft.
   fs::path state_directory_for(const plan::Node& node) const {
     return platform::default_state_directory(node.executor, options_.file.parent_path()) /
            (plan::is_node_name(node.name) ? node.name
@@ -203,7 +205,7 @@ class Discovery {
 
   void choose_release() {
     auto& release = result_.plan.release;
-    // If several releases run, an upgrade is half done, and the newest one is its target.
+    // Mixed versions mean a half-finished upgrade, whose target is the newest version.
     auto servers = servers_;
     std::ranges::stable_sort(servers, std::greater(), version_of);
     release.version = options_.version.empty() ? servers.front()->varz.version : options_.version;
@@ -215,9 +217,9 @@ class Discovery {
     if (options_.version.empty()) {
       result_.comments["release"] =
           image == servers.end()
-              ? "The running release. Change it to the target version, and remove `binary`:\n"
-                "the official release is then downloaded."
-              : "The running release. Change it to the target version and its image.";
+              ? "The running version. Change it to the target version, and remove `binary`\nto "
+                "download the official release."
+              : "The running version. Change it to the target version and image.";
     }
     has_processes_ = program != servers.end();
     release.binary = options_.binary;
@@ -330,14 +332,14 @@ class Discovery {
     if (!unmonitored_nodes_.empty() && !(can_watch_all_ && result_.plan.temp_node)) {
       const auto names = base::first_few(unmonitored_nodes_, kMaxNames);
       result_.gaps.push_back(fmt::format("{}: {}", names, kNoMonitoring));
-      result_.comments["nodes"] = fmt::format("No monitoring: {}. To leave them out, add {}",
+      result_.comments["nodes"] = fmt::format("No monitoring: {}. To exclude these servers, add {}",
                                               names,
                                               result_.plan.line_excluding(unmonitored_nodes_));
     }
     if (!nodes_without_process_.empty()) {
       result_.gaps.push_back(fmt::format(
-          "{}: server process not found; name what runs it with --ssh USER@HOST, --compose or "
-          "--statefulset, or run natsctl on its host as its user",
+          "{}: server process not found; specify where it runs with --ssh USER@HOST, --compose or "
+          "--statefulset, or run natsctl on the same host and as the same user",
           base::first_few(nodes_without_process_, kMaxNames)));
     }
     for (const auto& peer : missing_) {
@@ -349,8 +351,8 @@ class Discovery {
         continue;
       }
       result_.gaps.push_back(
-          fmt::format("{} at {}: a member of the cluster, but not found; name its host, container "
-                      "or monitoring URL, too",
+          fmt::format("{} at {}: this cluster member was not found; add its host, container or "
+                      "monitoring URL to the command",
                       peer.remote_name.value_or(peer.remote_id),
                       peer.ip));
     }

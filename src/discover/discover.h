@@ -13,75 +13,83 @@
 #include <string>
 #include <vector>
 
-// Generates an initial plan for a running cluster, with comments for the operator to complete. Pure.
+// Generates an initial plan for a running cluster, with comments that guide the operator in
+// completing it. No I/O.
 //
-// What a server or its process says is data (I30). It fills only the fields that docs/security.md lists.
-// The executors come from the operator's options and from the hosts' administrators.
+// Data reported by a server or its process is untrusted (I30) and is only used for the fields
+// listed in docs/concepts/security.md. Executors are derived from the operator's options and from host
+// settings that only an administrator can change.
 namespace discover {
 
 namespace fs = std::filesystem;
 
-// The cause and the remedy for servers that natsctl cannot watch.
+// Error text, including the remedy, for servers that natsctl cannot monitor.
 inline constexpr const char* kNoMonitoring =
-    "no monitoring port found, and no temporary node can watch it; start it with `--http_port "
-    "8222` (`http: 8222` in a config), or "
-    "log in to the system account with --system-user or --system-creds";
+    "no monitoring port found, and monitoring through a temporary node is not possible; start the "
+    "server with `--http_port 8222` (`http: 8222` in the config), or pass system account "
+    "credentials with --system-user or --system-creds";
 
-// What discovery found out about one server.
+// Everything that discovery learned about one server.
 struct DiscoveredServer {
-  // Monitoring address; empty: queried through the system account, or `is_reported_only`.
+  // Monitoring address. Empty if the server is queried through the system account, or if
+  // `is_reported_only` is set.
   plan::Address monitor;
   nats::Varz varz;
   std::optional<nats::RoutePeers> routez = {};
-  // Its monitoring was not found. It is known from other servers, or from its client port and config.
+  // True if no monitoring endpoint was found, so the data comes from other servers or from this
+  // server's client port and config.
   bool is_reported_only = false;
 
   platform::Installation installation = {};
   std::optional<config::ServerConfig> server_config = {};  // absent if it cannot be read
   bool monitor_tls = false;                                // as in plan::Node
   std::string monitor_path = {};
-  std::string peer_address = {};  // its IP address as other members see it; empty: unknown
+  std::string peer_address = {};  // IP address as seen by its peers; empty if unknown
 };
 
 // Returns the address at which natsctl reaches the server's client port.
 plan::Address client_address(const DiscoveredServer& server);
 
-// Returns the address of a port. A server that listens on all interfaces is reached at the host
-// where it was queried; one in a container at the published port or at the container's own address.
+// Returns the address at which natsctl can reach one of the server's ports. A wildcard host is
+// replaced by the host that was queried. For a container, the result is the published port or the
+// container's own address.
 plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server);
 
-// Recognize the temporary node of any run by its tag, or by its default name if no more is known. Any
-// server can claim these, so they only keep it out of the members.
+// Returns whether the server looks like a temporary node, based on its tags or, if those are
+// unknown, its name. Any server can fake both, so use this only to exclude a server from the member
+// list.
 bool is_temp_node(const DiscoveredServer& server);
 bool is_temp_node(const nats::RoutePeer& peer);
 
-// Returns the name and the executor of a temporary node that natsctl can prove to be its own.
+// Returns the name and executor of a temporary node, or nullopt unless natsctl can verify that it
+// started this server.
 std::optional<plan::TempNode> temp_node_of(const platform::Installation& installation);
 
 // Options given by the operator.
 struct DiscoveryOptions {
-  fs::path file;        // path of the plan
-  std::string version;  // target release; empty: the running release
+  fs::path file;        // path of the plan file
+  std::string version;  // target version; defaults to the running version
   fs::path binary = {};
-  std::string image = {};  // image of that release, for containers
-  // Returns whether a port of this host is free for the temporary node. Empty: every port that no
-  // member uses counts as free.
+  std::string image = {};  // target image, for containers
+  // Returns whether a local port is free for the temporary node. If unset, any port not used by a
+  // cluster member is assumed to be free.
   std::function<bool(int port)> is_free = {};
-  std::string leaving = {};  // a member that the temporary node must not depend on
+  std::string leaving = {};  // server being removed; the temporary node must not depend on it
 };
 
 struct DiscoveredPlan {
   plan::Plan plan;
   std::map<std::string, std::string> comments;  // for write_plan()
-  // What was skipped, or could not be read. The plan works nevertheless.
+  // Notes about anything that was skipped or unreadable. They do not make the plan unusable.
   std::vector<std::string> notes;
-  // Why the plan does not work as it is, each with a remedy that needs no plan.
+  // Problems that make the plan unusable, each with a remedy that does not require a plan file.
   std::vector<std::string> gaps = {};
-  // The members that are down. The plan has those whose unit, container or Pod is known.
+  // Cluster members that are down. They appear in the plan if their unit, container or Pod is
+  // known.
   std::vector<std::string> down = {};
 };
 
-// Duplicate servers are merged. Nodes are sorted by name.
+// Builds a plan from `servers`, merging duplicates and sorting the nodes by name.
 DiscoveredPlan discover(const std::vector<DiscoveredServer>& servers,
                         const DiscoveryOptions& options);
 

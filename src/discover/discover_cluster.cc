@@ -25,7 +25,7 @@ bool is_free_port(int port) {
   });
 }
 
-// The TLS options are given once and apply to both logins.
+// The TLS options are given once and apply to both sets of credentials.
 plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
   if (auth.ca.empty()) auth.ca = other.ca;
   if (auth.tls_name.empty()) auth.tls_name = other.tls_name;
@@ -45,7 +45,7 @@ base::Result<std::vector<std::string>> urls_of(const Request& request) {
   return urls;
 }
 
-// Without a target, the plan has the release that the servers get at their next start.
+// Without a target, use the version that the servers would run after their next restart.
 base::Result<void> choose_pending_release(DiscoveryOptions& options,
                                           const std::vector<DiscoveredServer>& servers) {
   const auto pending = std::ranges::find_if(
@@ -72,7 +72,7 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
                     request.binary.string(),
                     std::generic_category().message(errno)));
   }
-  // With only a system account login, that login is used for everything.
+  // If there is only one set of credentials, it is used for everything.
   const bool has_two_logins = !request.system_auth.empty();
   const auto system =
       has_two_logins ? with_tls_from(request.system_auth, request.auth) : request.auth;
@@ -94,7 +94,7 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
   const bool uses_system_account = found.has_system_account;
   if ((uses_system_account || has_two_logins) && !system.empty()) result.plan.system_auth = system;
   result.plan.auth = request.auth;
-  // A user of the system account is no ordinary client.
+  // A system account user cannot stand in for a regular client.
   if (uses_system_account && !has_two_logins) result.plan.auth = {};
   result.down.insert(result.down.end(), found.absent.begin(), found.absent.end());
   result.notes.insert(result.notes.end(), found.notes.begin(), found.notes.end());

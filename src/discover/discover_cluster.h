@@ -11,16 +11,17 @@
 
 namespace discover {
 
-// What `natsctl discover` is asked to do.
+// Parameters for discover_cluster().
 struct Request {
-  // Monitoring URLs or client URLs. If nothing else names a server: those of the logins' contexts.
+  // Monitoring or client URLs. If both `urls` and `search` are empty, the URLs come from the nats
+  // CLI contexts in `auth` and `system_auth`.
   std::vector<std::string> urls = {};
   platform::Search search = {};
-  plan::Auth auth = {};         // its paths are absolute, as in a plan
-  plan::Auth system_auth = {};  // empty: `auth` may be a login of the system account
+  plan::Auth auth = {};         // file paths must be absolute
+  plan::Auth system_auth = {};  // if empty, `auth` is tried for the system account
 
-  fs::path file = {};        // where the plan will be
-  std::string version = {};  // of the target release; empty: the running release
+  fs::path file = {};        // path of the plan file
+  std::string version = {};  // target version; defaults to the running version
   fs::path binary = {};
   std::string image = {};
   Purpose purpose = Purpose::change;
@@ -28,7 +29,7 @@ struct Request {
 };
 
 // Finds the servers of a running cluster and returns a plan for them. Read-only. Returns
-// ErrorCode::invalid for a mistake in the request. An error has one line for each problem.
+// ErrorCode::invalid for a bad request. The error message has one line per problem.
 base::Result<DiscoveredPlan> discover_cluster(const Request& request);
 
 }  // namespace discover

@@ -53,7 +53,7 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
     for (const auto& peer : meta["replicas"].items())
       absent.push_back(peer["name"].text());
   }
-  // A leader that has started after a peer went down does not know that peer's name.
+  // A leader that started after a peer went down does not know that peer's name.
   std::size_t unmatched = 0;
   for (const auto& server : servers) {
     if (std::erase(absent, server.varz.server_name) == 0 && server.installation.is_down)

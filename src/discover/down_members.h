@@ -7,18 +7,20 @@
 #include <string>
 #include <vector>
 
-// What the running servers reveal about members that are down. Pure.
+// Infers which cluster members are down from what the running servers report. No I/O.
 namespace discover {
 
-// Returns the names of the JetStream peers that are not among `servers`. Only the meta leader knows them.
+// Returns the names of the JetStream peers that the meta leader lists but that are missing from
+// `servers`.
 std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& servers);
 
-// Returns the configured routes that lead to none of `servers`. Such a route may also be out of date.
-// Omits those that could be another name of a server's host.
+// Returns the configured routes that match none of `servers`, which indicates a server that is down
+// or a stale route. Routes that might be an alias for a known host are omitted.
 std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& servers);
 
-// Describes a server that does not respond. `model` is a running member, from which it takes what its
-// config does not tell. Returns nothing if the config is that of another cluster.
+// Builds the description of a server that is not responding. Values missing from `config` are
+// copied from `model`, a running cluster member. Returns nullopt if the config belongs to a
+// different cluster.
 std::optional<DiscoveredServer> describe_down_member(
     const platform::Installation& installation,
     const std::optional<config::ServerConfig>& config,

@@ -54,7 +54,7 @@ bool has_route_url_with_port(const DiscoveredServer& server, int port) {
 
 using UsersByPlace = std::map<std::string, std::set<std::string>>;
 
-// Returns at how many places each user is the only one.
+// Counts, for each user, the hosts or addresses that no other user shares.
 std::map<std::string, int> count_sole_users(const UsersByPlace& places) {
   std::map<std::string, int> counts;
   for (const auto& [place, users] : places) {
@@ -187,8 +187,8 @@ base::Result<void> check_connected(const std::vector<DiscoveredServer>& servers)
                                 base::first_few({names.begin(), names.end()}, kMaxNames)));
   }
   return base::Error(base::ErrorCode::invalid,
-                     fmt::format("the servers are not one cluster: {}; name only those of one, or "
-                                 "the monitoring URL of one of them",
+                     fmt::format("the servers do not form a single cluster: {}; specify only the "
+                                 "servers of one cluster, or the monitoring URL of one server",
                                  base::first_few(texts, kMaxNames)));
 }
 

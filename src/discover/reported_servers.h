@@ -14,7 +14,8 @@ namespace discover {
 std::vector<cluster::UnlistedServer> find_missing_servers(
     const std::vector<DiscoveredServer>& servers);
 
-// Describes a server without reachable monitoring by what `reporter` reports about it. Pure.
+// Builds the description of a server whose monitoring is unreachable, using data from its peer
+// `reporter`. No I/O.
 DiscoveredServer reported_server(const cluster::UnlistedServer& unlisted,
                                  const DiscoveredServer& reporter);
 

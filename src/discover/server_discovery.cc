@@ -36,7 +36,7 @@ namespace {
 // A jump host drops connections if ten are logging in. Source: sshd_config(5), MaxStartups.
 constexpr std::size_t kMaxThreads = 8;
 
-// The times in which a process is restarted, and a container or a Pod is replaced.
+// Typical time for a process to restart, and for a container or Pod to be replaced.
 constexpr base::nanoseconds kShortPatience = std::chrono::seconds(3);
 constexpr base::nanoseconds kPatience = std::chrono::seconds(15);
 
@@ -84,7 +84,7 @@ std::vector<std::string> describe_problems(const Candidates& candidates) {
   return lines;
 }
 
-// The name by which ssh knows a host may lead nowhere, neither from here nor from that host.
+// The ssh hostname may be unreachable, both from here and from the host itself.
 void avoid_unreachable_host_name(DiscoveredServer& server) {
   auto& place = server.installation;
   const plan::Node node{.client = client_address(server), .executor = place.executor};
@@ -107,7 +107,7 @@ class ClusterSearch {
     }
     TRY(add_named_servers(urls));
     remove_bystanders();
-    // A StatefulSet and the containers of this host are named completely.
+    // A search by StatefulSet or local containers already lists every server.
     if (!urls.empty() || !search_.hosts.empty()) add_others();
     add_silent_local_members();
     add_members_of_other_users();
@@ -126,7 +126,7 @@ class ClusterSearch {
     return std::move(found_);
   }
 
-  // What find() has missed, and may find soon. If it is not certain, there may be no such member.
+  // Servers that find() missed but that may appear soon. Unless `is_certain`, they may not exist.
   struct Awaited {
     std::vector<std::string> names;
     bool is_certain = false;
@@ -147,7 +147,7 @@ class ClusterSearch {
     return at == servers().end() ? nullptr : &*at;
   }
 
-  // Of two descriptions of a server, keeps the one with its monitoring, and what is known of its process.
+  // Merges duplicates, keeping the monitoring data and the process details.
   void add(DiscoveredServer server) {
     auto* known = find_id(server.varz.server_id);
     if (known == nullptr) return servers().push_back(std::move(server));
@@ -164,7 +164,7 @@ class ClusterSearch {
       add(std::move(server));
   }
 
-  void ignore(const std::string& name, const char* reason = "no member has a route to it") {
+  void ignore(const std::string& name, const char* reason = "no cluster member has a route to it") {
     const auto note = name + " is ignored: " + reason;
     if (!base::contains(found_.notes, note)) found_.notes.push_back(note);
   }
@@ -233,13 +233,13 @@ class ClusterSearch {
       } else if (candidates[i].is_server) {
         unidentified_.emplace_back(candidates[i]).problem = answers[i].error().what;
       } else {
-        found_.notes.push_back(candidates[i].name + " skipped: it runs no NATS server");
+        found_.notes.push_back(candidates[i].name + " skipped: not running a NATS server");
       }
     }
     return identified;
   }
 
-  // What did not identify itself matters only if the process of a member is missing.
+  // Unidentified processes only matter if a member's process is still missing.
   void report_unidentified() {
     for (const auto& line : describe_problems(unidentified_))
       found_.obstacles.push_back(line);
@@ -302,10 +302,10 @@ class ClusterSearch {
     if (!platform::is_empty(search_)) return none_running();
     return Error(ErrorCode::invalid,
                  "no server given: specify a URL, hosts (--ssh), containers (--container, "
-                 "--compose), a StatefulSet (--statefulset) or a context of the nats CLI");
+                 "--compose), a StatefulSet (--statefulset) or a nats CLI context");
   }
 
-  // Without a login of the system account, a client URL still names the host of a server.
+  // Even without system account credentials, a client URL identifies a server's host.
   Result<void> add_by_client_urls(const std::vector<std::string>& urls) {
     auto answered = inspect_through_system_account(urls, system_);
     if (answered) {
@@ -317,11 +317,10 @@ class ClusterSearch {
       if (auto server = find_behind_client_url(url)) add(*std::move(server));
     }
     if (!servers().empty()) return {};
-    return Error(
-        answered.error().code,
-        fmt::format("neither monitoring nor ssh was found at the hosts of the URLs; pass a "
-                    "monitoring URL or --ssh HOST, or correct this: {}",
-                    answered.error().what));
+    return Error(answered.error().code,
+                 fmt::format("cannot reach the hosts in the URLs through monitoring or ssh; pass a "
+                             "monitoring URL or --ssh HOST, or fix this error: {}",
+                             answered.error().what));
   }
 
   std::optional<DiscoveredServer> find_behind_client_url(const std::string& text) {
@@ -377,7 +376,8 @@ class ClusterSearch {
     const auto inspect = [&](const cluster::UnlistedServer& unlisted) {
       const auto matches = [&](const nats::Varz& varz) { return varz.server_id == unlisted.id; };
       if (auto server = find_monitoring(unlisted.client, servers(), system_, matches)) {
-        // Anybody may listen on a guessed port, and must not choose where natsctl logs in.
+        // Anyone can listen on a guessed port, and must not control where natsctl sends
+        // credentials.
         if (server->installation.command.empty())
           std::tie(server->varz.host, server->varz.port) =
               std::tie(unlisted.client.host, unlisted.client.port);
@@ -404,8 +404,8 @@ class ClusterSearch {
     }
   }
 
-  // A member may advertise no address, as the temporary node does that only gives access. On this
-  // host, it is among the servers that listen.
+  // A member may advertise no address, as with an access-only temporary node. If it is local, find
+  // it among the listening processes.
   void add_silent_local_members() {
     for (const auto& peer : missing_peers(servers())) {
       if (!net::is_own_host(peer.ip)) continue;
@@ -511,8 +511,9 @@ class ClusterSearch {
     return std::ranges::count(peers, server.varz.server_id, &nats::RoutePeer::remote_id) > 0;
   }
 
-  // Such a process can claim any ID. So it is asked last, only while a member is missing, and only if no
-  // other user runs a server on its host. It gets no login, and its config is not read.
+  // Another user's process can claim any server ID. It is therefore queried last, only if a member
+  // is missing, and only if no other user runs a server on its host. It receives no credentials,
+  // and its config is not read.
   void add_members_of_other_users() {
     for (const auto& candidate : of_other_users_) {
       const auto& place = candidate.installation;
@@ -539,7 +540,7 @@ class ClusterSearch {
 
   // Only the operator knows whose servers are meant.
   Error ask_for_url() const {
-    std::string what = "natsctl cannot tell whose servers you mean:";
+    std::string what = "cannot tell which user's servers you mean:";
     std::set<std::string> users;
     for (const auto& candidate : of_other_users_) {
       const auto& place = candidate.installation;
@@ -548,9 +549,9 @@ class ClusterSearch {
       for (const auto& address : candidate.listens)
         ports.insert(address.port);
       what += fmt::format("\n  user {} on {}", place.user, place.executor.host_name());
-      if (!ports.empty()) what += fmt::format(", with the ports {}", fmt::join(ports, ", "));
+      if (!ports.empty()) what += fmt::format(", listening on {}", fmt::join(ports, ", "));
     }
-    return {ErrorCode::invalid, what + "\nAlso name one of them by its URL: nats://HOST:PORT"};
+    return {ErrorCode::invalid, what + "\nAdd the URL of one of your servers: nats://HOST:PORT"};
   }
 
   Error none_running() const {
@@ -613,7 +614,8 @@ class ClusterSearch {
     return {};
   }
 
-  // Several signs may point to the same member under different names, so only the best kind counts.
+  // Different sources may list the same member under different names, so use only the most reliable
+  // source.
   void name_absent_members() {
     auto& absent = found_.absent;
     auto& names = awaited_.names;
@@ -636,8 +638,8 @@ class ClusterSearch {
       if (retired_hosts_.contains(ssh_names_.destination(route.host))) continue;
       names.push_back(route.text());
       found_.notes.push_back(
-          fmt::format("no server is at the configured route {}; start it if it is a member, or "
-                      "remove the route",
+          fmt::format("no server found at the configured route {}; start the server, or remove the "
+                      "route if it is obsolete",
                       route.text()));
     }
   }
@@ -646,7 +648,7 @@ class ClusterSearch {
     const auto complete = [this](DiscoveredServer server) {
       if (server.installation.is_down) return std::pair(std::move(server), std::string());
       avoid_unreachable_host_name(server);
-      // A draft then lacks only the process.
+      // A draft plan is then only missing the process details.
       if (const auto& host = server.monitor.host;
           server.installation.command.empty() && server.monitor && !net::is_own_host(host))
         server.installation.executor = platform::ssh_access(search_, ssh_names_.destination(host));
@@ -656,8 +658,8 @@ class ClusterSearch {
         if (config)
           server.server_config = *std::move(config);
         else
-          note =
-              fmt::format("{}: config not read: {}", server.varz.server_name, config.error().what);
+          note = fmt::format(
+              "{}: cannot read the config: {}", server.varz.server_name, config.error().what);
       }
       return std::pair(std::move(server), note);
     };

@@ -12,27 +12,27 @@ namespace discover {
 
 enum class Purpose {
   change,  // the plan must be complete
-  draft,   // the operator will complete it, so its gaps are notes
-  status,  // likewise, and so is a host that cannot be reached
+  draft,   // the operator will complete the plan, so missing data is not an error
+  status,  // like `draft`, and unreachable hosts are tolerated too
 };
 
 struct FoundServers {
   std::vector<DiscoveredServer> servers = {};
-  std::vector<std::string> notes = {};  // what was skipped or could not be read
-  // Why a host could not be inspected. That matters only if a server remains incomplete.
+  std::vector<std::string> notes = {};  // anything that was skipped or unreadable
+  // Errors from inspecting hosts. They are only reported if the data for a server is incomplete.
   std::vector<std::string> obstacles = {};
-  // Members that are down, and of which only a name, a host or a URL is known.
+  // Cluster members that are down and are known only by name, host or URL.
   std::vector<std::string> absent = {};
-  bool has_system_account = false;  // the login was used as one of the system account
+  bool has_system_account = false;  // the credentials were used to access the system account
 };
 
-// Inspects the servers at the URLs, those that the search names, and the other servers that these
-// report. `system` may be a login of the system account, and verifies certificates. Read-only.
+// Inspects the servers at `urls`, the servers selected by `search`, and any peers they report.
+// `system` provides the TLS settings and, optionally, system account credentials. Read-only.
 //
-// Waits some seconds for members that are down, since they may be restarting.
+// Waits a few seconds for members that are down, since they may be restarting.
 //
-// The error has a line for each source that failed. It has ErrorCode::invalid if there is no source,
-// or if the servers are not connected with each other.
+// The error message has one line per failed source. The code is ErrorCode::invalid if no source was
+// given or the servers are not connected to each other.
 base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                                 const platform::Search& search,
                                                 const plan::Auth& system,

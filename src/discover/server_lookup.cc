@@ -45,10 +45,10 @@ Result<DiscoveredServer> ask_as_system_user(cluster::SystemSettings settings) {
   cluster::SystemAccount account(std::move(settings));
   const auto id = TRY(account.connected_server());
   const auto varz = TRY(account.request_server(id, "VARZ", {}));
-  return ask_system_account(account, varz["server_name"].text());
+  return query_system_account(account, varz["server_name"].text());
 }
 
-// Describes a member of a cluster by its config, and by the INFO that it sends before a login.
+// Describes a cluster member from its config and the INFO it sends before authentication.
 std::optional<DiscoveredServer> ask_client_port(const plan::Node& node,
                                                 const config::ServerConfig& config) {
   const auto routes = config.address(config::Listener::cluster);
@@ -74,7 +74,7 @@ std::optional<DiscoveredServer> ask_client_port(const plan::Node& node,
 
 }  // namespace
 
-Result<DiscoveredServer> ask_monitoring(const plan::Node& node, const plan::Auth& system) {
+Result<DiscoveredServer> query_monitoring(const plan::Node& node, const plan::Auth& system) {
   cluster::HttpMonitoringClient client(node, system);
   auto server = TRY(ask_once(client));
   server.monitor = node.monitor;
@@ -83,8 +83,8 @@ Result<DiscoveredServer> ask_monitoring(const plan::Node& node, const plan::Auth
   return server;
 }
 
-Result<DiscoveredServer> ask_system_account(cluster::SystemAccount& account,
-                                            const std::string& name) {
+Result<DiscoveredServer> query_system_account(cluster::SystemAccount& account,
+                                              const std::string& name) {
   cluster::SystemMonitoringClient client(account, {.name = name});
   return ask_once(client);
 }
@@ -104,7 +104,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
                                         const plan::Auth& system,
                                         Trust trust) {
   Error failure(ErrorCode::not_found, kNoMonitoring);
-  Error closed(ErrorCode::timeout, "its client port is closed");
+  Error closed(ErrorCode::timeout, "the client port is closed");
   if (addresses.empty()) return closed;
   const auto config = read_config(installation, addresses.front());
   const auto serves = [&](const plan::Address& address, config::Listener listener) {
@@ -122,13 +122,13 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
         .executor = executor,
         .monitor_tls = config && leads_to(address, config->https_address().port, installation),
         .monitor_path = config ? config->http_base_path() : ""};
-    auto server = ask_monitoring(node, system);
+    auto server = query_monitoring(node, system);
     if (server) return server;
     const auto tunnel = net::tunnel_status(std::vector{node}).failure;
     if (!tunnel.empty()) {
-      failure = {ErrorCode::io, "no direct connection, and no tunnel: " + tunnel};
+      failure = {ErrorCode::io, "cannot connect directly or through a tunnel: " + tunnel};
     } else if (node.monitor_tls && failure.code == ErrorCode::not_found) {
-      failure = {ErrorCode::io, "monitoring with https: " + server.error().what};
+      failure = {ErrorCode::io, "HTTPS monitoring failed: " + server.error().what};
     }
   }
   for (const auto& address : addresses) {

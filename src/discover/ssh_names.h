@@ -8,15 +8,16 @@
 
 namespace discover {
 
-// Finds the names by which the user's ssh knows the hosts of servers. Only those names lead to the
-// right user, key and jump host.
+// Maps server hosts to their aliases in the user's ssh config, so that ssh picks the right user,
+// key and jump host.
 class SshNames {
  public:
-  // Reads the `Host` lines of the search's ssh config file and the files that it includes.
+  // Reads the `Host` entries from the ssh config file in `search`, following includes.
   explicit SshNames(const platform::Search& search);
 
-  // Returns what to pass to ssh for a host name or an IP address: the alias whose HostName it is, or
-  // else the host itself. It has the user of the search's first host, if that names one.
+  // Returns the ssh destination for a hostname or IP address: the alias with that HostName if there
+  // is one, otherwise `host` itself. If the first host in the search has a "user@" prefix, so does
+  // the result.
   std::string destination(const std::string& host) const;
 
  private:

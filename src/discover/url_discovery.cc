@@ -48,11 +48,11 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
   if (const auto socket = net::dial(address, kPortProbeTimeout); !socket) {
     if (socket.error().code != ErrorCode::refused) {
       return {ErrorCode::timeout,
-              socket.error().what + "; if only ssh reaches the host, name it with --ssh HOST"};
+              socket.error().what + "; if the host is only reachable over ssh, use --ssh HOST"};
     }
     return {ErrorCode::not_found,
-            fmt::format("connection refused; start the server, or pass its monitoring URL, by "
-                        "default {}, or its client URL with a login of the system account",
+            fmt::format("connection refused; start the server, pass its monitoring URL (by default "
+                        "{}), or pass its client URL with system account credentials",
                         usual)};
   }
   if (node.monitor_tls && error.starts_with("the certificate")) return {ErrorCode::io, error};
@@ -77,7 +77,7 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
 }
 
 Result<DiscoveredServer> inspect_monitoring(const plan::Node& node, const plan::Auth& system) {
-  auto server = TRY(ask_monitoring(node, system));
+  auto server = TRY(query_monitoring(node, system));
   server.installation = TRY(platform::inspect_local_server(node.monitor));
   return server;
 }
@@ -126,17 +126,17 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const pl
   auto parsed = parse_monitoring_url(url);
   if (!parsed) return std::move(parsed).error().in(url);
   auto& node = *parsed;
-  auto server = ask_monitoring(node, system);
+  auto server = query_monitoring(node, system);
   // The URL may be that of an endpoint, such as /varz.
   if (!server && !node.monitor_path.empty()) {
     node.monitor_path.erase(node.monitor_path.rfind('/'));
-    server = ask_monitoring(node, system);
+    server = query_monitoring(node, system);
   }
   if (server) {
     server->installation = TRY(platform::inspect_local_server(node.monitor));
     return server;
   }
-  // The config of a server on this host has the scheme and the path that the URL may lack.
+  // For a local server, the config provides the scheme and path that the URL may be missing.
   const auto installation = TRY(platform::inspect_local_server(node.monitor));
   if (!installation.command.empty()) {
     auto local = find_server_at({node.monitor}, installation, system, Trust::unconfirmed);
@@ -153,7 +153,7 @@ Result<std::vector<DiscoveredServer>> inspect_through_system_account(
   TRY(account.verify());
   std::vector<DiscoveredServer> result;
   for (const auto& response : TRY(account.request_all("VARZ", base::Json::object(), kMaxServers))) {
-    auto server = ask_system_account(account, response.server.name);
+    auto server = query_system_account(account, response.server.name);
     if (!server) return std::move(server).error().in(response.server.name);
     result.push_back(*std::move(server));
   }

@@ -9,29 +9,30 @@
 #include <string>
 #include <vector>
 
-// Finds servers by their URLs. `system` may be a login of the system account, and verifies
-// certificates. Read-only. Thread-safe.
+// Finds servers by URL. In all functions, `system` provides the TLS settings and, optionally,
+// system account credentials. Read-only and thread-safe.
 namespace discover {
 
 // Returns whether the URL is a client URL: nats:// or tls://.
 bool is_client_url(const std::string& url);
 
-// Returns the address in a client URL or a monitoring URL; nothing if it is invalid.
+// Returns the host and port of a client or monitoring URL, or nullopt if the URL is invalid.
 std::optional<plan::Address> address_in(const std::string& text);
 
-// Inspects the server at "https://HOST:8222/PATH", "HOST:8222" or "HOST". An error says what is at
-// that address instead. It has ErrorCode::timeout if this host does not reach the address, and
-// ErrorCode::not_found if nothing listens there.
+// Inspects the server at "https://HOST:8222/PATH", "HOST:8222" or "HOST". On failure, the error
+// describes what was found at the address. The code is ErrorCode::timeout if the address is
+// unreachable, and ErrorCode::not_found if nothing is listening.
 base::Result<DiscoveredServer> inspect_monitoring_url(const std::string& url,
                                                       const plan::Auth& system);
 
-// Returns all servers that answer in the system account, through the first URL that accepts the login.
+// Returns all servers that respond to system account requests, using the first URL that accepts the
+// credentials.
 base::Result<std::vector<DiscoveredServer>> inspect_through_system_account(
     const std::vector<std::string>& urls, const plan::Auth& system);
 
-// Finds the monitoring of the server that listens at `address`, on any kind of port. Looks among the
-// ports of its process if that is on this host, and else where the `known` servers have theirs.
-// `matches` rejects other servers. It does not log in.
+// Finds the monitoring endpoint of the server listening on `address`, which can be any of the
+// server's ports. Tries the ports of the process if it is local, then the monitoring ports used by
+// the `known` servers. Only returns a server for which `matches` is true. Never sends credentials.
 std::optional<DiscoveredServer> find_monitoring(
     const plan::Address& address,
     const std::vector<DiscoveredServer>& known,

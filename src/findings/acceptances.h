@@ -39,21 +39,21 @@ struct Acceptances {
 // Returns the entry that accepts this finding for its subject only.
 std::string entry_for(const Finding& finding);
 
-// Returns the value of --accept for these entries. An ID stands for all of its entries if it has more
-// than `max_subjects`.
+// Returns the --accept value that accepts `entries`. If an ID has more than `max_subjects` entries,
+// they are collapsed into the bare ID.
 std::string value_that_accepts(const std::vector<std::string>& entries, std::size_t max_subjects);
 
 // Returns the ID of an entry.
 std::string id_of(std::string_view entry);
 
-// Returns whether the finding stops a run: it is an error, or a risk that is not accepted.
+// Returns whether the finding blocks a run: it is an error, or a risk that has not been accepted.
 bool blocks(const Finding& finding, const Acceptances& accepted);
 
-// Returns the findings that stop a run.
+// Returns the findings that block a run.
 Findings blocking(const Findings& found, const Acceptances& accepted);
 
-// Fails with ErrorCode::refused if any finding stops a run. The error has one line for each of them.
-// If all are risks, Error::risks has the entries that accept them.
+// Fails with ErrorCode::refused if any finding blocks a run, with one line per blocking finding. If
+// all of them are risks, Error::risks lists the entries needed to accept them.
 base::Result<void> refusal(const Findings& found, const Acceptances& accepted);
 
 }  // namespace findings

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-// The one type for everything that natsctl finds in a cluster, on a host or in a release.
+// The common type for all problems that natsctl detects in a cluster, a host or a release.
 //
-// The code that detects something defines its kind next to it, and makes findings of that kind:
+// Define a Kind next to the code that detects the problem, and create findings from it:
 //
 //   const findings::Kind kDiskFull({
 //       .id = "disk-full",
@@ -21,30 +21,31 @@
 namespace findings {
 
 enum class Severity {
-  error,  // The upgrade cannot work, or would damage the cluster. It is refused.
-  risk,   // It may do harm, or has a cost that the operator can bear. It needs acceptance.
-  note,   // It is worth knowing, and has no effect.
+  error,  // Blocks the run, which would fail or damage the cluster.
+  risk,   // May cause disruption or data loss. Blocks the run until the operator accepts it.
+  note,   // Informational. Never blocks the run.
 };
 
 std::string name_of(Severity severity);
 
-// The three texts are short, whole sentences. They do not repeat the subject, so that equal findings
-// about several subjects can be merged.
+// An error, risk or note reported to the operator. `what`, `why` and `remedy` are short, complete
+// sentences. They avoid the subject's name, so that identical findings about different subjects can
+// be merged.
 struct Finding {
-  std::string id;  // of its Kind
+  std::string id;  // the ID of the finding's Kind
   Severity severity = Severity::error;
   // A node ("n1"), stream ("APP/ORDERS"), account or config key. Empty: the cluster as a whole.
   std::string subject = {};
   std::string what = {};
   std::string why = {};
-  std::string remedy = {};  // never explains how to accept a risk: the outputs do that
+  std::string remedy = {};  // omits how to accept a risk; the output layer adds that
 
   bool operator==(const Finding&) const = default;
 };
 
 using Findings = std::vector<Finding>;
 
-// What all findings with one ID have in common. `natsctl explain` and the manual print it.
+// The documentation for a finding ID, as printed by `natsctl explain` and in the manual.
 struct Description {
   std::string id;  // lower case with hyphens; scripts and plans depend on it
   Severity severity = Severity::error;
@@ -61,7 +62,7 @@ class Kind : public Description {
   Finding at(std::string subject, std::string what, std::string remedy = {}) const;
 };
 
-// Returns the kinds that this program defines, sorted by ID. Call it only after main() has begun.
+// Returns all registered kinds, sorted by ID. Must not be called during static initialization.
 std::vector<Description> all_kinds();
 
 // Returns "n1: Only 3 MiB are free in /var. Free 40 MiB there. [disk-full]", for errors and logs.

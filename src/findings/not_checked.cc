@@ -6,10 +6,10 @@ namespace findings {
 const Kind kNotChecked(
     {.id = "not-checked",
      .severity = Severity::note,
-     .why = "A problem there would show only during the run.",
-     .explanation =
-         "One of the checks lacks its input, for example a certificate that natsctl cannot read, "
-         "or the subscriptions of a very large server. All other checks have run. An image that is "
-         "not pulled yet is tested at the start of the run, before a server is changed."});
+     .why = "Any problem this check would have caught will only show up during the run.",
+     .explanation = "A check was skipped because its input is unavailable, such as a certificate "
+                    "that natsctl cannot read or the subscriptions of a very large server. All "
+                    "other checks ran. An image that has not been pulled yet is tested at the "
+                    "start of the run, before any server is changed."});
 
 }  // namespace findings

@@ -5,8 +5,8 @@
 
 namespace findings {
 
-// The note of every check that lacks its input, if the run is still as safe as one by hand. `what` says
-// what was not checked, and why.
+// The note reported when a check is skipped because its input is unavailable. Use it only if the
+// run is still as safe as a manual one. `what` should state what was skipped and why.
 extern const Kind kNotChecked;
 
 }  // namespace findings

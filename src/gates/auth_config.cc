@@ -32,11 +32,12 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
   const auto expected = "the same users as " + temp.node.name;
   const auto members = context.plan.nodes_of_cluster(context.plan.cluster_of(temp.node.name));
   auto configs = config::read_server_configs(members);
-  const auto login = sample && cluster::gives_access(*sample) ? cluster::read_access_login(temp)
-                                                              : net::GeneratedLogin();
+  const auto login = sample && cluster::gives_access(*sample)
+                         ? cluster::read_access_credentials(temp)
+                         : net::GeneratedCredentials();
   for (auto& [name, config] : configs) {
     if (config && login && !login->password.empty())
-      config::admit_natsctl(*config, login->password);
+      config::add_natsctl_users(*config, login->password);
   }
   for (const auto* node : members) {
     const auto& member = *node;
@@ -71,9 +72,10 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> auth_config_conditions() {
-  return {{"same-auth-config",
-           "the temporary node has the users, permissions and accounts of every member",
-           same_auth_config}};
+  return {
+      {"same-auth-config",
+       "the temporary node has the same users, permissions and accounts as every cluster member",
+       same_auth_config}};
 }
 
 }  // namespace gates

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/first_few.h"
 #include "base/text.h"
-#include "canary/logins.h"
+#include "canary/locked_out.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "gates/evaluation.h"
@@ -21,7 +21,7 @@ constexpr std::size_t kMaxNamedClients = 3;
 
 std::string describe_failures(const std::vector<std::string>& clients) {
   if (clients.empty()) return "no new authentication failures";
-  return fmt::format("new authentication failures of {}: {}",
+  return fmt::format("new authentication failures from {}: {}",
                      base::count_of(clients.size(), "client"),
                      base::first_few(clients, kMaxNamedClients));
 }
@@ -31,16 +31,17 @@ void check_auth_failures(ConditionResults& results,
                          const plan::Node& node) {
   const auto before = context.before.find(node.name);
   if (before == context.before.end()) {
-    results.unknown(node.name, "the logins before the change are unknown", "the same logins");
+    results.unknown(node.name, "no authentication data from before the change", "no new failures");
     return;
   }
   const auto locked_out = canary::find_locked_out(context.before, context.now, node.name);
   const auto expected = fmt::format("at most {}", locked_out.tolerated);
   const auto now = fresh_sample(context, node.name);
   if (!now || !now.sample->logins) {
-    results.unknown(node.name,
-                    now ? "no closed connections from /connz: " + now.sample->error : now.missing,
-                    expected);
+    results.unknown(
+        node.name,
+        now ? "cannot list closed connections from /connz: " + now.sample->error : now.missing,
+        expected);
     return;
   }
   const auto& instances = locked_out.instances;
@@ -59,8 +60,8 @@ std::vector<ConditionResult> no_new_auth_failures(const GateContext& context) {
 
 std::vector<Condition> auth_failure_conditions() {
   return {{"no-new-auth-failures",
-           "the node accepts the applications that could log in before, except for at most one "
-           "client or 10 %",
+           "applications that could authenticate before still can, except for at most one client "
+           "or 10%",
            no_new_auth_failures}};
 }
 

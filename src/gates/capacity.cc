@@ -66,9 +66,9 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
 
 std::vector<Condition> capacity_conditions() {
   return {{"capacity-for-clients",
-           "max_connections of the other servers leaves room for the node's clients",
+           "max_connections on the other servers leaves room for the node's clients",
            capacity_for_clients,
-           "raise max_connections of the other servers"}};
+           "raise max_connections on the other servers"}};
 }
 
 }  // namespace gates

@@ -93,7 +93,7 @@ std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {
 std::vector<Condition> client_conditions() {
   return {{"clients-drained", "the node has no clients, or has exited", clients_drained},
           {"temp-node-advertised",
-           "every member advertises the temporary node to its clients",
+           "every cluster member advertises the temporary node to its clients",
            temp_node_advertised}};
 }
 

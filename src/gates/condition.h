@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-// Health conditions: named predicates that evaluate monitoring samples. conditions.h has the table.
+// Health conditions are named predicates over monitoring samples. conditions.h lists all of them.
 namespace gates {
 
 enum class ConditionStatus { met, not_met, unknown };  // `unknown` counts as not met
@@ -25,11 +25,12 @@ struct ConditionResult {
   std::string actual;
   std::string expected;
   std::string hint = {};  // overrides the condition's hint
-  // The condition is not met because of damage that no waiting undoes. The gate fails at once.
+  // True if waiting cannot fix the problem. The health gate then fails immediately.
   bool is_damage = false;
-  // The condition would be met if these risks were accepted. They are entries for --accept.
+  // The --accept entries that would make the condition pass.
   std::vector<std::string> risks = {};
-  // Such a state passes within seconds, or not without the operator. The gate waits only kPatience.
+  // True if the problem either clears within seconds or needs an operator. The health gate then
+  // waits only for kPatience.
   bool is_lasting = false;
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"
@@ -38,7 +39,7 @@ struct ConditionResult {
 
 inline constexpr base::nanoseconds kPatience = std::chrono::seconds(20);
 
-// The input of a condition.
+// Everything needed to evaluate a condition.
 struct GateContext {
   const plan::Plan& plan;
   // The step that the gate belongs to; its node is the one being changed.
@@ -47,7 +48,7 @@ struct GateContext {
   const cluster::Baseline& before;
   base::Time time;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
-  // Shared by the conditions, and by the polls of a gate.
+  // Raft group cache, shared across conditions and polls.
   std::shared_ptr<cluster::RaftGroupCache> cache = std::make_shared<cluster::RaftGroupCache>();
 };
 
@@ -55,7 +56,7 @@ struct Condition {
   std::string name;
   std::string meaning;
   std::function<std::vector<ConditionResult>(const GateContext&)> evaluate;
-  // The remedy if the condition is not met; reported when a gate times out. Empty: depends on the
+  // The remedy to print if the health gate times out on this condition. Empty if it depends on the
   // cause.
   std::string hint = {};
 };

@@ -7,19 +7,20 @@
 #include <string>
 #include <vector>
 
-// The table of the conditions that a gate can use. The file of each condition documents what it
-// requires and the source of that knowledge.
+// The table of conditions that a health gate can use. Each condition's source file documents what
+// it requires and why.
 //
-// A condition evaluates the node of the step, or the whole cluster if the step has no node or its
-// node is the temporary node after its removal. Mesh conditions evaluate every pair of nodes.
+// A condition applies to the step's node. It applies to the whole cluster if the step has no node,
+// or if its node is the temporary node and has been removed. Mesh conditions check every pair of
+// nodes.
 //
 // If a sample is missing, incomplete or older than policy.gates.max_sample_age, the result is
-// `unknown` and names what is missing.
+// `unknown` and states what is missing.
 namespace gates {
 
 const std::vector<Condition>& conditions();
 
-// Returns the names that a playbook may use, with their descriptions.
+// Returns the condition names that a playbook may use, with their descriptions.
 playbook::Words condition_words();
 
 // Returns nullptr if there is no such condition.
@@ -31,7 +32,8 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
 
 bool all_met(const std::vector<ConditionResult>& results);
 
-// Why a gate does not pass, for the operator. It names no condition.
+// An operator-facing explanation of why a health gate is not passing. It contains no condition
+// names.
 struct Cause {
   std::string text = {};  // "B: connection refused (and 2 more problems)"
   std::string hint = {};  // the remedy, if one is known
@@ -39,11 +41,12 @@ struct Cause {
   std::string with_hint() const { return hint.empty() ? text : text + "\n" + hint; }
 };
 
-// Chooses among the conditions that are not met: damage, or else the state that most of them report, or
-// else the first. The text is empty if all are met.
+// Picks the most relevant unmet result: permanent damage if there is any, otherwise the most
+// frequently reported problem, with ties going to the first. The text is empty if all conditions
+// are met.
 Cause main_cause(const std::vector<ConditionResult>& results);
 
-// Adds the risks of the results to the error, unless accepting them would leave a condition unmet.
+// Attaches the results' risks to `error`, unless a condition would still fail after accepting them.
 base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results);
 
 // Returns the hint for a condition that is not met; empty if there is none.

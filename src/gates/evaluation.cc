@@ -3,7 +3,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
-#include "cluster/gone_peers.h"
+#include "cluster/offline_peers.h"
 #include "cluster/snapshot_summary.h"
 #include "playbook/replacement.h"
 

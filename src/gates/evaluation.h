@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-// Helpers shared by the conditions: selection of nodes and construction of results.
+// Helpers that conditions use to select nodes and build results.
 namespace gates {
 
 // A sample that is fresh enough to evaluate, or the reason why there is none: "no sample yet",
@@ -20,7 +20,8 @@ struct FreshSample {
 
 FreshSample fresh_sample(const GateContext& context, const std::string& node);
 
-// Returns the node of the step, or every member (see conditions.h).
+// Returns the nodes that a condition applies to: the step's node, or every cluster member (see
+// conditions.h).
 std::vector<const plan::Node*> target_nodes(const GateContext& context);
 
 // Returns every monitored server: the members of all clusters, excluded servers, and the temporary
@@ -30,14 +31,14 @@ std::vector<const plan::Node*> expected_nodes(const GateContext& context);
 // Returns the expected nodes in the cluster of `node`.
 std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const std::string& node);
 
-// Returns whether the gate of a restart-node step ignores `node`: another node without a usable
-// sample. Otherwise the started node would be recovered, and be down too, because of a failure that
-// it did not cause. The next gate does not ignore the unresponsive node, so no other member is
-// changed before it responds.
+// Returns whether the health gate of a restart-node step ignores `node`, which is true for any
+// other node without a usable sample. Otherwise, an unrelated failure would roll back the restarted
+// node and take a second server down. The next gate does check the unresponsive node, so no further
+// server is changed until it responds.
 bool is_ignored_node(const GateContext& context, const std::string& node);
 
-// Returns whether the gate evaluates the routes between two nodes. For the same reason, that of a
-// restart-node step evaluates only those of the started node.
+// Returns whether the health gate checks the routes between two nodes. A restart-node gate checks
+// only the restarted node's routes; see is_ignored_node().
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other);
 
 // Returns the expected nodes without the ignored ones.
@@ -53,12 +54,12 @@ class ConditionResults {
                const std::string& actual,
                const std::string& expected,
                const std::string& hint = {});
-  // As not_met(), and the gate fails at once.
+  // Like not_met(), but fails the health gate immediately.
   void damaged(const std::string& node,
                const std::string& actual,
                const std::string& expected,
                const std::string& hint = {});
-  // As not_met(), and the stop of the run offers to accept `risks` (findings::entry_for()).
+  // Like not_met(), but the operator can continue by accepting `risks` (see findings::entry_for()).
   void not_accepted(const std::string& node,
                     const std::string& actual,
                     const std::string& expected,
@@ -69,7 +70,7 @@ class ConditionResults {
            bool is_met,
            const std::string& actual,
            const std::string& expected);
-  void add(ConditionResult result);  // sets its condition
+  void add(ConditionResult result);  // fills in the condition name
 
   std::size_t size() const { return results_.size(); }
 
@@ -80,10 +81,10 @@ class ConditionResults {
   std::vector<ConditionResult> results_;
 };
 
-// "A, C"; "none" if empty
+// Joins names with commas ("A, C"). Returns "none" for an empty list.
 std::string join_names(const std::vector<std::string>& names);
 
-// The conditions of each file; conditions.cc combines them.
+// The conditions defined in each source file. conditions.cc combines them.
 std::vector<Condition> identity_conditions();         // identity.cc
 std::vector<Condition> mesh_conditions();             // mesh.cc
 std::vector<Condition> route_conditions();            // routes.cc
@@ -99,12 +100,12 @@ std::vector<Condition> jetstream_data_conditions();   // jetstream_data.cc
 std::vector<Condition> jetstream_flow_conditions();   // jetstream_flow.cc
 std::vector<Condition> quorum_conditions();           // quorum_without_node.cc
 
-// Evaluates the gateways of a node, and its connection as a leaf node (links.cc). Adds no result if
-// none is expected.
+// Checks a node's gateway connections and, for a leaf node, the connection to its hub (links.cc).
+// Adds no result if the node should have neither.
 void check_links(ConditionResults& results, const GateContext& context, const plan::Node& node);
 
-// Returns the names in `expected` to which the node has no route. Routes to a former process of a
-// member do not count. Used by mesh.cc and temp_node.cc.
+// Returns the nodes in `expected` to which `from` has no route. Stale routes to a server's previous
+// process do not count.
 std::vector<std::string> missing_routes(const GateContext& context,
                                         const cluster::Sample& from,
                                         const std::vector<const plan::Node*>& expected);

@@ -34,7 +34,7 @@ std::string GateResult::sentence(const playbook::Gate& gate) const {
   if (end == End::failed) return failure;
   auto cause = main_cause(results);
   if (cause.text.empty())
-    cause.text = "the cluster was not stable for " + base::format_duration(gate.stable_for);
+    cause.text = "the cluster did not stay healthy for " + base::format_duration(gate.stable_for);
   if (end == End::canceled) return "canceled: " + cause.text;
   return fmt::format(
       "timed out after {}: {}", base::format_duration(gate.timeout), cause.with_hint());
@@ -49,7 +49,7 @@ base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   return with_risks(base::Error(code, sentence(gate)), results);
 }
 
-// Goes back from `now`, when the conditions are met, for as long as they were met before.
+// Returns since when the conditions have held continuously, searching backwards from `now`.
 base::Time GateWaiter::met_since(const GateRequest& request, base::Time now) const {
   const auto& gate = *request.step.gate;
   auto since = now;

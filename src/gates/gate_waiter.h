@@ -14,7 +14,7 @@
 
 namespace gates {
 
-// One wait for a gate. Referenced objects must outlive it.
+// The parameters of GateWaiter::wait(). Referenced objects must outlive the request.
 struct GateRequest {
   const plan::Plan& plan;
   const playbook::Step& step;  // provides the gate
@@ -25,31 +25,31 @@ struct GateRequest {
   std::function<void(const std::vector<ConditionResult>&)> on_results = nullptr;
   // Called before every poll. Returns the reason why the gate can no longer pass; empty if it can.
   std::function<std::string()> find_failure = nullptr;
-  // The end of natsctl's last change, whose effects may show late. Earlier samples do not count.
+  // When natsctl last finished a change. Earlier samples do not count toward the stable period.
   std::optional<base::Time> last_change = {};
 };
 
-// The outcome of a wait.
+// The outcome of waiting at a health gate.
 struct GateResult {
   enum class End { passed, timed_out, canceled, failed };
 
   End end = End::canceled;
-  std::vector<ConditionResult> results = {};  // the latest of each condition and node
+  std::vector<ConditionResult> results = {};  // the latest result per condition and node
   base::nanoseconds took{};
   std::string failure = {};  // why the gate can no longer pass, if `failed`
 
-  // "timed out after 2m: B: routes to A, expected routes to A, C"
+  // Describes the outcome, e.g. "timed out after 2m: B: routes to A, expected routes to A, C".
   std::string sentence(const playbook::Gate& gate) const;
 
-  // Errors: timeout; io if the gate can no longer pass; canceled.
+  // Returns success if the gate passed, ErrorCode::io if it can no longer pass, and otherwise
+  // ErrorCode::timeout or ErrorCode::canceled.
   base::Result<void> status(const playbook::Gate& gate) const;
 };
 
-// Waits until all conditions of a gate have been met at every poll for `stable_for`; a poll at
-// which one is not met restarts that period. Polls before the wait count, too, so a gate passes at
-// once if its conditions have held meanwhile. The wait ends when the gate's timeout has passed, or at
-// once when a condition reports damage or `find_failure`
-// returns a reason. A stable period in progress at the timeout may still complete.
+// Waits until all conditions of a health gate have held continuously for `stable_for`. Polls from
+// before the wait also count, so an already stable cluster passes immediately. The wait fails when
+// the gate times out, or as soon as a condition reports damage or `find_failure` returns a reason.
+// A stable period that is in progress at the timeout may still complete.
 //
 // Not thread-safe.
 class GateWaiter {
@@ -57,7 +57,7 @@ class GateWaiter {
   // Polls every node (cluster::Poller::poll_now); tests replace it.
   using Poll = std::function<cluster::Snapshot()>;
 
-  // Returns the samples that were the latest at that time (cluster::Poller::latest_at).
+  // Returns the latest samples as of the given time (cluster::Poller::latest_at).
   using Recall = std::function<cluster::Snapshot(base::Time)>;
 
   GateWaiter(base::Clock& clock, Poll poll, Recall recall = nullptr)

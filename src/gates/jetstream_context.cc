@@ -38,7 +38,7 @@ void add_node(JetStreamContext& jetstream, const GateContext& context, const std
   if (cluster::is_clustered(*now.sample) || (data && data->jsz.meta_cluster))
     jetstream.domains[cluster::domain_of(*now.sample)].push_back(node);
   if (!has_jetstream) {
-    jetstream.disabled[node] = "JetStream was enabled before and is missing now";
+    jetstream.disabled[node] = "JetStream is no longer enabled";
     return;
   }
   if (auto problem = find_data_problem(context, *now.sample); !problem.empty()) {
@@ -103,14 +103,13 @@ MetaView meta_view(const GateContext& context,
 }
 
 std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader) {
-  if (peer.offline) return fmt::format("its leader {} reports it as offline", leader);
+  if (peer.offline) return fmt::format("leader {} reports the peer as offline", leader);
   if (peer.active >= kMaxPeerSilence) {
-    return fmt::format("its leader {} has had no contact with it for {}",
-                       leader,
-                       base::format_seconds(peer.active));
+    return fmt::format(
+        "no contact with leader {} for {}", leader, base::format_seconds(peer.active));
   }
   if (!peer.current || peer.lag > 0) {
-    return fmt::format("its leader {} reports it as {}current, {} entries behind",
+    return fmt::format("leader {} reports the peer as {}current, {} entries behind",
                        leader,
                        peer.current ? "" : "not ",
                        peer.lag);

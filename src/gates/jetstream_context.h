@@ -21,13 +21,13 @@
 // at the previous poll: under load, every replica is a few messages behind.
 namespace gates {
 
-// The max time since the last contact of a healthy peer. Leaders send a heartbeat every second; up
-// to 1.6 s were observed on idle groups.
+// The longest time that a leader may go without hearing from a healthy peer. Leaders send a
+// heartbeat every second; gaps of up to 1.6 s were observed on idle groups.
 // Source: nats-server server/raft.go, hbInterval.
 inline constexpr base::nanoseconds kMaxPeerSilence = std::chrono::seconds(3);
 
 struct JetStreamContext {
-  std::vector<std::string> members;  // servers with JetStream, enabled or disabled, that respond
+  std::vector<std::string> members;  // responding JetStream servers, even if now disabled
   // Clustered members by JetStream domain; each domain has one meta group.
   std::map<std::string, std::vector<std::string>> domains;
   // Nodes that cannot be evaluated, with the reason.
@@ -41,7 +41,8 @@ struct JetStreamContext {
   bool is_unavailable(const std::string& node) const { return unavailable.contains(node); }
 };
 
-// Ignores the node `without` if its server is stopped.
+// Collects the JetStream state of all expected nodes. Skips the node named by `without` if its
+// server is stopped.
 JetStreamContext make_jetstream_context(const GateContext& context,
                                         const std::string& without = {});
 
@@ -68,8 +69,8 @@ MetaView meta_view(const GateContext& context,
                    const JetStreamContext& jetstream,
                    const std::vector<std::string>& members);
 
-// Returns why a peer is unhealthy in its leader's view; empty if it is healthy. "its leader D has
-// had no contact with it for 4.2s"
+// Returns why the leader considers a peer unhealthy, e.g. "no contact with leader D for 4.2s".
+// Empty if the peer is healthy.
 std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader);
 
 // Like peer_problem(), for a peer of a stream or consumer; also checks the peer's own data.
@@ -78,27 +79,27 @@ std::string replica_problem(const JetStreamContext& jetstream,
                             const cluster::RaftGroupView& group,
                             const nats::RaftPeer& peer);
 
-// Returns the leader's state at the latest poll that completed before `replica` was requested;
-// nothing if it was not the leader then.
+// Returns the leader's state from the last poll that completed before `replica` was sampled, or
+// nullopt if that server was not the leader at the time.
 std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
                                                          const std::string& key,
                                                          const cluster::GroupReplica& replica);
 
-// Returns whether the group may lack a leader or replicas without being unhealthy: an application has
-// just created it or is deleting it, or its owner recreates it anyway.
+// Returns whether a missing leader or replica is normal for this group, because an application has
+// just created it, is deleting it, or will recreate it anyway.
 bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key);
 
-// Returns the baseline of the start of the run; nullptr if there is none.
+// Returns the JetStream baseline taken at the start of the run, or nullptr if there is none.
 const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context);
 
 // Returns the JetStream baseline of the step's node, or else of the cluster; nullptr if there is
 // none.
 const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context);
 
-// An unmet result that the acceptance of a risk would end.
+// An unmet condition that the operator can override by accepting a risk.
 struct RiskyState {
-  // What waiting does: it may help, it helps only within seconds (ConditionResult::is_lasting), or
-  // it does not (is_damage).
+  // Whether waiting can fix the problem: possibly, only within a few seconds
+  // (ConditionResult::is_lasting), or never (ConditionResult::is_damage).
   enum class Outlook { may_pass, lasting, permanent };
 
   std::string node;
@@ -108,7 +109,7 @@ struct RiskyState {
   std::string hint = {};
 };
 
-// Adds the first unmet results and the number of the remaining ones.
+// Forwards the first few unmet results, and on destruction summarizes the rest as "and N more".
 class LimitedResults {
  public:
   explicit LimitedResults(ConditionResults& results) : results_(results) {}
@@ -128,7 +129,7 @@ class LimitedResults {
 
   ConditionResults& results_;
   std::size_t count_ = 0;
-  ConditionResult rest_;  // stands for the omitted results
+  ConditionResult rest_;  // summary of the omitted results
 };
 
 }  // namespace gates

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/shell.h"
 #include "cluster/data_loss.h"
-#include "cluster/judge.h"
+#include "cluster/replica_comparison.h"
 #include "cluster/restart_risks.h"
 #include "gates/jetstream_context.h"
 #include "gates/restart_losses.h"
@@ -11,16 +11,16 @@
 
 #include <fmt/core.h>
 
-// Checks that JetStream data is complete: cluster/judge.h compares the replicas, and each stream
-// and consumer is compared with the baseline.
+// Checks that JetStream data is complete: cluster/replica_comparison.h compares the replicas, and
+// each stream and consumer is compared with the baseline.
 //
-// Applications delete, purge and recreate streams and consumers during a run, so a count that has
-// changed is no evidence. Replicas that differ are, and so are sequences that go back, and what
-// disappears in the restart of a server (restart_losses.h).
+// Applications delete, purge and recreate streams and consumers during a run, so a changed count
+// proves nothing. The evidence is replicas that differ, sequences that decrease, and data that
+// disappears during a server restart (restart_losses.h).
 //
-// A leader's "current" is not sufficient: it was wrong by thousands of messages on 2.10.27 and 2.15.1
-// just after a restart. A stream that lost its only server may be recreated empty while all health
-// checks succeed.
+// A leader's "current" is not sufficient: it was wrong by thousands of messages on 2.10.27 and
+// 2.15.1 just after a restart. A stream that lost its only server may be recreated empty while all
+// health checks succeed.
 namespace gates {
 
 namespace {
@@ -58,34 +58,34 @@ std::string find_lag(const JetStreamContext& jetstream,
   if (!earlier)
     return may_be_incomplete(jetstream, stream.stream_key())
                ? ""
-               : "has no earlier sample of its leader";
+               : "cannot be compared with its leader yet";
   if (cluster::has_reached(replica, *earlier)) return {};
-  return fmt::format("ends at sequence {}, but its leader {} was at {} before",
+  return fmt::format("ends at sequence {}, but its leader {} had already reached {}",
                      stream_state(replica).last_seq,
                      stream.leader()->node,
                      stream_state(*earlier).last_seq);
 }
 
-// Only the replicas on the step's nodes must have caught up, and none may have stopped. All are judged,
-// because that node may be the leader.
-void compare_replicas(LimitedResults& problems,
-                      const GateContext& context,
-                      const JetStreamContext& jetstream,
-                      const RaftGroupView& stream) {
-  const auto judgment =
-      cluster::judge(jetstream.samples, *jetstream.groups, stream, knowledge_of(context));
-  const auto damage = judgment.damage.value_or(cluster::Damage());
+// Only the replicas on the step's nodes must have caught up, and none may have stalled. All are
+// compared, because the step's node may be the leader.
+void add_replica_differences(LimitedResults& problems,
+                             const GateContext& context,
+                             const JetStreamContext& jetstream,
+                             const RaftGroupView& stream) {
+  const auto compared = cluster::compare_replicas(
+      jetstream.samples, *jetstream.groups, stream, knowledge_of(context));
+  const auto damage = compared.damage.value_or(cluster::Damage());
   const auto add = [&](const std::string& node, const std::string& what, Outlook outlook) {
     problems.add({node,
                   stream.name() + " " + what,
                   "the same messages",
                   outlook,
-                  "run natsctl repair, and then resume; if it finds nothing, add --good " +
+                  "run natsctl repair, then resume; if the repair finds nothing, add --good " +
                       base::shell_word(stream.path() + "=SERVER")},
                  cluster::kStreamDamaged,
                  stream.path());
   };
-  for (const auto& [node, what] : judgment.unsettled)
+  for (const auto& [node, what] : compared.unsettled)
     add(node, what, damage.is_shifted ? Outlook::permanent : Outlook::may_pass);
   if (damage.is_shifted) return;
   const auto nodes = target_nodes(context);
@@ -101,7 +101,7 @@ void compare_replicas(LimitedResults& problems,
                      stream.path());
     } else if (damage.lacking.contains(replica.node) || damage.lacking.contains(leader.node)) {
       add(replica.node,
-          fmt::format("has {} messages from sequence {}, its leader {} has {} from {}",
+          fmt::format("has {} messages from sequence {}, but its leader {} has {} from {}",
                       stream_state(replica).messages,
                       stream_state(replica).first_seq,
                       leader.node,
@@ -123,26 +123,26 @@ void check_reported(LimitedResults& problems,
       std::ranges::count(leader->replicas(), node, &nats::RaftPeer::name) > 0)
     problems.add(node,
                  "does not report " + stream.name() + " yet",
-                 "a replica; if it stays missing, check the server log: "
-                 "limits, a different store_dir or different accounts");
+                 "a replica; if it stays missing, check the server log for exceeded limits, a "
+                 "changed store_dir or changed accounts");
 }
 
 std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
   return check_jetstream(ConditionResults("streams-caught-up"),
                          make_jetstream_context(context),
-                         "every replica has all messages of its leader",
+                         "every replica has caught up with its leader",
                          [&](ConditionResults& results, const JetStreamContext& jetstream) {
                            LimitedResults problems(results);
                            for (const auto& [key, group] : *jetstream.groups) {
                              if (!group.consumer.empty()) continue;
-                             // That a stream lacks a replica does not let the others differ.
+                             // Even if one replica is missing, the others must match.
                              if (!may_be_incomplete(jetstream, key) &&
                                  !cluster::is_known_unhealthy(context.plan, group)) {
                                for (const auto* node : target_nodes(context))
                                  check_reported(problems, group, node->name);
                              }
                              if (group.leader() && !is_accepted_as_damaged(context, group))
-                               compare_replicas(problems, context, jetstream, group);
+                               add_replica_differences(problems, context, jetstream, group);
                            }
                          });
 }
@@ -200,7 +200,7 @@ std::string find_reset(const GroupReplica& leader, const cluster::StreamBaseline
   if (leader.stream->config.retention == "limits" && now.messages > 0 &&
       now.first_seq <= baseline.last_seq && first && baseline.last_time > base::WallTime() &&
       *first > baseline.last_time + std::chrono::seconds(1))
-    return fmt::format("has a new message at its old sequence {}", now.first_seq);
+    return fmt::format("has reused sequence {} for a new message", now.first_seq);
   return {};
 }
 
@@ -236,7 +236,8 @@ void check_limit(LimitedResults& problems,
          fmt::format("{} exceeds its limit with {} messages", stream.name(), state.messages),
          "no rejected messages",
          Outlook::lasting,
-         "delete its newest messages, whose publishers received an error, or raise the limit"},
+         "delete the newest messages, whose publishers received an error, or raise the stream "
+         "limit"},
         cluster::kStreamDamaged,
         stream.path());
   }
@@ -265,7 +266,7 @@ bool compare_stream(LimitedResults& problems,
   const auto reappeared = find_reappeared(stream_state(leader), baseline);
   if (!reappeared.empty() &&
       !cluster::may_keep_removed_messages(*jetstream.groups, stream, knowledge_of(context)))
-    add(reappeared, "no deleted messages", Outlook::lasting);
+    add(reappeared, "deleted messages to stay deleted", Outlook::lasting);
   check_limit(problems, stream, baseline);
   return false;
 }
@@ -289,9 +290,10 @@ std::set<std::string> check_standalone_stores(LimitedResults& problems,
     const auto store = has_store.find(stream.standalone);
     if (store == has_store.end() || store->second || stream.storage != cluster::Storage::one_disk)
       continue;
-    problems.add({stream.standalone, "stream " + key + " is gone with all others", "its store"},
-                 cluster::kStoreLost,
-                 cluster::path_of(key));
+    problems.add(
+        {stream.standalone, "stream " + key + " and all other streams are gone", "an intact store"},
+        cluster::kStoreLost,
+        cluster::path_of(key));
     gone.insert(key);
   }
   return gone;
@@ -306,9 +308,9 @@ void check_restart(LimitedResults& problems,
   const auto add = [&](const std::string& what, const std::string& path) {
     problems.add({node,
                   what,
-                  "what it held before its stop",
+                  "no data loss",
                   Outlook::permanent,
-                  "the log of " + node + " may show why; see `natsctl explain data-lost`"},
+                  "check the server log on " + node + " and see `natsctl explain data-lost`"},
                  cluster::kDataLost,
                  path);
   };
@@ -322,7 +324,7 @@ void check_restart(LimitedResults& problems,
   }
   for (const auto& path : known) {
     if (!context.plan.policy.accept.covers(cluster::kDataLost.id, path))
-      add(path + " has lost data in the restart", path);
+      add(path + " lost data during the restart", path);
   }
 }
 
@@ -330,7 +332,7 @@ std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
   return compare_with_baseline(
       "no-stream-data-lost",
       context,
-      "no stream has returned to an earlier state, and the restart has lost nothing",
+      "no stream reverted to an earlier state or lost data during the restart",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         auto reported =
             check_standalone_stores(problems, jetstream, before, context.plan.policy.accept);
@@ -349,14 +351,14 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
   return compare_with_baseline(
       "no-consumer-state-lost",
       context,
-      "every consumer has its previous acknowledgments",
+      "every consumer has kept its acks",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         for (const auto& [key, baseline] : before.consumers) {
           const auto at = jetstream.groups->find(key);
           if (at == jetstream.groups->end() || !at->second.leader()) continue;
           const auto& leader = *at->second.leader();
-          // The floor alone may go back to one message that was given up (observed from 2.9.10 to
-          // 2.10.27). The others then remain acknowledged, since they are not pending.
+          // The ack floor alone may drop to a message that was given up (observed from 2.9.10 to
+          // 2.10.27). The others remain acked, since they are not pending.
           const auto& consumer = *leader.consumer;
           const auto& floor = consumer.ack_floor;
           if (floor.stream_seq >= baseline.ack_floor ||
@@ -365,11 +367,11 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
           const auto* group = find_same_group(jetstream, before, key);
           if (!group || !is_compared(context, key, *group, baseline.storage)) continue;
           problems.add({leader.node,
-                        fmt::format("{} had acknowledgments up to {} and now has them up to {}",
+                        fmt::format("the ack floor of {} dropped from {} to {}",
                                     group->name(),
                                     baseline.ack_floor,
                                     floor.stream_seq),
-                        "no lost acknowledgments"},
+                        "no lost acks"},
                        cluster::kStreamDamaged,
                        group->path());
         }
@@ -384,10 +386,10 @@ std::vector<Condition> jetstream_data_conditions() {
            "and no replicas differ",
            streams_caught_up},
           {"no-stream-data-lost",
-           "no stream, consumer or message disappeared in the restart, the sequence of no stream "
-           "went back, and none has deleted or rejected messages",
+           "no stream, consumer or message disappeared during the restart, no stream sequence "
+           "decreased, and no deleted or rejected messages appeared",
            no_stream_data_lost},
-          {"no-consumer-state-lost", "no consumer lost acknowledgments", no_consumer_state_lost}};
+          {"no-consumer-state-lost", "no consumer lost acks", no_consumer_state_lost}};
 }
 
 }  // namespace gates

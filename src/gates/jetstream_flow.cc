@@ -94,8 +94,10 @@ std::string find_missing_messages(const SourceLink& link,
                                  baseline->last_seq == last_seq(leader) &&
                                  origin_baseline->last_seq > baseline->last_seq;
   if (was_behind_before) return {};
-  return fmt::format(
-      "it ends at sequence {}, {} at {}", last_seq(leader), origin, last_seq(*origin_state));
+  return fmt::format("the mirror is at sequence {}, but {} is at {}",
+                     last_seq(leader),
+                     origin,
+                     last_seq(*origin_state));
 }
 
 void check_source(LimitedResults& problems,
@@ -109,7 +111,7 @@ void check_source(LimitedResults& problems,
     return;
   const auto missing = find_missing_messages(link, *origin, before);
   if (!missing.empty()) {
-    problems.add(link.group.leader()->node, link.name() + ": " + missing, "all of its messages");
+    problems.add(link.group.leader()->node, link.name() + ": " + missing, "the mirror to catch up");
   } else if (cluster::is_silent(link.source)) {
     problems.add(
         link.group.leader()->node, link.name() + ": no contact", "a heartbeat every second");
@@ -147,10 +149,10 @@ std::vector<ConditionResult> sources_followed(const GateContext& context) {
 
 std::vector<Condition> jetstream_flow_conditions() {
   return {{"sources-followed",
-           "every mirror and source that followed a stream of these servers still does",
+           "every previously active mirror and source of a stream on these servers is still active",
            sources_followed,
-           "give the stream that receives nothing a new leader with `nats stream cluster "
-           "step-down`, or compare the exports and imports with the previous ones"}};
+           "elect a new leader for the stalled stream with `nats stream cluster step-down`, or "
+           "check whether exports and imports have changed"}};
 }
 
 }  // namespace gates

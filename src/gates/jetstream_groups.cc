@@ -116,7 +116,7 @@ std::vector<Condition> jetstream_group_conditions() {
   return {{"raft-groups-have-leader",
            "every stream and consumer has a running leader",
            raft_groups_have_leader,
-           "start the servers that have its other replicas"},
+           "start the servers that host the other replicas"},
           {"replicas-complete",
            "every stream and consumer has its configured number of replicas",
            replicas_complete},

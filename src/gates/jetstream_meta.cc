@@ -49,7 +49,7 @@ std::vector<ConditionResult> jetstream_enabled(const GateContext& context) {
   });
   return check_jetstream(ConditionResults("jetstream-enabled"),
                          jetstream,
-                         "JetStream is enabled where it was",
+                         "JetStream is still enabled",
                          check_enabled);
 }
 
@@ -82,16 +82,16 @@ std::vector<ConditionResult> meta_leader_agreed(const GateContext& context) {
 }
 
 void add_missing_leader(ConditionResults& results) {
-  results.not_met("", "no server of this plan leads the meta group", "a leader in this plan");
+  results.not_met("", "no server in this plan is the meta leader", "a leader in this plan");
 }
 
-// A peer that is gone for good counts for the quorum until it is removed. Removing a peer that is
-// only offline removes its replicas from all groups, and recreates empty what only that peer had.
+// A permanently lost peer counts toward the quorum until it is removed. Removing a peer that is
+// only offline drops its replicas from all groups, and its R1 streams are recreated empty.
 std::string unexpected_peer_hint(const nats::RaftPeer& peer) {
   return fmt::format(
-      "if {0} still exists, start it: removing it would recreate a stream with its only replica "
-      "there empty; if it is gone permanently and all other servers are running, remove it with "
-      "natsctl repair --remove-peer {1}",
+      "if {0} still exists, start it, because removing it would leave its R1 streams empty; if it "
+      "is gone permanently and all other servers are running, remove it with natsctl repair "
+      "--remove-peer {1}",
       peer.has_name() ? peer.name : "the server with peer ID " + peer.peer,
       peer.has_name() ? peer.name : peer.peer);
 }
@@ -155,7 +155,7 @@ bool has_decreasing_lag(const nats::RaftPeer& peer, const nats::MetaCluster* bef
 }
 
 std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
-  const std::string expected = "every peer of the meta group is current";
+  const std::string expected = "every meta group peer is current";
   return check_domains(
       "meta-peers-current",
       context,
@@ -193,13 +193,13 @@ std::vector<Condition> jetstream_meta_conditions() {
   return {{"jetstream-enabled",
            "JetStream is enabled on every server that had it",
            jetstream_enabled,
-           "the server is draining, or was removed from the meta group; see its log"},
+           "the server is draining or was removed from the meta group; check its log"},
           {"meta-leader-agreed",
            "all servers report the same meta leader, and that server agrees",
            meta_leader_agreed,
-           "an election takes up to 20 s, and more than half of the group's servers"},
+           "an election takes up to 20s and requires a majority of the meta group"},
           {"meta-peers-match",
-           "the peers of the meta group are exactly the servers with JetStream",
+           "the meta group's peers are exactly the servers with JetStream",
            meta_peers_match},
           {"meta-peers-current",
            "the meta leader reports every peer as current and active within 3 s",

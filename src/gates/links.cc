@@ -106,12 +106,13 @@ void check_links(ConditionResults& results, const GateContext& context, const pl
 
 std::vector<Condition> link_conditions() {
   return {for_every_server("gateways-connected",
-                           "every server has gateways to the other clusters of the plan, and its "
-                           "previous ones to the clusters that other servers still reach",
+                           "every server has gateways to the plan's other clusters, and to "
+                           "previously connected clusters that other servers can still reach",
                            check_gateways),
-          for_every_server("leafnodes-connected",
-                           "every leaf node of the plan whose hub is in the plan is connected",
-                           check_hub)};
+          for_every_server(
+              "leafnodes-connected",
+              "every leaf node in the plan is connected to its hub, if the hub is also in the plan",
+              check_hub)};
 }
 
 }  // namespace gates

@@ -48,7 +48,7 @@ void check_routes(ConditionResults& results,
   for (const auto& peer : now.sample->routez->peers) {
     const auto name = peer.remote_name.value_or("");
     if (!base::contains(missing, name)) continue;
-    text += " (and to a former process of " + name + ")";
+    text += " (and a stale route to " + name + ")";
     break;
   }
   results.add(node.name, missing.empty(), text, expected_text);
@@ -76,7 +76,7 @@ bool is_catching_up(const nats::Healthz& health) {
 // broken one.
 std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
   for (const auto& asset : assets) {
-    if (auto repair = repair_of(asset); !repair.empty())
+    if (auto repair = repair_hint_for(asset); !repair.empty())
       return assets.size() == 1
                  ? repair
                  : fmt::format("{} {} more are unhealthy.", repair, assets.size() - 1);
@@ -100,7 +100,7 @@ void check_distinct_server(ConditionResults& results,
   for (const auto& [name, other] : context.now.nodes) {
     if (name != node.name && other.varz && other.varz->server_id == now.sample->varz->server_id)
       return results.unknown(
-          node.name, "its monitoring shows the same server as that of " + name, "");
+          node.name, "monitoring endpoint points to the same server as " + name, "");
   }
 }
 
@@ -122,7 +122,7 @@ void check_health(ConditionResults& results,
   if (health.ok())
     return results.met(node.name, "healthz ok, apart from an accepted error: " + reported.error);
   if (is_transient_error(health, *now.sample))
-    return results.met(node.name, "healthz ok, apart from a passing error: " + health.error);
+    return results.met(node.name, "healthz ok, apart from a transient error: " + health.error);
   const auto actual = "healthz " + health.status + ": " + health.error;
   const auto assets = find_unhealthy_assets(health);
   const bool may_wait = is_catching_up(health) || lacks_other_servers(context, health);
@@ -218,7 +218,7 @@ std::vector<Condition> mesh_conditions() {
            "/healthz returns ok, or reports that JetStream is recovering or not current",
            healthz_ok_or_catching_up},
           {"other-nodes-healthy",
-           "all servers except that of the step are healthy and connected by routes and gateways",
+           "all servers except the step's node are healthy and connected by routes and gateways",
            other_nodes_healthy}};
 }
 

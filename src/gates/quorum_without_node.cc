@@ -71,11 +71,11 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         if (!members) return;  // the node is in no meta group
         const bool is_pair = is_meta_pair(jetstream, *members);
         if (is_pair && context.plan.policy.accept.covers(cluster::kJetStreamApiOffline.id))
-          return results.met("", "an unavailable JetStream API is accepted");
+          return results.met("", "JetStream API downtime is accepted");
         const auto meta = meta_view(context, jetstream, *members);
         if (!meta) {
           return results.not_met(
-              "", "no server of this plan leads the meta group", "a leader in this plan");
+              "", "no server in this plan is the meta leader", "a leader in this plan");
         }
         std::vector<std::string> remaining;
         if (meta.leader != node) remaining.push_back(meta.leader);
@@ -85,8 +85,10 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         }
         const auto size = static_cast<std::size_t>(meta.view->cluster_size);
         if (remaining.size() >= quorum_size(size)) return;
-        const auto actual =
-            fmt::format("without it, the meta group of {} has {}", size, join_names(remaining));
+        const auto actual = fmt::format(
+            "stopping this server would cost the meta group of {} its quorum (remaining: {})",
+            size,
+            join_names(remaining));
         if (!is_pair)
           return results.not_met(node, actual, fmt::format("{} current peers", quorum_size(size)));
         LimitedResults(results).add(
@@ -102,7 +104,7 @@ void check_group(LimitedResults& problems,
   const auto* leader = group.leader();
   if (!leader) {
     if (!may_be_incomplete(jetstream, key))
-      problems.add(node, group.name() + " has no leader", "a leader, which knows its replicas");
+      problems.add(node, group.name() + " has no leader", "a leader that reports its replicas");
     return;
   }
   std::vector<std::string> remaining;
@@ -117,11 +119,12 @@ void check_group(LimitedResults& problems,
   }
   const auto size = leader->replicas().size() + 1;
   if (!has_replica || remaining.size() >= quorum_size(size)) return;
-  problems.add(
-      node,
-      fmt::format(
-          "without it, {} of {} replicas has {}", group.name(), size, join_names(remaining)),
-      fmt::format("{} current replicas", quorum_size(size)));
+  problems.add(node,
+               fmt::format("stopping this server would cost {} (R{}) its quorum (remaining: {})",
+                           group.name(),
+                           size,
+                           join_names(remaining)),
+               fmt::format("{} current replicas", quorum_size(size)));
 }
 
 // Groups of one or two replicas always lose their quorum; offline-accepted evaluates them.
@@ -142,20 +145,19 @@ std::vector<ConditionResult> raft_quorum_without_node(const GateContext& context
 
 std::string describe_outage(const RaftGroupView& group, const std::string& node) {
   if (group.storage() != cluster::Storage::one_memory) {
-    return fmt::format("{} has {} and is offline while {} is",
+    return fmt::format("{} has {} and will be offline while {} is down",
                        group.name(),
-                       group.expected_replicas() == 1 ? "its only replica there" : "two replicas",
+                       group.expected_replicas() == 1 ? "one replica" : "two replicas",
                        node);
   }
   if (group.consumer.empty()) {
-    return fmt::format("{} has its {} messages only in the memory of {}",
+    return fmt::format("{} stores its {} messages only in memory on {}",
                        group.name(),
                        group.replica_on(node)->stream->state.messages,
                        node);
   }
-  return fmt::format("{} keeps its acknowledgments only in the memory of {} and would lose them",
-                     group.name(),
-                     node);
+  return fmt::format(
+      "{} stores its acks only in memory on {} and would lose them", group.name(), node);
 }
 
 // What applications create during a run does not stop it, unless messages would be lost.
@@ -188,32 +190,31 @@ StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context)
 std::vector<ConditionResult> offline_accepted(const GateContext& context) {
   return check_stop("offline-accepted",
                     context,
-                    "the plan accepts all streams that go offline with " + context.step.node,
+                    "the plan accepts downtime for all streams that depend on " + context.step.node,
                     unaccepted(cluster::kStreamOffline, context));
 }
 
 std::vector<ConditionResult> loss_accepted(const GateContext& context) {
   return check_stop("loss-accepted",
                     context,
-                    "the plan accepts the loss of all memory-only data of " + context.step.node,
+                    "the plan accepts the loss of all memory-only data on " + context.step.node,
                     unaccepted(cluster::kStreamLost, context));
 }
 
 }  // namespace
 
 std::vector<Condition> quorum_conditions() {
-  return {{"meta-quorum-without-node",
-           "without the node, the JetStream meta group keeps a quorum of current peers",
-           meta_quorum_without_node},
-          {"raft-quorum-without-node",
-           "without the node, every stream and consumer with three or more replicas keeps a quorum",
-           raft_quorum_without_node},
-          {"offline-accepted",
-           "the plan accepts that the node's streams with one or two replicas go offline with it",
-           offline_accepted},
-          {"loss-accepted",
-           "the plan accepts the loss of memory-only data of the node",
-           loss_accepted}};
+  return {
+      {"meta-quorum-without-node",
+       "without the node, the JetStream meta group keeps a quorum of current peers",
+       meta_quorum_without_node},
+      {"raft-quorum-without-node",
+       "without the node, every stream and consumer with three or more replicas keeps a quorum",
+       raft_quorum_without_node},
+      {"offline-accepted",
+       "the plan accepts that the node's R1 and R2 streams are offline while it is down",
+       offline_accepted},
+      {"loss-accepted", "the plan accepts the loss of the node's memory-only data", loss_accepted}};
 }
 
 }  // namespace gates

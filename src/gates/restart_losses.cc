@@ -102,7 +102,7 @@ class RestartComparison {
     return held_.consumers.contains(key) ? parent_of(key) : key;
   }
 
-  // Returns whether any server has, since the stop.
+  // Returns whether any server has handled an API request since the stop.
   bool has_answered_request() const {
     const auto has_answered = [&](const auto& entry) {
       const auto& jsz = entry.second.jetstream->jsz;
@@ -182,7 +182,7 @@ class RestartComparison {
     const bool is_reset = is_replaced && now->replicas.size() == 1 && stream.state.last_seq == 0;
     const auto missing = is_reset ? held.messages : cluster::count_unexplained_removals(held, *now);
     if (std::min(missing, held.messages) == 0) return {};
-    return fmt::format("stream {} lacks {} of its {}",
+    return fmt::format("stream {} is missing {} of its {}",
                        key,
                        std::min(missing, held.messages),
                        base::count_of(held.messages, "message"));
@@ -197,7 +197,7 @@ class RestartComparison {
     };
     // The condition no-consumer-state-lost compares those that were not created again.
     return now->created() > held_.taken && std::ranges::all_of(now->replicas, is_behind)
-               ? "consumer " + key + " lacks its acknowledgments"
+               ? "consumer " + key + " has lost its acks"
                : "";
   }
 

@@ -6,26 +6,27 @@
 #include <string>
 #include <vector>
 
-// Compares JetStream directly before the stop of a server with what is there after its start.
+// Detects data loss by comparing JetStream state just before a server stops with the state after it
+// restarts.
 //
-// Applications may delete anything at any time. So a difference is a loss only if time and place rule
-// them out:
-// - Only its server answers requests for data with a single replica. Its first healthy response shows
-//   what it has recovered, and how many requests it had answered by then.
-// - Other data is lost only if no server has answered a request. If a client was connected, the stopped
-//   server may have answered one at its end. Then only the messages of streams with another leader count.
-//   A single replica that differs from the others is the subject of streams-caught-up.
-// - Nobody counts a request between the last poll and the stop. So what applications were seen to
-//   delete earlier in the run is not compared.
+// Applications may delete anything at any time, so a difference counts as a loss only if no API
+// request can explain it:
+// - Requests for R1 data are handled only by the server that stores it. That server's first healthy
+//   response shows what it recovered and how many requests it had handled by then.
+// - Replicated data counts as lost only if no server has handled a request. If any client was
+//   connected, the restarted server may have handled one while shutting down, so only messages in
+//   streams led by other servers are compared. streams-caught-up detects a single diverged replica.
+// - Requests between the last poll and the shutdown go uncounted. Data that applications were seen
+//   deleting earlier in the run is therefore not compared.
 namespace gates {
 
 struct RestartLoss {
-  std::string key;   // in RaftGroups
-  std::string what;  // "stream APP > ORDERS lacks 823 of its 2000 messages"
+  std::string key;   // key in cluster::RaftGroups
+  std::string what;  // "stream APP > ORDERS is missing 823 of its 2000 messages"
 };
 
-// Returns the losses of `node` that no accepted risk covers. Returns none if the run has not restarted
-// it, or if it is still starting.
+// Returns the data that `node` lost in its restart, excluding losses covered by an accepted risk.
+// Empty if the run has not restarted the node or the server is still starting.
 std::vector<RestartLoss> find_restart_losses(const GateContext& context,
                                              const JetStreamContext& jetstream,
                                              const std::string& node);

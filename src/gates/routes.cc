@@ -46,7 +46,7 @@ void check_pool(ConditionResults& results,
 
 std::vector<ConditionResult> route_pools_complete(const GateContext& context) {
   ConditionResults results("route-pools-complete");
-  const std::string expected = "every route has all connections of its pool";
+  const std::string expected = "every route pool is fully connected";
   const auto mesh = responsive_nodes(context);
   for (const auto* node : mesh) {
     const auto now = fresh_sample(context, node->name);
@@ -100,11 +100,11 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
 
 std::vector<Condition> route_conditions() {
   return {{"route-pools-complete",
-           "every route has all connections of its pool, if both servers use pools",
+           "every route pool is fully connected, if both servers use pools",
            route_pools_complete},
           {"routes-stable",
-           "no route was re-established since the previous sample, which happens if two servers "
-           "have the same name",
+           "no route has reconnected since the previous sample; routes flap if two servers have "
+           "the same name",
            routes_stable}};
 }
 

@@ -134,7 +134,7 @@ std::vector<ConditionResult> temp_node_removed(const GateContext& context) {
 
 std::vector<Condition> temp_node_conditions() {
   return {{"temp-node-joined",
-           "the temporary node has routes to and from every member",
+           "the temporary node has routes to and from every cluster member",
            temp_node_joined},
           {"temp-node-removed",
            "the temporary node has exited and no server has a route to it",

@@ -16,13 +16,12 @@ namespace gates {
 const findings::Kind kAccountUnhealthy(
     {.id = "account-unhealthy",
      .severity = findings::Severity::risk,
-     .why = "Its streams may be offline after a restart, and are not verified.",
+     .why = "The account's streams are not verified and may be offline after a restart.",
      .explanation = "The account has streams, but the servers cannot look it up, usually because "
-                    "its JWT has expired or was deleted. That makes /healthz fail, although the "
-                    "servers work for all other accounts. If you accept this risk, natsctl treats "
-                    "the streams of the account as broken (stream-unhealthy). That applies only to "
-                    "the accounts that were unhealthy before the run. Any other failure still "
-                    "stops it.",
+                    "its JWT has expired or was deleted. This makes /healthz fail even though all "
+                    "other accounts work. If you accept this risk, natsctl treats the account's "
+                    "streams as unhealthy (stream-unhealthy). This applies only to accounts that "
+                    "were unhealthy before the run. Any other failure still stops the run.",
      .source = "https://github.com/nats-io/nats-server/issues/8084"});
 
 namespace {
@@ -113,7 +112,8 @@ bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& 
   std::map<std::string, bool> is_forming;  // by path
   for (const auto& [key, group] : cluster::raft_groups(alone))
     is_forming[group.path()] = group.is_forming();
-  // /jsz is polled less often. What it lacks is newer, unless the server missed it then, too.
+  // /jsz is polled less often. An asset missing from it is new, unless it was already unhealthy at
+  // that poll.
   const auto& earlier = sample.jetstream->healthz;
   auto missed = earlier ? find_unhealthy_assets(*earlier) : std::vector<std::string>();
   std::ranges::sort(missed);
@@ -123,12 +123,12 @@ bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& 
   });
 }
 
-std::string repair_of(const std::string& asset) {
+std::string repair_hint_for(const std::string& asset) {
   const auto words = base::split(asset, '/');
   if (words.size() != 3) return {};
   return fmt::format(
-      "If this persists, run `nats consumer rm {} {}` as a user of account {}. Its application "
-      "must then recreate the consumer, and receives all messages again.",
+      "If this persists, run `nats consumer rm {} {}` as a user of account {}. The application "
+      "must then recreate the consumer and will receive all messages again.",
       base::shell_word(words[1]),
       base::shell_word(words[2]),
       words[0]);

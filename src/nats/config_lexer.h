@@ -30,13 +30,14 @@ class ConfigLexer {
 
   bool at_comment() const;  // "#" or "//"
 
-  // Skips spaces, line ends and comments.
+  // Skips spaces, newlines and comments.
   void skip_space_and_comments();
-  // Skip spaces, optionally with line ends, but not comments, which would be part of a value.
+  // These skip whitespace, excluding or including newlines. They do not skip comments, which would
+  // be part of a value.
   void skip_blanks();
   void skip_space();
 
-  // Skips the rest of a comment, up to but not including the line end.
+  // Skips the rest of a comment, up to but not including the newline.
   void skip_comment();
 
   ConfigPlace place() const;

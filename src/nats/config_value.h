@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-// A nats-server configuration file as a tree of maps, lists and scalars. Fields keep the order of
-// the file. Like in nats-server, the last value of a duplicate key wins.
+// A nats-server configuration file as a tree of maps, lists and scalars. Fields are kept in file
+// order. As in nats-server, the last value of a duplicate key wins.
 //
 // Has value semantics. Use config_writer.h to write a modified tree.
 namespace nats {
@@ -72,12 +72,14 @@ class ConfigValue {
   // Removes a key, compared case-insensitively. Returns false if it does not exist.
   bool remove(std::string_view key);
 
-  // The position for messages: that of the key if the value is a field of a map, else its own.
+  // Returns the position to show in messages: the key's position for a map field, otherwise the
+  // value's.
   const ConfigPlace& place() const { return place_; }
 
   void set_place(ConfigPlace place) { place_ = std::move(place); }
 
-  // Of the top map of a parsed config: its file and all included ones, even if they are empty.
+  // Returns the config file and every file that it includes, even empty ones. Set only on the
+  // top-level map of a parsed config.
   const std::set<std::string>& files() const { return files_; }
 
   void set_files(std::set<std::string> files) { files_ = std::move(files); }

@@ -19,8 +19,9 @@ namespace nats {
 // Variable references and includes are replaced by their values. Referenced keys are kept and
 // referenced again, because nats-server rejects unknown keys that are not used as variables.
 //
-// No key or value is read as an include, a variable or another key. A key that the format cannot
-// express, such as one with both kinds of quotes and a space, gets single quotes for its double ones.
+// Keys and values are quoted so that they cannot be misread as an include, a variable or another
+// key. If the format cannot express a key, such as one with both kinds of quotes and a space, its
+// double quotes are replaced with single quotes.
 std::string write_config(const ConfigValue& map);
 
 }  // namespace nats

@@ -191,7 +191,7 @@ Json Jsz::to_json() const {
 base::Result<Jsz> Jsz::from_json(const Json& json) {
   if (json.find("server_id") == nullptr) {
     return base::Error(base::ErrorCode::protocol,
-                       "/jsz: not a response of a NATS server: no field 'server_id'");
+                       "/jsz: the response is not from a NATS server: missing field 'server_id'");
   }
   Jsz result;
   FieldReader reader(json);

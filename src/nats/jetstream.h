@@ -10,20 +10,19 @@
 #include <vector>
 
 // JetStream monitoring data: the parts of /jsz that are relevant to an upgrade. Parsing follows the
-// rules of monitoring.h; other fields are ignored.
+// rules in monitoring.h; other fields are ignored.
 //
 //   /jsz?accounts=1&streams=1&consumers=1&config=1&raft=1&limit=256
 //
-// Only the leader of a Raft group reports the state of its peers reliably. Every server lists the
-// peers, but followers of 2.9 and 2.10 report no replicas of the meta group, those of 2.15 always
-// report them with "current": false, and followers of a stream's group do so in every release. The
-// leader itself reports a dead peer as "current": true for about ten seconds, so `offline` and
-// `active` must be checked too.
+// Only a Raft group's leader reports the state of its peers reliably. Meta group followers report
+// no replicas on 2.9 and 2.10, and always report "current": false on 2.15. Stream followers report
+// "current": false on every version. Even the leader reports a dead peer as "current": true for
+// about ten seconds, so check `offline` and `active` too.
 // Source: nats-server server/monitor.go, server/jetstream_cluster.go; observed on 2.9.10, 2.10.27
 // and 2.15.1.
 namespace nats {
 
-// Another server of a Raft group, as reported by one of its members.
+// A Raft peer, as reported by another member of the group.
 struct RaftPeer {
   std::string name = {};  // server_name, see has_name()
   bool current = false;
@@ -40,9 +39,9 @@ struct RaftPeer {
 // The Raft group of a stream or consumer. With one replica, `replicas` is empty and the only server
 // is the leader.
 struct RaftGroup {
-  std::string name = {};                // the cluster in which it is placed
+  std::string name = {};                // name of the cluster that hosts the group
   std::string raft_group = {};          // 2.10+
-  std::string leader = {};              // server_name; empty if this server knows no leader
+  std::string leader = {};              // server_name; empty if the leader is unknown
   std::vector<RaftPeer> replicas = {};  // the peers other than the reporting server
 };
 
@@ -65,7 +64,7 @@ struct SequencePair {
 };
 
 struct ConsumerSettings {
-  std::string durable_name = {};  // empty: deleted when it has no client for a while
+  std::string durable_name = {};  // empty for an ephemeral consumer
   std::string ack_policy = {};    // "none", "all", "explicit"
   int num_replicas = 0;           // 0: same as the stream
   std::int64_t max_deliver = 0;   // -1: no limit
@@ -73,9 +72,9 @@ struct ConsumerSettings {
   std::vector<std::string> filter_subjects = {};  // 2.10+
   base::Json metadata = {};                       // 2.10+; _nats.req.level from 2.11 on
   std::string filter_subject = {};
-  base::nanoseconds inactive_threshold{};  // it is deleted after so long without a client; 0: never
+  base::nanoseconds inactive_threshold{};  // idle time before deletion; 0 means never
   std::int64_t max_ack_pending = 0;        // -1: no limit
-  std::string deliver_subject = {};        // empty: a pull consumer
+  std::string deliver_subject = {};        // empty for a pull consumer
   base::Json reported = {};                // see StreamSettings::reported
 };
 
@@ -91,12 +90,12 @@ struct ConsumerDetail {
   std::uint64_t num_waiting = 0;      // pending pull requests
   std::uint64_t num_pending = 0;
   std::optional<RaftGroup> cluster = {};  // absent if the server is not clustered
-  bool push_bound = false;                // a client subscribes to its deliver_subject
+  bool push_bound = false;                // a client is subscribed to deliver_subject
   bool paused = false;                    // 2.11+
 };
 
-// State of the replication from a mirror's or source's origin stream. Reported reliably only by the
-// leader.
+// Replication state of a mirror or source relative to its origin stream. Only the leader reports it
+// reliably.
 struct SourceInfo {
   std::string name = {};       // the origin stream
   std::uint64_t lag = 0;       // messages not yet received, as of the last received message
@@ -112,7 +111,7 @@ struct StreamSettings {
   std::string retention = {};  // "limits", "interest", "workqueue"
   std::string storage = {};    // "file", "memory"
   int num_replicas = 0;
-  std::int64_t max_msgs = 0;  // -1: no limit; also in the fields below
+  std::int64_t max_msgs = 0;  // -1 means unlimited, here and in the next two fields
   std::int64_t max_bytes = 0;
   std::int64_t max_msgs_per_subject = 0;
   std::string discard = {};  // "old", "new": which messages a full stream drops
@@ -132,7 +131,8 @@ struct StreamSettings {
   bool allow_msg_schedules = false;  // 2.12+
   bool allow_direct = false;         // any replica answers get requests
   base::nanoseconds duplicate_window{};
-  // Every key of the response whose value is not false, 0 or empty. It is read, and never written.
+  // All fields in the response whose value is not false, 0 or empty. Populated when parsing, but
+  // never serialized.
   base::Json reported = {};
 };
 
@@ -151,8 +151,8 @@ struct StreamState {
 
 struct StreamDetail {
   std::string name = {};
-  // As formatted by the server. After a restart, a server may report when it created its own
-  // replica, which is later.
+  // Creation time as formatted by the server. After a restart, a server may report the later time
+  // at which it created its own replica.
   std::string created = {};
   StreamSettings config = {};
   StreamState state = {};
@@ -184,13 +184,14 @@ struct JetStreamConfig {
   std::uint64_t max_memory = 0;  // bytes
   std::uint64_t max_storage = 0;
   std::string store_dir = {};
-  std::string unique_tag = {};  // the replicas of a stream need different tags with this prefix
+  std::string unique_tag = {};  // tag prefix whose value must differ between replicas
 };
 
 struct Jsz {
   std::string server_id = {};
   base::WallTime now{};
-  // also true in lame duck mode (2.10.2+) and after removal from the meta group
+  // Whether JetStream is disabled. Also true in lame duck mode (2.10.2+) and after removal from the
+  // meta group.
   bool disabled = false;
   std::uint64_t memory = 0;
   std::uint64_t storage = 0;
@@ -200,9 +201,9 @@ struct Jsz {
   std::uint64_t consumers = 0;
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
-  // absent if not clustered or if JetStream is disabled
+  // Absent if the server is not clustered or JetStream is disabled.
   std::optional<MetaCluster> meta_cluster = {};
-  std::vector<AccountDetail> account_details = {};  // of the current page
+  std::vector<AccountDetail> account_details = {};  // accounts on the current page
 
   base::Json to_json() const;
   static base::Result<Jsz> from_json(const base::Json& json);
@@ -213,23 +214,22 @@ struct Jsz {
 // Source: ADR-44.
 int required_level(const base::Json& metadata);
 
-// Returns the configured number of replicas of a consumer. The default is that of the stream,
-// except for ephemeral consumers without an explicit number on a stream with limits retention,
-// which have one replica.
+// Returns a consumer's effective replica count. It defaults to the stream's, except that ephemeral
+// consumers on a stream with limits retention default to one replica.
 // Source: nats-server server/consumer.go, ConsumerConfig.replicas.
 int replicas_of(const ConsumerSettings& consumer, const StreamSettings& stream);
 
-// Returns whether the server has created the stream for itself, as for MQTT sessions.
+// Returns whether the server created the stream for internal use, e.g. for MQTT sessions.
 bool is_internal(const StreamDetail& stream);
 
-// Returns whether the limits of the stream, if any, remove messages only at its start.
+// Returns whether the stream's limits, if any, only ever remove the oldest messages.
 bool removes_oldest_only(const StreamSettings& stream);
 
 // Returns whether the stream has no limits that remove messages. If it has fewer messages than
 // before, they were deleted or lost.
 bool has_no_limits(const StreamSettings& stream);
 
-// Returns whether the stream has a size limit, at which it rejects new messages.
+// Returns whether the stream rejects new messages once it reaches a size limit.
 bool rejects_when_full(const StreamSettings& stream);
 
 // Returns whether the stream received a message in the hour before `now`, or at an unknown time.

@@ -129,7 +129,8 @@ base::Json write_all(const T& value) {
 
 // ---- reading ----
 
-// Reads the described fields from a JSON object. Skips missing fields and those of another type.
+// Reads the described fields from a JSON object. Skips fields that are missing or have the wrong
+// type.
 class FieldReader {
  public:
   explicit FieldReader(const base::Json& json) : json_(json) {}
@@ -150,7 +151,7 @@ class FieldReader {
     if (json_.find(required_field) != nullptr) describe_fields(*this, value.emplace());
   }
 
-  // Copies all fields that are set, also those that are not described.
+  // Copies every field that is set, including those not listed in describe_fields().
   void reported(base::Json& value) {
     base::Json::Object fields;
     for (const auto& field : json_.fields()) {
@@ -232,7 +233,7 @@ class FieldReader {
   const base::Json& json_;
 };
 
-// Reads the described fields with the semantics of JsonReader: a value of another type is an error.
+// Reads the described fields with JsonReader semantics: a value of the wrong type is an error.
 class StrictFieldReader {
  public:
   explicit StrictFieldReader(JsonReader& in) : in_(in) {}

@@ -14,9 +14,9 @@
 
 namespace nats {
 
-// Reads fields of a JSON object into variables with the semantics of Go: names match
-// case-insensitively, null leaves the variable unchanged, and a value of another type is an error.
-// done() returns the first error.
+// Reads the fields of a JSON object into variables, following Go semantics: names match
+// case-insensitively, null leaves the variable unchanged, and a value of the wrong type is an
+// error. done() returns the first error.
 //
 //   JsonReader in(json);
 //   in.get("name", name).get("port", port);

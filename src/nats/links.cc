@@ -15,7 +15,7 @@ using base::Result;
 Result<std::string> server_id_in(const Json& json, const char* what) {
   const auto* id = json.find("server_id");
   if (id && id->is_text()) return id->text();
-  return Error(ErrorCode::protocol, std::string(what) + ": not a response of a NATS server");
+  return Error(ErrorCode::protocol, std::string(what) + ": the response is not from a NATS server");
 }
 
 }  // namespace

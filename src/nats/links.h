@@ -9,14 +9,13 @@
 #include <string>
 #include <vector>
 
-// Route, gateway and leaf node connections of a server (/routez, /gatewayz, /leafz), reduced to
-// what the monitoring of many servers needs: a server in a large mesh has hundreds of route
-// connections. Parsing follows the rules of monitoring.h, which also has the complete /routez;
-// other fields are ignored.
+// A server's route, gateway and leaf node connections (/routez, /gatewayz, /leafz). Only the fields
+// needed for monitoring are kept, because a server in a large mesh has hundreds of route
+// connections. Parsing follows the rules in monitoring.h, which also defines the complete /routez.
 // Source: nats-server server/monitor.go; observed on 2.9.10, 2.10.27 and 2.15.1.
 namespace nats {
 
-// All route connections to one remote server. Servers of 2.10+ use several.
+// All route connections to one remote server. Since 2.10, there are several per peer.
 struct RoutePeer {
   std::string remote_id = {};
   std::optional<std::string> remote_name = {};  // 2.10+
@@ -35,9 +34,9 @@ struct RoutePeers {
 
 struct Gatewayz {
   std::string server_id = {};
-  std::string name = {};  // of the local cluster
-  // Cluster name -> ID of the server to which messages are sent. A server uses one server of each
-  // remote cluster; which one is not significant.
+  std::string name = {};  // local cluster name
+  // Maps each remote cluster name to the ID of the server that receives outbound messages. Each
+  // server connects to one arbitrary server per remote cluster.
   std::map<std::string, std::string> outbound = {};
 
   static base::Result<Gatewayz> from_json(const base::Json& json);
@@ -48,7 +47,7 @@ struct LeafInfo {
   std::string name = {};              // remote server name (2.10+)
   std::optional<bool> is_spoke = {};  // true if this server dialed the connection (2.10+)
   std::string account = {};           // the local account
-  std::uint64_t id = 0;               // of the connection; 0 in older releases
+  std::uint64_t id = 0;               // connection ID; 0 in older versions
 };
 
 struct Leafz {

@@ -258,7 +258,8 @@ template <class T>
 base::Result<T> read_all(const Json& json, std::string_view page, std::string_view required_field) {
   if (json.find(required_field) == nullptr) {
     return base::Error(base::ErrorCode::protocol,
-                       std::string(page) + ": not a response of a NATS server: no field '" +
+                       std::string(page) +
+                           ": the response is not from a NATS server: missing field '" +
                            std::string(required_field) + "'");
   }
   T result;
@@ -305,7 +306,8 @@ base::Result<Varz> Varz::from_json(const Json& json) {
 
 base::Result<Connz> Connz::from_json(const Json& json) {
   auto connz = TRY(read_all<Connz>(json, "/connz", "server_id"));
-  // Any client chooses these, even one whose login fails. They must not forge a line of output.
+  // Any client controls these values, even an unauthenticated one, so they must not be able to
+  // forge output lines.
   for (auto& client : connz.connections) {
     for (auto* text : {&client.name, &client.lang, &client.version, &client.authorized_user})
       *text = base::printable_line(*text);

@@ -11,12 +11,12 @@
 #include <utility>
 #include <vector>
 
-// Monitoring data of a NATS server: /varz, /connz, /routez, /subsz and /healthz.
+// NATS server monitoring data: /varz, /connz, /routez, /subsz and /healthz.
 //
-// nats-broker writes these structs with to_json(), natsctl reads the responses of nats-server 2.9
-// to 2.15 with from_json(). Fields have the names and the order of the server.
+// nats-broker writes these structs with to_json(), and natsctl parses responses from nats-server
+// 2.9 to 2.15 with from_json(). Field names and order match nats-server.
 //
-// Parsing is lenient: a field that is missing or has another type stays empty. Fields are
+// Parsing is lenient: a field that is missing or has the wrong type stays empty. Fields are
 // std::optional where "missing" must be distinguished from 0 or "". A response that is not from a
 // NATS server (not an object, or without server_id) is an error. to_json() omits empty optionals,
 // and empty fields that Go marks omitempty.
@@ -101,7 +101,7 @@ struct Varz {
   std::optional<std::int64_t> out_bytes = {};
   std::optional<std::int64_t> slow_consumers = {};
   std::optional<std::int64_t> subscriptions = {};
-  // path, number of requests
+  // Request count for each monitoring path.
   std::vector<std::pair<std::string, std::int64_t>> http_req_stats = {};
   base::WallTime config_load_time{};
   std::optional<std::string> config_digest = {};  // 2.11+: "sha256:..." or ""

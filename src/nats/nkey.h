@@ -30,11 +30,10 @@ base::Result<std::string> nkey_sign(std::string_view seed, std::string_view mess
 // Encodes bytes as base32 (RFC 4648) without padding, the encoding of keys and JWT IDs.
 std::string base32(std::string_view bytes);
 
-// Returns the first seed in a text. The text may be the bare seed or a credentials file that has it
-// between dashed lines.
+// Returns the first seed in `text`, which may be a bare seed or the contents of a credentials file.
 base::Result<std::string> seed_in(std::string_view text);
 
-// The type of a key: the prefix byte that determines the first letter of its text.
+// The key type, which is the prefix byte that determines the first letter of the encoded key.
 enum class NkeyKind : std::uint8_t {
   account = 0x00,  // A
   server = 0x68,   // N
@@ -46,10 +45,11 @@ enum class NkeyKind : std::uint8_t {
 // Generates a random key pair.
 NkeyPair make_nkey(NkeyKind kind);
 
-// Encodes a 32-byte public key as text of 56 characters.
+// Encodes a 32-byte public key as a 56-character string.
 std::string nkey_text(NkeyKind kind, std::string_view key);
 
-// Returns whether a text is a public key of that type. Checks alphabet, prefix and checksum.
+// Returns whether `text` is a public key of the given kind. Checks the alphabet, prefix and
+// checksum.
 bool is_nkey(std::string_view text, NkeyKind kind);
 
 // Returns whether `signature` is valid for `message` and the public key. Accepts both base64

@@ -6,7 +6,7 @@
 
 namespace nats {
 
-// Part of both INFO and monitoring responses.
+// JSON fields of SubjectPermissions, shared by INFO and monitoring responses.
 template <class Fields, Is<SubjectPermissions> T>
 void describe_fields(Fields& fields, T& permissions) {
   fields.omit_empty("allow", permissions.allow);

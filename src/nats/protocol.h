@@ -19,7 +19,7 @@ inline constexpr char kGlobalAccount[] = "$G";    // account of clients without 
 inline constexpr char kSystemAccount[] = "$SYS";  // account for communication between servers
 
 inline constexpr std::int64_t kMaxPayloadBytes = 1024 * 1024;
-// larger settings log a warning
+// A larger max_payload setting logs a warning.
 inline constexpr std::int64_t kMaxPayloadWarnBytes = 8 * 1024 * 1024;
 inline constexpr std::int64_t kMaxPendingBytes = 64 * 1024 * 1024;  // per connection
 inline constexpr std::int64_t kMaxControlLineBytes =
@@ -50,9 +50,9 @@ inline constexpr base::nanoseconds kLeafReconnectDelay = std::chrono::seconds(1)
 inline constexpr base::nanoseconds kLeafFirstInfoTimeout = std::chrono::seconds(1);
 inline constexpr base::nanoseconds kGatewayFirstDial =
     std::chrono::seconds(1);  // delay after the start, so that the cluster forms first
-// how long a subscription counts as recent, and a mapped reply is kept
+// How long a gateway treats a subscription as recent, and how long it keeps a reply mapping.
 inline constexpr base::nanoseconds kGatewayReplyTime = std::chrono::seconds(2);
-inline constexpr int kConnectErrorReports = 3600;  // log one of this many failed attempts
+inline constexpr int kConnectErrorReports = 3600;  // log every Nth failed attempt
 inline constexpr int kReconnectErrorReports = 1;
 
 inline constexpr int kClientProtocol = 1;  // "proto" in INFO to clients: supports asynchronous INFO

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-// Handshake messages: INFO of a server, and CONNECT of a client or a dialing server. to_json()
-// writes the fields in nats-server's order and omits the same empty ones; the readers ignore
-// unknown fields.
+// Handshake messages: the INFO sent by a server, and the CONNECT sent by a client or a dialing
+// server. to_json() writes the fields in nats-server's order and omits the same empty fields. The
+// parsers ignore unknown fields.
 //
 // As in Go, a field of the wrong type is an error, null keeps the default, and names match
 // case-insensitively.
@@ -69,7 +69,7 @@ struct ServerInfo {
   std::vector<std::string> gateway_urls = {};  // gateways: "host:port" of its servers
   std::string gateway_url = {};                // routes: gateway address of this server
   int gateway_cmd = 0;  // gateways: 1: gossip; 2, 3: start and end of an account's subscriptions
-  std::string gateway_cmd_payload = {};  // that account; base64 on the wire
+  std::string gateway_cmd_payload = {};  // account for gateway_cmd; base64 on the wire
   bool gateway_nrp = false;              // gateways: mapped replies start with "_GR_."
   bool gateway_iom = false;              // gateways: interest-only mode
   std::vector<std::string> leafnode_urls = {};

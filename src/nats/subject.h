@@ -6,11 +6,11 @@
 
 namespace nats {
 
-// Returns the filter for the subjects that both filters match, or nothing if they have none in common:
-// "a.*.c" and "a.b.>" -> "a.b.c". Pure.
+// Returns the intersection of two subject filters, or nullopt if they are disjoint: "a.*.c" and
+// "a.b.>" -> "a.b.c".
 std::optional<std::string> intersect_subjects(const std::string& one, const std::string& other);
 
-// Returns whether `filter` matches every subject that `subject`, which may have wildcards, matches. Pure.
+// Returns whether `filter` matches everything that `subject` matches. Both may contain wildcards.
 bool covers_subject(const std::string& filter, const std::string& subject);
 
 }  // namespace nats

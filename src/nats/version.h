@@ -22,7 +22,8 @@ struct Version {
   std::string build = {};   // without the '+'
 
   // Parses "2.10.27", "v2.10.27" and "2.11.1-binary". Requires all three numbers. A valid version
-  // has only letters, digits and ".-+_", so it is safe as a file name and as a word of a shell.
+  // contains only letters, digits and ".-+_", so it is safe to use in file names and shell
+  // commands.
   static base::Result<Version> parse(std::string_view text);
 
   std::string text() const;  // without a leading 'v'

@@ -9,7 +9,8 @@
 
 namespace net {
 
-// In its scope, a write of this thread to a closed pipe or socket fails without SIGPIPE.
+// Blocks SIGPIPE on the current thread while in scope, so that writing to a closed pipe or socket
+// returns an error instead.
 class BlockedPipeSignal {
  public:
   BlockedPipeSignal() {

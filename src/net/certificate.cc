@@ -111,7 +111,7 @@ void free_list(STACK_OF(X509) * list) {
   sk_X509_free(list);
 }
 
-// Repeats an operation of the session as long as it only lacks the socket. Returns whether it has succeeded.
+// Retries a TLS operation while it is only waiting for the socket. Returns whether it succeeded.
 template <class Operation>
 bool complete(SSL* session, base::Time deadline, const Operation& operation) {
   for (int done = operation(); done <= 0; done = operation()) {
@@ -178,7 +178,7 @@ bool is_signed_by(const std::string& pem, const std::optional<std::string>& auth
   const auto chain = certificates_in(pem);
   if (chain.empty()) return false;
   const std::unique_ptr<X509_STORE, Deleter<X509_STORE, X509_STORE_free>> store(X509_STORE_new());
-  // Like Go, trusts an authority that is not a root.
+  // Like Go, accept an intermediate CA as a trust anchor.
   X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
   if (!authorities) X509_STORE_set_default_paths(store.get());
   for (const auto& authority : certificates_in(authorities.value_or("")))
@@ -239,7 +239,7 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
   return served;
 }
 
-std::optional<std::string> ask_over_tls(
+std::optional<std::string> exchange_over_tls(
     const base::Descriptor& socket,
     const std::string& identity,
     const std::function<std::string(const std::string&)>& respond,

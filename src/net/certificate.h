@@ -11,49 +11,51 @@
 #include <set>
 #include <string>
 
-// TLS certificates of servers. A running server presents the certificate that it loaded, which may
-// differ from the one in its file.
+// Inspects server TLS certificates. A running server presents the certificate that it loaded, which
+// may differ from the one on disk.
 namespace net {
 
 struct Certificate {
   std::string sha256;       // SHA-256 of the whole certificate, lowercase hex
   std::string expires_at;   // "Nov 23 08:22:24 2027 GMT"
-  bool is_current = false;  // valid now, and so are the intermediate ones
-  // The authority that peers must trust: name and key ID of the issuer of the last intermediate
-  // certificate, or else of this one. Only for comparisons.
+  bool is_current = false;  // the certificate and its intermediates are currently valid
+  // Identifies the CA that peers must trust: the issuer name and key ID of the last intermediate
+  // certificate, or of this certificate if there are no intermediates. Use only for comparisons.
   std::string issuer = {};
-  std::set<std::string> purposes = {};  // "serverAuth", "clientAuth"; both if it names none
-  std::set<std::string> hosts = {};  // alternative names: "DNS:nats.example", "IP Address:10.0.0.1"
+  std::set<std::string> purposes = {};  // "serverAuth", "clientAuth"; both if unspecified
+  std::set<std::string> hosts = {};     // SANs, e.g. "DNS:nats.example", "IP Address:10.0.0.1"
 
   bool operator==(const Certificate&) const = default;
 };
 
-// Returns the first certificate of a PEM text, which is the server's own. The others are its chain.
+// Returns the first (leaf) certificate in a PEM bundle. The remaining certificates are treated as
+// its chain.
 base::Result<Certificate> certificate_in(const std::string& pem);
 
-// Returns whether one of the authorities has signed the first certificate of a PEM text, directly or
-// through the following ones. Without `authorities`, uses those of this host. Ignores the
-// validity period of the first certificate.
+// Returns whether the first certificate in `pem` was signed by one of the given CAs, either
+// directly or through the intermediates that follow it. Uses the system trust store if no CAs are
+// given. Ignores the first certificate's validity period.
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities);
 
-// Returns the name of each certificate in a PEM text. Only for comparisons.
+// Returns the subject of each certificate in a PEM bundle. Use only for comparisons.
 std::multiset<std::string> subjects_in(const std::string& pem);
 
-// What a listener reveals in a TLS handshake.
+// The information that a listener presents during a TLS handshake.
 struct ServedTls {
   Certificate certificate;
-  // The names of those that it trusts for the certificates of its peers; empty: it asks for none.
+  // Names of the CAs accepted for client certificates. Empty if the listener does not request a
+  // client certificate.
   std::multiset<std::string> authorities = {};
 };
 
-// Listeners for clients and leaf nodes send an INFO line before the handshake, unless they have
-// `handshake_first`. The others do not.
+// When the TLS handshake takes place. Client and leaf node listeners send an INFO line first,
+// unless `handshake_first` is set. All other listeners start with the handshake.
 enum class Handshake { after_info, first };
 
 inline constexpr base::nanoseconds kHandshakeTimeout = std::chrono::seconds(3);
 
-// Starts a handshake, without verifying the certificate. ErrorCode::refused if the INFO line does not
-// offer TLS.
+// Starts a TLS handshake and returns what the listener presents, without verifying the certificate.
+// Returns ErrorCode::refused if the INFO line does not offer TLS.
 base::Result<ServedTls> served_tls(const plan::Address& listener,
                                    Handshake handshake = Handshake::after_info,
                                    base::nanoseconds timeout = kHandshakeTimeout);
@@ -61,10 +63,11 @@ base::Result<ServedTls> served_tls(const base::Descriptor& socket,
                                    Handshake handshake,
                                    base::nanoseconds timeout = kHandshakeTimeout);
 
-// Talks to a listener that begins with a handshake, without verifying its certificate. `identity` has the
-// client's certificate and private key, as PEM. Returns the line with which the server responds to what
-// `respond` makes of its first line; nothing if that is empty, or after any failure.
-std::optional<std::string> ask_over_tls(
+// Performs one exchange with a TLS-first listener, without verifying its certificate. Reads the
+// server's first line, sends `respond(line)`, and returns the server's reply. Returns nullopt if
+// `respond` returns an empty string or anything fails. `identity` holds the client certificate and
+// private key in PEM format.
+std::optional<std::string> exchange_over_tls(
     const base::Descriptor& socket,
     const std::string& identity,
     const std::function<std::string(const std::string&)>& respond,

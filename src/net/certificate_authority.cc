@@ -109,7 +109,7 @@ Result<CertificateAuthority> CertificateAuthority::create() {
   if (!keys->key) return Error(ErrorCode::io, "cannot generate a private key");
   keys->certificate = new_certificate(keys->key.get());
   auto* own = keys->certificate.get();
-  set_subject(own, "natsctl authority");
+  set_subject(own, "natsctl CA");
   X509_set_issuer_name(own, X509_get_subject_name(own));
   add_extension(own, NID_basic_constraints, "critical,CA:TRUE");
   add_extension(own, NID_subject_key_identifier, "hash");

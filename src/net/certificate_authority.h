@@ -8,8 +8,9 @@
 
 namespace net {
 
-// A certificate authority for natsctl's own servers: those of a sandbox, and the temporary node. Its
-// key exists only in memory. Its certificates are valid for a year, for servers and clients.
+// A CA for the servers that natsctl creates: sandbox servers and the temporary node. The CA key
+// exists only in memory. Issued certificates are valid for one year, for both server and client
+// authentication.
 class CertificateAuthority {
  public:
   // Every certificate is valid for this name, and for 127.0.0.1.
@@ -24,7 +25,7 @@ class CertificateAuthority {
   ~CertificateAuthority();
   CertificateAuthority(CertificateAuthority&&) noexcept;
 
-  std::string certificate() const;  // its own, as PEM
+  std::string certificate() const;  // the CA certificate, as PEM
 
   // Issues a certificate with the subject and the alternative names of `original` (PEM). If
   // `original` has no certificate, `name` is the subject.

@@ -36,7 +36,7 @@ bool is_answer(const Result<Descriptor>& result) {
   return result || result.error().code == ErrorCode::refused;
 }
 
-// getaddrinfo() has no timeout, and a name server that is out of reach takes it ten seconds or more.
+// getaddrinfo() has no timeout, and blocks for ten seconds or more if a name server is unreachable.
 SocketAddresses quick_socket_addresses(const plan::Address& address) {
   std::packaged_task lookup([address] { return socket_addresses(address); });
   auto result = lookup.get_future();
@@ -45,7 +45,7 @@ SocketAddresses quick_socket_addresses(const plan::Address& address) {
   return {nullptr, ::freeaddrinfo};
 }
 
-// A route, and what its use has shown.
+// A route and its connection history.
 class RoutedHost {
  public:
   RoutedHost(const std::string& host, Route route)
@@ -105,7 +105,7 @@ class RoutedHost {
  private:
   struct Memory {
     std::set<int> direct_ports;  // their last connection was a direct one
-    bool needs_tunnel = false;   // it has done what a direct attempt could not
+    bool needs_tunnel = false;   // the tunnel succeeded where a direct attempt failed
     int failures = 0;            // of the tunnel
     std::string failure;         // why it has failed since `first_failure`
     base::Time first_failure{};
@@ -127,7 +127,8 @@ class RoutedHost {
     return socket;
   }
 
-  // `was_refused`: directly. A tunnel that only confirms this has not shown that it is needed.
+  // `was_refused` means that the direct attempt was refused. A tunnel that merely confirms the
+  // refusal does not count as required.
   Result<Descriptor> use_tunnel(const plan::Address& address, bool was_refused = false) {
     auto socket = route_.tunnel->connect(address);
     const std::lock_guard guard(memory_mutex_);

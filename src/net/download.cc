@@ -147,12 +147,12 @@ bool is_protected(const Url& url) {
   return url.is_tls() || (is_loopback(url.host) && proxy_for(url).empty());
 }
 
-std::string basic_login(const std::string& credentials) {
+std::string basic_auth_header(const std::string& credentials) {
   return "Basic " + base::to_base64(decode_percent(credentials));
 }
 
 // Separates the credentials from a URL that may have them.
-std::pair<Url, std::string> split_login(const std::string& text) {
+std::pair<Url, std::string> split_credentials(const std::string& text) {
   auto url = split_url(text);
   auto credentials = std::exchange(url.credentials, {});
   if (!credentials.empty())
@@ -162,7 +162,7 @@ std::pair<Url, std::string> split_login(const std::string& text) {
 
 Result<base::Descriptor> connect_directly(const Url& url) {
   auto socket = connect_tcp(socket_addresses({url.host, url.server_port()}), kConnectTimeout);
-  if (!socket) return std::move(socket).error().in("no connection");
+  if (!socket) return std::move(socket).error().in("cannot connect");
   return socket;
 }
 
@@ -172,11 +172,11 @@ Result<base::Descriptor> connect_to_proxy(const Url& proxy, const Url& url) {
   const plan::Address address{proxy.host, proxy.port > 0 ? proxy.port : kProxyPort};
   const auto name = "the proxy " + address.text();
   auto socket = connect_tcp(socket_addresses(address), kConnectTimeout);
-  if (!socket) return std::move(socket).error().in("no connection to " + name);
+  if (!socket) return std::move(socket).error().in("cannot connect to " + name);
   if (!url.is_tls()) return socket;
   auto request = fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\n", url.host_and_port());
   if (!proxy.credentials.empty())
-    request += "Proxy-Authorization: " + basic_login(proxy.credentials) + "\r\n";
+    request += "Proxy-Authorization: " + basic_auth_header(proxy.credentials) + "\r\n";
   const auto deadline = deadline_in(kMaxSilence);
   const auto sent = send_all(**socket, request + "\r\n", deadline);
   auto head = sent ? receive_until(**socket, "\r\n\r\n", deadline) : sent.error();
@@ -199,7 +199,7 @@ Result<base::Descriptor> connect_for(const Url& url, const Url& proxy, base::nan
   };
   if (TRY(base::wait_until({"waiting for " + url.host, timeout, {}}, is_ready)))
     return socket.get();
-  return Error(ErrorCode::timeout, "no connection within " + base::format_duration(timeout));
+  return Error(ErrorCode::timeout, "connection timed out after " + base::format_duration(timeout));
 }
 
 // Makes the request for one URL, on a connection of its own.
@@ -210,7 +210,7 @@ Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
   if (!proxy.host.empty() && !url.is_tls()) {
     request.path.insert(0, url.origin);
     if (!proxy.credentials.empty())
-      request.headers["Proxy-Authorization"] = basic_login(proxy.credentials);
+      request.headers["Proxy-Authorization"] = basic_auth_header(proxy.credentials);
   }
   HttpClient::Server server{.host = url.host, .port = url.server_port()};
   server.connect = [&] { return connect_for(url, proxy, request.max_duration); };
@@ -223,12 +223,12 @@ Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
       return Error(ErrorCode::canceled, "canceled");
     case HttpResponse::Failure::untrusted:
       return Error(ErrorCode::io,
-                   "its SSL certificate is not trusted by the system or $SSL_CERT_FILE");
+                   "the server's TLS certificate is not trusted by the system or $SSL_CERT_FILE");
     case HttpResponse::Failure::too_large:
       return Error(ErrorCode::io, "the response is too large");
     case HttpResponse::Failure::lost:
       return Error(ErrorCode::timeout,
-                   "the connection broke, or there was no response within " +
+                   "the connection was lost, or there was no response within " +
                        base::format_duration(request.timeout));
     default:
       return Error(ErrorCode::io, response.body);
@@ -266,20 +266,20 @@ Result<Download> download(const DownloadRequest& request) {
 
 bool is_http_url(const std::string& url) {
   const auto is_visible = [](unsigned char c) { return c > ' ' && c != 0x7f; };
-  return std::ranges::all_of(url, is_visible) && split_login(url).first.is_valid();
+  return std::ranges::all_of(url, is_visible) && split_credentials(url).first.is_valid();
 }
 
 Result<int> post_json(const std::string& url, const std::string& json, base::nanoseconds timeout) {
   constexpr std::size_t kMaxResponseBytes = 1024 * 1024;
   if (!is_http_url(url)) return Error(ErrorCode::invalid, "not a valid http or https URL");
-  const auto [server, credentials] = split_login(url);
+  const auto [server, credentials] = split_credentials(url);
   HttpRequest request{.method = "POST",
                       .body = json,
                       .type = "application/json",
                       .timeout = timeout,
                       .max_response_bytes = kMaxResponseBytes,
                       .max_duration = timeout};
-  if (!credentials.empty()) request.headers["Authorization"] = basic_login(credentials);
+  if (!credentials.empty()) request.headers["Authorization"] = basic_auth_header(credentials);
   return TRY(request_url(server, request)).status;
 }
 

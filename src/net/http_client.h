@@ -27,28 +27,28 @@ struct HttpRequest {
   std::string type = {};                                 // content type of the body
   std::filesystem::path file = {};                       // sends this file as the body
   base::nanoseconds timeout = std::chrono::seconds(30);  // max time without data from the server
-  std::size_t max_response_bytes = 0;  // of the body, if more than the client's limit
+  std::size_t max_response_bytes = 0;  // raises the client's body size limit for this request
   base::nanoseconds max_duration{};    // 0: HttpClient::kMaxTimeoutFactor times `timeout`
   std::map<std::string, std::string> headers = {};
-  bool is_path_encoded = false;  // `path` is sent as it is
-  // Called with the received and the total size, which is 0 if it is unknown.
+  bool is_path_encoded = false;  // send `path` without encoding it
+  // Called with the bytes received so far and the total size (0 if unknown).
   std::function<void(std::size_t received, std::size_t total)> on_progress = {};
 };
 
 struct HttpResponse {
-  // `refused`: nothing listens. `lost`: connected, but no complete response in time. `untrusted`:
-  // the server's certificate was rejected.
+  // `refused`: the port is closed. `lost`: connected, but no complete response arrived in time.
+  // `untrusted`: the server's certificate was rejected.
   enum class Failure { none, refused, unreachable, untrusted, lost, too_large, canceled, other };
 
   Failure failure = Failure::none;
   int status = 0;
-  std::string body = {};      // the error message, if failed
-  std::string location = {};  // of a redirect
+  std::string body = {};      // holds the error message on failure
+  std::string location = {};  // redirect target
 };
 
-// An HTTP client that tolerates broken and hostile servers: it limits the size and the duration of
-// a response. The time counts once the dialer has connected. Reuses the connection while the server
-// keeps it open. The WaitContext of the thread cancels a request. Not thread-safe.
+// An HTTP client that limits response size and duration, to protect against broken or malicious
+// servers. Timeouts start once the dialer has connected. The connection is reused while the server
+// keeps it open. Requests can be canceled through the thread's WaitContext. Not thread-safe.
 class HttpClient {
  public:
   static constexpr int kMaxTimeoutFactor = 4;
@@ -56,15 +56,15 @@ class HttpClient {
   struct Server {
     std::string host = {};
     int port = 0;
-    std::filesystem::path socket = {};  // a local socket, instead of host and port
+    std::filesystem::path socket = {};  // Unix socket to use instead of host and port
     base::nanoseconds connect_timeout = std::chrono::seconds(1);
-    std::size_t max_response_bytes = 0;  // of the body
-    // For https: `ca` and `tls_name` verify the server. Absent: http.
+    std::size_t max_response_bytes = 0;  // maximum body size
+    // If set, uses HTTPS and verifies the server with `ca` and `tls_name`. Otherwise uses plain
+    // HTTP.
     std::optional<plan::Auth> tls = {};
-    // Replaces the dialer, for a server that is no part of a cluster.
+    // Overrides the dialer, for servers that are not part of a cluster.
     std::function<base::Result<base::Descriptor>()> connect = {};
-    bool trusts_any_certificate =
-        false;  // like the probes of the kubelet; only for requests without secrets
+    bool trusts_any_certificate = false;  // like kubelet probes; never use with secrets
   };
 
   explicit HttpClient(Server server);

@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
-// The TCP listeners of this host, read from the kernel (listening_sockets.h) or, if it does not
-// support that, from /proc/net/tcp and /proc/net/tcp6.
+// Lists this host's TCP listeners. Queries the kernel (listening_sockets.h), and falls back to
+// /proc/net/tcp and /proc/net/tcp6.
 namespace net {
 
 struct Listener {
   // "127.0.0.1", "::1", "0.0.0.0", "::"; IPv4-mapped IPv6 addresses are converted to IPv4
   std::string host;
   int port = 0;
-  std::uint64_t inode = 0;  // of the socket, which is the process's descriptor "socket:[inode]"
+  std::uint64_t inode = 0;  // socket inode, shown as "socket:[inode]" in /proc/PID/fd
 
   bool is_wildcard() const { return host == "0.0.0.0" || host == "::"; }
 };
@@ -29,12 +29,12 @@ std::vector<Listener> parse_listeners(const std::string& text);
 
 std::vector<Listener> all_listeners();
 
-// Returns whether an address or a name means this host: the loopback, 0.0.0.0, or the address of an
-// interface. Blocks while it resolves a name.
+// Returns whether an address or name refers to this host: loopback, 0.0.0.0, or a local interface
+// address. Blocks during name resolution.
 bool is_own_host(const std::string& host);
 
-// Returns the process of this host that listens on a TCP address. Prefers a listener bound to the
-// address over one bound to all interfaces, which matches any host.
+// Returns the PID of the local process that is listening on a TCP address. Prefers a listener bound
+// to that exact address over a wildcard listener.
 std::optional<int> listener_on(const plan::Address& address);
 
 // Returns the inodes of the process's open sockets.

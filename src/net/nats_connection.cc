@@ -117,9 +117,9 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     const auto key = TRY(nats::public_nkey(seed));
     TRY(check(natsOptions_SetNKey(options, key.c_str(), sign, &seed), "nkey"));
   }
-  if (const auto& authority = settings.generated.authority; !authority.empty()) {
+  if (const auto& ca_pem = settings.generated.ca_pem; !ca_pem.empty()) {
     TRY(check(natsOptions_SetSecure(options, true), "TLS"));
-    TRY(check(natsOptions_SetCATrustedCertificates(options, authority.c_str()), "TLS"));
+    TRY(check(natsOptions_SetCATrustedCertificates(options, ca_pem.c_str()), "TLS"));
     TRY(check(natsOptions_SetExpectedHostname(options, CertificateAuthority::kHost), "TLS"));
   }
   if (!auth.ca.empty() || !auth.cert.empty()) {

@@ -32,35 +32,35 @@ struct ConnectionEvents {
   std::function<void()> closed = [] {};  // permanently closed
 };
 
-// What natsctl has generated for a server of its own.
-struct GeneratedLogin {
-  std::string password = {};   // of ConnectSettings::auth.user
-  std::string authority = {};  // PEM of a CertificateAuthority; empty: the server has no TLS
+// The credentials that natsctl generates for a server it creates.
+struct GeneratedCredentials {
+  std::string password = {};  // password for ConnectSettings::auth.user
+  std::string ca_pem = {};    // CA certificate as PEM; empty if the server does not use TLS
 };
 
 struct ConnectSettings {
-  // none: the connection is closed with its server; library: the library's defaults (60 attempts, 2
-  // s apart); forever: unlimited attempts.
+  // Reconnect policy. `none`: never reconnect. `library`: use the libnats defaults (60 attempts, 2
+  // s apart). `forever`: retry indefinitely.
   enum class Reconnect { none, library, forever };
 
   std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
   std::string name;                  // shown in /connz
   plan::Auth auth;
-  GeneratedLogin generated = {};
+  GeneratedCredentials generated = {};
   Reconnect reconnect = Reconnect::library;
   base::nanoseconds timeout = std::chrono::seconds(2);  // connect timeout
   ConnectionEvents events;
-  // publish() writes to the socket itself. Otherwise libnats collects messages for a millisecond,
-  // which delays each of a series of requests.
+  // If true, publish() writes directly to the socket. Otherwise libnats batches messages for a
+  // millisecond, which slows down sequential requests.
   bool is_unbuffered = false;
 };
 
-// Thread-safe. The WaitContext of the thread cancels a request.
+// Thread-safe. Requests can be canceled through the thread's WaitContext.
 class NatsConnection {
  public:
-  // Finds out by itself whether the servers have `handshake_first`. Therefore a server that does not
-  // respond takes twice the timeout. Connects through the dialer. If that needs a tunnel, the
-  // servers that the cluster advertises are out of reach, and are ignored.
+  // Connects through the dialer. Detects `handshake_first` automatically, so connecting to an
+  // unresponsive server takes twice the timeout. If a tunnel is required, the addresses advertised
+  // by the cluster are unreachable and are ignored.
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
   virtual ~NatsConnection() = default;
 
@@ -73,7 +73,7 @@ class NatsConnection {
   // Blocks until the server answers a PING, which confirms all earlier publishes and subscriptions.
   virtual base::Result<void> flush(base::nanoseconds timeout) = 0;
 
-  // Calls `handler` on a thread of this subscription until the connection is closed.
+  // Calls `handler` on the subscription's own thread until the connection is closed.
   virtual base::Result<void> subscribe(const std::string& subject,
                                        const std::string& queue,
                                        std::function<void(const Message&)> handler) = 0;
@@ -84,7 +84,8 @@ class NatsConnection {
                                 base::nanoseconds timeout);
 
   // Sends one request and collects responses until there are `max_responses` or the timeout
-  // expires. No response gives an empty list; ErrorCode::not_found if there are no responders.
+  // expires. Returns an empty list if none arrive, and ErrorCode::not_found if there are no
+  // responders.
   virtual base::Result<std::vector<Message>> request_many(const std::string& subject,
                                                           std::string_view data,
                                                           std::size_t max_responses,
@@ -101,13 +102,13 @@ class NatsConnection {
   virtual void close() = 0;
 };
 
-// Returns a subject for responses that other clients cannot guess. Each request has such a subject, too.
+// Returns a reply subject that other clients cannot guess. request() uses the same kind of subject.
 std::string new_inbox();
 
-// "nats://127.0.0.1:4222"
+// Returns a URL such as "nats://127.0.0.1:4222".
 std::string client_url(const plan::Address& address);
 
-// Returns the URL under which the dialer knows the node's client port.
+// Returns the URL of the node's client port, in the form that the dialer uses.
 std::string client_url(const plan::Node& node);
 
 }  // namespace net

@@ -19,7 +19,7 @@ std::string last_libnats_error() {
   return position == std::string::npos ? text : text.substr(position + 3);
 }
 
-bool has_login(const plan::Auth& auth) {
+bool has_credentials(const plan::Auth& auth) {
   return !auth.context.empty() || !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() ||
          !auth.creds.empty();
 }
@@ -43,14 +43,14 @@ Error not_connected(int status, const plan::Auth& auth, const std::string& serve
   };
   switch (status) {
     case NATS_CONNECTION_AUTH_FAILED:
-      if (!has_login(auth)) {
+      if (!has_credentials(auth)) {
         return error(ErrorCode::refused,
                      "authentication required; add `auth: { user: NAME, password_file: FILE }` to "
                      "the plan, or use --user NAME and $NATS_PASSWORD");
       }
       return error(ErrorCode::refused,
-                   "login" + (auth.user.empty() ? std::string() : " of user " + auth.user) +
-                       " rejected (Authentication Violation); check the name and the secret");
+                   "credentials" + (auth.user.empty() ? std::string() : " for user " + auth.user) +
+                       " were rejected (Authentication Violation); check the user name and secret");
     case NATS_SSL_ERROR:
       return error(ErrorCode::refused,
                    fmt::format("TLS handshake failed: {}; specify the CA that signed the server's "
@@ -60,7 +60,7 @@ Error not_connected(int status, const plan::Auth& auth, const std::string& serve
       return error(ErrorCode::refused,
                    "TLS is not enabled for clients; remove `ca` and `cert` (--tlsca, --tlscert)");
     case NATS_NO_SERVER:
-      return error(ErrorCode::io, "no connection; start the server, or check its address");
+      return error(ErrorCode::io, "cannot connect; start the server, or check its address");
     default:
       return error(status == NATS_TIMEOUT ? ErrorCode::timeout : ErrorCode::io,
                    natsStatus_GetText(static_cast<natsStatus>(status)));

@@ -8,12 +8,13 @@
 
 namespace net {
 
-// Describes why no server accepted the connection, with a hint. `status`: the natsStatus of the
-// latest call. ErrorCode::refused if a server is reachable but rejects the credentials.
+// Returns an error that explains why no server accepted the connection and suggests a fix. `status`
+// is the natsStatus of the last call. The code is ErrorCode::refused if a server was reachable but
+// rejected the credentials.
 base::Error not_connected(int status, const plan::Auth& auth, const std::string& servers);
 
-// Returns whether the last error of libnats in this thread is about the server's certificate.
+// Returns whether the last libnats error on this thread was caused by the server's certificate.
 bool has_rejected_certificate();
-bool has_rejected_name();  // only for its name
+bool has_rejected_name();  // the certificate was rejected for a host name mismatch
 
 }  // namespace net

@@ -7,8 +7,8 @@
 
 namespace net {
 
-// What natsctl uses instead of the real network if it is injected (base/injected.h). Each method has the
-// contract of the function that it replaces.
+// Interface for replacing the real network in tests (base/injected.h). Each method has the same
+// contract as the function that it replaces.
 class Network {
  public:
   virtual ~Network() = default;

@@ -24,18 +24,18 @@ bool refuses_connections(const plan::Address& address, base::nanoseconds timeout
 base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                                  base::nanoseconds timeout) {
   const auto socket = dial(address, timeout);
-  if (!socket) return Error(ErrorCode::refused, address.text() + ": no connection");
+  if (!socket) return Error(ErrorCode::refused, address.text() + ": cannot connect");
   auto line = receive_until(**socket, "\n", deadline_in(timeout));
   if (!line) return std::move(line).error().in("connected, but no INFO received");
   if (!line->starts_with(kInfo))
-    return Error(ErrorCode::protocol, address.text() + ": not a client port of a NATS server");
+    return Error(ErrorCode::protocol, address.text() + ": not a NATS client port");
   return nats::read_server_info(base::trim(std::string_view(*line).substr(kInfo.size())));
 }
 
-std::optional<bool> accepts_route_login(const base::Descriptor& socket,
-                                        const nats::Url& login,
-                                        const std::string& identity,
-                                        base::nanoseconds timeout) {
+std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
+                                              const nats::Url& login,
+                                              const std::string& identity,
+                                              base::nanoseconds timeout) {
   const auto log_in = [&](const std::string& line) -> std::string {
     if (!line.starts_with(kInfo)) return {};
     const auto info = base::Json::parse(line.substr(kInfo.size()));
@@ -56,7 +56,7 @@ std::optional<bool> accepts_route_login(const base::Descriptor& socket,
     return response ? std::optional(*response) : std::nullopt;
   };
   const auto response =
-      identity.empty() ? ask_without_tls() : ask_over_tls(socket, identity, log_in, timeout);
+      identity.empty() ? ask_without_tls() : exchange_over_tls(socket, identity, log_in, timeout);
   if (response && response->starts_with("-ERR 'Authorization Violation'")) return false;
   return response && !response->starts_with("-ERR") ? std::optional(true) : std::nullopt;
 }

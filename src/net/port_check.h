@@ -17,17 +17,18 @@ namespace net {
 // there or the state is unknown.
 bool refuses_connections(const plan::Address& address, base::nanoseconds timeout);
 
-// Reads the INFO that a server sends on its client port. Sends nothing and does not log in. A
+// Reads the INFO message from a server's client port, without sending anything or authenticating. A
 // server that requires the TLS handshake first sends no INFO.
 base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                                  base::nanoseconds timeout);
 
-// Logs in at a route port as a server of the cluster does, and leaves before that becomes a route.
-// `identity` is as for ask_over_tls(), and empty for routes without TLS. Returns whether the server has
-// accepted the login; nothing if it has not said so. Source: nats-server server/client.go, processConnect.
-std::optional<bool> accepts_route_login(const base::Descriptor& socket,
-                                        const nats::Url& login,
-                                        const std::string& identity,
-                                        base::nanoseconds timeout);
+// Tests route credentials by authenticating on a route port like a cluster member, then
+// disconnecting before a route is established. `identity` is the same as for exchange_over_tls(),
+// or empty for routes without TLS. Returns whether the server accepted the credentials, or nullopt
+// if the result is inconclusive. Source: nats-server server/client.go, processConnect.
+std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
+                                              const nats::Url& login,
+                                              const std::string& identity,
+                                              base::nanoseconds timeout);
 
 }  // namespace net

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-// Whether the dialer (dialer.h) can connect to a server.
+// Tests whether the dialer (dialer.h) can connect to a server.
 namespace net {
 
 // An idle connection to an address, closed on destruction.
@@ -23,15 +23,16 @@ class OpenConnection {
 // Returns whether the address accepts connections.
 bool is_reachable(const plan::Address& address);
 
-// Returns whether the address accepts no direct connection, and this user may not use its tunnel. If a
-// server listens there, a firewall has closed its port.
+// Returns whether direct connections to the address fail and the user is not permitted to use its
+// tunnel. If a server is listening there, a firewall is blocking the port.
 bool is_out_of_reach(const plan::Address& address);
 
-// Returns whether that is known even without a server, because direct attempts are not even refused.
+// Like is_out_of_reach(), but also requires that direct attempts are not actively refused, so the
+// result holds even if no server is listening yet.
 bool is_certainly_out_of_reach(const plan::Address& address);
 
-// Returns the ports of the node's addresses that accept connections. For servers whose process
-// cannot be inspected.
+// Returns the node's ports that accept connections. Use it when the server process cannot be
+// inspected.
 std::vector<int> reachable_ports(const plan::Node& node);
 
 }  // namespace net

@@ -12,27 +12,30 @@
 
 namespace net {
 
-// A shell that runs one command after the other, each in one round trip. A new ssh session takes two
-// or three. A long script is sent only once while it is used repeatedly.
+// A persistent shell that runs commands sequentially, in one round trip each (a new ssh session
+// takes two or three). A long script that is run repeatedly is sent only once.
 //
-// Each command has pipes of its own, so it can neither read a later command nor forge its result.
-// The shell ends with this object or with natsctl. Not thread-safe.
+// Each command gets its own pipes, so it cannot read later commands or forge their results. The
+// shell exits when this object is destroyed or natsctl exits. Not thread-safe.
 class RemoteShell {
  public:
-  // `argv` starts a POSIX shell that reads its stdin: {"ssh", "h1", "sh"}. Does not wait for it.
+  // Starts the shell without waiting for it. `argv` must run a POSIX shell that reads from stdin,
+  // e.g. {"ssh", "h1", "sh"}.
   static base::Result<std::unique_ptr<RemoteShell>> start(const std::vector<std::string>& argv);
   ~RemoteShell();
   RemoteShell(const RemoteShell&) = delete;
   RemoteShell& operator=(const RemoteShell&) = delete;
 
-  // Returns whether the command needs only its arguments, and an input that a shell word can hold.
+  // Returns whether run() supports the command: it may use only arguments, plus input that fits in
+  // a shell word.
   static bool can_run(const base::Command& command);
 
-  // Like base::run_command() with `separate_stderr`. If the shell ends first, the result has the
-  // status and the errors of its program. Requires is_ready(), except for the first command.
+  // Like base::run_command() with `separate_stderr`. If the shell exits before the command
+  // finishes, the result holds the exit status and stderr of the shell process. Requires
+  // is_ready(), except for the first command.
   base::Result<base::CommandResult> run(const base::Command& command);
 
-  // Returns whether the last command is complete, and the shell has not ended since.
+  // Returns whether the last command has completed and the shell is still running.
   bool is_ready() const;
 
  private:

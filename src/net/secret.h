@@ -6,7 +6,8 @@
 
 #include <string>
 
-// Reads secrets. The only module that does; secrets are read at login and never stored.
+// The only module that reads secrets. They are read when natsctl authenticates, and are never
+// stored.
 namespace net {
 
 // Returns the first line of the secret. Errors contain its source, never its value.

@@ -6,23 +6,24 @@
 
 #include <string>
 
-// The name for which the certificate of a server must be valid, unless the plan has `tls_name`.
+// Returns the name to verify a server's certificate against when the plan does not set `tls_name`.
 //
-// At first it is the host of the address. But a certificate may name only a Service or a load
-// balancer. A tunnel ends on the server's host or in its Pod, which ssh or Kubernetes has
-// authenticated. So the certificate that it shows is the server's own, and its name is the right one.
-// The signature is verified in either case.
+// The default is the host part of the address, but a certificate may list only a Service or load
+// balancer name. A tunnel terminates on the server's host or in its Pod, and is authenticated by
+// ssh or Kubernetes. The certificate seen through a tunnel is therefore the server's own, and its
+// name can be trusted. The signature is verified in either case.
 //
 // Thread-safe.
 namespace net {
 
 std::string server_name(const plan::Address& address);
 
-// Call this after a certificate was rejected for its name. Returns whether server_name() now returns
-// a name of the certificate that the address's tunnel shows.
+// Learns the server's name from the certificate seen through its tunnel. Call this after a host
+// name mismatch. Returns whether server_name() now matches that certificate.
 bool learn_server_name(const plan::Address& address, Handshake handshake);
 
-// Describes that rejection, with the remedy. Connects to the server for the names that it has.
+// Describes a host name mismatch and how to fix it. Connects to the server to read the names in its
+// certificate.
 std::string describe_wrong_name(const plan::Address& address,
                                 Handshake handshake,
                                 const plan::Auth& auth);

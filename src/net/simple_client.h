@@ -22,10 +22,10 @@ struct ClientOptions {
   base::nanoseconds timeout = std::chrono::seconds(2);
 };
 
-// Callbacks of a subscriber. They are never called concurrently.
+// Subscriber callbacks. They are never called concurrently.
 struct SubscribeOptions {
   std::function<void(const Message&)> on_message;
-  // "connected to nats://127.0.0.1:4222"
+  // Called with status messages such as "connected to nats://127.0.0.1:4222".
   std::function<void(const std::string& status)> on_status;
   int max_messages = 0;  // stops after this number of messages; 0: runs until `stop` is requested
 };

@@ -71,7 +71,8 @@ Result<base::Descriptor> connect_tcp(const SocketAddresses& addresses, base::nan
     const bool lacks_family =
         at->ai_family == AF_INET6 && (error == EAFNOSUPPORT || error == EADDRNOTAVAIL);
     if (error == ETIMEDOUT) {
-      failure = {ErrorCode::timeout, "no connection within " + base::format_duration(timeout)};
+      failure = {ErrorCode::timeout,
+                 "connection timed out after " + base::format_duration(timeout)};
     } else if (error != ECONNREFUSED && !(lacks_family && addresses->ai_next != nullptr)) {
       failure = {ErrorCode::io, std::generic_category().message(error)};
     }

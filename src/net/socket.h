@@ -14,8 +14,8 @@
 
 #include <netdb.h>
 
-// Non-blocking stream sockets. Deadlines are times of base::current_clock(). Connections to servers
-// come from dialer.h. Thread-safe.
+// Non-blocking stream sockets. Deadlines use base::current_clock(). To connect to a server, use
+// dialer.h instead. Thread-safe.
 namespace net {
 
 using SocketAddresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
@@ -23,7 +23,8 @@ using SocketAddresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
 // Resolves a host name for TCP. Blocks. Returns null if the host has no address.
 SocketAddresses socket_addresses(const plan::Address& address);
 
-// Tries each address for `timeout`. Returns ErrorCode::refused only if all of them have refused.
+// Tries each address for up to `timeout`. Returns ErrorCode::refused only if every address refuses
+// the connection.
 base::Result<base::Descriptor> connect_tcp(const SocketAddresses& addresses,
                                            base::nanoseconds timeout);
 
@@ -32,10 +33,11 @@ base::Result<base::Descriptor> connect_local(const plan::fs::path& socket);
 
 base::Time deadline_in(base::nanoseconds time);
 
-// Waits for POLLIN or POLLOUT, or for the end of the connection. Returns false at the deadline.
+// Waits for POLLIN or POLLOUT, or for the connection to close. Returns false on timeout.
 bool wait_for_socket(int socket, short event, base::Time deadline);
 
-// These return ErrorCode::timeout at the deadline, and ErrorCode::io if the connection has ended.
+// These return ErrorCode::timeout if the deadline passes, and ErrorCode::io if the connection is
+// closed.
 base::Result<void> send_all(int socket, std::string_view data, base::Time deadline);
 base::Result<std::string> receive_exactly(int socket, std::size_t size, base::Time deadline);
 

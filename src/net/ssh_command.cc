@@ -41,8 +41,8 @@ base::Result<plan::fs::path> private_socket() {
   const auto directory = socket_directory();
   if (!directory.empty()) return directory / fmt::format("socket-{}-{}", ::getpid(), ++count);
   return base::Error(base::ErrorCode::io,
-                     "there is no private directory for the socket of a tunnel; set "
-                     "XDG_RUNTIME_DIR to a directory of this user");
+                     "no private directory is available for the tunnel socket; set XDG_RUNTIME_DIR "
+                     "to a directory that you own");
 }
 
 std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection connection) {

@@ -94,10 +94,12 @@ Result<void> SshSocket::open() {
     return {};
   }
   if (state == "missing") {
-    return Error(ErrorCode::refused,
-                 fmt::format("{}: {} not found; start the engine there, or set executor.socket",
-                             spec_.host,
-                             destination_));
+    return Error(
+        ErrorCode::refused,
+        fmt::format(
+            "{}: {} not found; start the container engine on that host, or set executor.socket",
+            spec_.host,
+            destination_));
   }
   const bool is_podman_socket = destination_.find("podman") != std::string::npos;
   return Error(

@@ -92,8 +92,8 @@ class SshTunnel final : public Tunnel {
     if (other->find("prohibited") != std::string::npos) {
       return {ErrorCode::invalid,
               host_ +
-                  ": sshd forbids tunnels; set AllowTcpForwarding to `local` there, or open "
-                  "the server's ports for this host"};
+                  ": sshd does not allow tunnels; set AllowTcpForwarding to `local` on that host, "
+                  "or open the server's ports to this host"};
     }
     return {ErrorCode::io,
             fmt::format("{} cannot connect to {}: {}",

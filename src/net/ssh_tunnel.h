@@ -6,9 +6,9 @@
 
 namespace net {
 
-// Returns the route to a host name or address through the user's ssh to spec.host, which resolves
-// the name. All routes to one ssh host share one connection, with the user's jump hosts. The host's
-// sshd needs AllowTcpForwarding, which is its default. Does no I/O. Thread-safe.
+// Returns a route that tunnels through the user's ssh client to spec.host, where host names are
+// resolved. All routes through the same ssh host share one connection, which honors the user's jump
+// hosts. sshd must have AllowTcpForwarding enabled (the default). No I/O. Thread-safe.
 // Source: ssh(1), -D; RFC 1928 (SOCKS 5).
 Route ssh_route(const plan::ExecutorSpec& spec);
 

@@ -8,15 +8,16 @@
 #include <memory>
 #include <string>
 
-// Runs commands on the host of a node and returns their output.
+// Runs commands on a node's host and returns their output.
 namespace net {
 
 class Transport {
  public:
   virtual ~Transport() = default;
 
-  // Runs a command and waits for it. Returns ErrorCode::timeout if the connection was lost or the
-  // time has expired (effect unknown), and ErrorCode::refused if the host denied access.
+  // Runs a command and waits for it to finish. Returns ErrorCode::timeout on a timeout or lost
+  // connection, in which case the command may or may not have run. Returns ErrorCode::refused if
+  // the host denied access.
   virtual base::Result<base::CommandResult> run(const base::Command& command) = 0;
 
   // For display: "h1", "this host".
@@ -34,7 +35,7 @@ std::unique_ptr<Transport> local_transport();
 // Source: ssh(1), ssh_config(5).
 std::unique_ptr<Transport> ssh_transport(const plan::ExecutorSpec& spec);
 
-// Explains a failure of ssh itself (exit status 255) and suggests a remedy. Pure.
+// Explains a failure of ssh itself (exit status 255) and suggests a fix. No I/O.
 base::Error ssh_error(const std::string& host, const std::string& errors);
 
 }  // namespace net

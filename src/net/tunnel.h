@@ -7,19 +7,19 @@
 
 namespace net {
 
-// A way to the ports of a host or Pod that this host need not reach itself. It opens itself when it
-// is first used, and again after it broke. Thread-safe.
+// A tunnel to the ports of a host or Pod that may not be directly reachable. It is opened on first
+// use and reopened after a failure. Thread-safe.
 class Tunnel {
  public:
   virtual ~Tunnel() = default;
 
-  // Returns a non-blocking socket that is connected to the address, as seen from the far end.
+  // Returns a non-blocking socket connected to the address, as seen from the remote end.
   //
-  // Errors: ErrorCode::refused if certainly nothing listens there, and ErrorCode::invalid if this
-  // user may not use the tunnel. All other errors say nothing about the server.
+  // Returns ErrorCode::refused if the port is definitely closed, and ErrorCode::invalid if the user
+  // is not permitted to use the tunnel. Other errors imply nothing about the server's state.
   virtual base::Result<base::Descriptor> connect(const plan::Address& address) = 0;
 
-  // Returns how often the tunnel has ended after it was open.
+  // Returns how many times the tunnel has dropped after being established.
   virtual int interruptions() const = 0;
 };
 

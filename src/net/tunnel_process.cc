@@ -30,7 +30,7 @@ constexpr base::nanoseconds kFirstStartTimeout = std::chrono::seconds(15);  // s
 constexpr base::nanoseconds kRestartTimeout = std::chrono::seconds(2);
 constexpr base::nanoseconds kStartPollInterval = std::chrono::milliseconds(10);
 constexpr base::nanoseconds kRestartDelay = std::chrono::seconds(1);
-// Hosts ban a client whose logins fail often.
+// Hosts may ban a client after repeated authentication failures.
 constexpr base::nanoseconds kRestartDelayAfterDenial = std::chrono::seconds(30);
 
 // Runs a command next to a watcher. At the end of stdin, which is a pipe from natsctl, the watcher
@@ -73,7 +73,7 @@ Result<bool> TunnelProcess::is_ready() {
     process_.reset();
     if (has_announced()) {
       ++interruptions_;
-      base::log::debug("{} has ended", program_.name);
+      base::log::debug("{} exited", program_.name);
     } else {
       failure_ = program_.explain(errors_since(errors_at_start_));
       next_start_ = deadline_in(failure_->code == ErrorCode::invalid ? kRestartDelayAfterDenial
@@ -112,7 +112,7 @@ Result<plan::fs::path> TunnelProcess::open() {
           {"", timeout, kStartPollInterval}, poll, {.stop = base::wait_context().stop})))
     return socket;
   lock.lock();
-  return failure_.value_or(Error(ErrorCode::timeout, program_.name + " gets no response"));
+  return failure_.value_or(Error(ErrorCode::timeout, program_.name + " is not responding"));
 }
 
 std::size_t TunnelProcess::error_size() const {

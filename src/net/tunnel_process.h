@@ -16,16 +16,17 @@
 
 namespace net {
 
-// The program behind a tunnel. It serves a Unix socket in a directory that only this user can open,
-// so no other user of this host reaches a server through it. It is started on demand, and ends with
-// this object or with natsctl, also after kill -9. Thread-safe.
+// The child process that implements a tunnel. It listens on a Unix socket in a private directory,
+// so other local users cannot reach the servers through it. The process starts on demand, and exits
+// when this object is destroyed or natsctl exits, even after kill -9. Thread-safe.
 class TunnelProcess {
  public:
   struct Program {
     std::string name;  // for messages: "ssh to h1"
     std::function<std::vector<std::string>(const plan::fs::path& socket)> command;
-    std::string ready;  // its output contains this when the socket is served
-    // Explains its exit from its error output. ErrorCode::invalid delays the next start.
+    std::string ready;  // text that the process prints once the socket is ready
+    // Converts the process's stderr into an error after it exits. ErrorCode::invalid delays the
+    // next restart.
     std::function<base::Error(const std::string& errors)> explain;
   };
 
@@ -34,15 +35,16 @@ class TunnelProcess {
   TunnelProcess(const TunnelProcess&) = delete;
   TunnelProcess& operator=(const TunnelProcess&) = delete;
 
-  // Returns the path of the socket, and starts the program if it is not running. Waits up to 15 s
-  // for its first start. Later it waits only 2 s, and the start continues in the background.
+  // Returns the socket path, starting the process if necessary. Waits up to 15 s for the first
+  // start. For a restart it waits only 2 s, and startup continues in the background.
   base::Result<plan::fs::path> open();
 
-  // The error output of all starts is one text. This returns its size, and a part of it.
+  // Stderr accumulates across restarts. These return its current size, and everything written after
+  // a given size.
   std::size_t error_size() const;
   std::string errors_since(std::size_t size) const;
 
-  int interruptions() const;  // how often it has exited after it was ready
+  int interruptions() const;  // number of times the process exited after becoming ready
 
  private:
   base::Result<bool> is_ready();
@@ -51,14 +53,14 @@ class TunnelProcess {
 
   const Program program_;
   const base::Descriptor errors_;
-  mutable std::mutex mutex_;  // protects all that follows
+  mutable std::mutex mutex_;  // protects the members below
   std::optional<base::PipedProcess> process_;
   plan::fs::path socket_;
   std::string output_;
   std::size_t errors_at_start_ = 0;
   std::optional<base::Time> first_start_;
   base::Time next_start_{};
-  std::optional<base::Error> failure_;  // why it exited last
+  std::optional<base::Error> failure_;  // reason for the last exit
   int interruptions_ = 0;
 };
 

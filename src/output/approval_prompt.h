@@ -8,22 +8,22 @@
 
 namespace output {
 
-// Asks for an approval on stderr, and reads the answer from stdin without blocking. It does nothing
-// unless stdin is a terminal that has this process in the foreground.
+// Prompts for approval on stderr, and reads the answer from stdin without blocking. Does nothing
+// unless stdin is a terminal and this process is in the foreground.
 //
 // Not thread-safe.
 class ApprovalPrompt {
  public:
-  // `send` gets ControlRequest::approve for a yes, and ControlRequest::pause for a no.
+  // Calls `send` with ControlRequest::approve for yes, and with ControlRequest::pause for no.
   explicit ApprovalPrompt(std::function<void(run::ControlRequest)> send) : send_(std::move(send)) {}
 
-  // Begins a question. Keys that were pressed before do not answer it.
+  // Opens the prompt, discarding any input that was typed earlier.
   void open();
 
-  // Ends the question, for example because it was answered elsewhere.
+  // Closes the prompt, for example because the approval came from another terminal.
   void close();
 
-  // Prints the prompt, or takes a line that was typed.
+  // Prints the prompt if necessary, and processes the answer if one was entered.
   void poll();
 
  private:

@@ -62,7 +62,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const Drains& drains) {
   Table table;
   table.heads = {"NODE", "VERSION", "STATE", "CLIENTS", "MSGS IN", "MSGS OUT", "UPTIME", "ROUTES"};
-  // From the right, so that places stay what they are.
+  // Insert from right to left, so that the column indexes stay valid.
   if (!drains.empty()) table.heads.insert(table.heads.begin() + kDrainColumn, "DRAIN");
   if (!notes.empty()) table.heads.insert(table.heads.begin() + kNoteColumn, "ROLLOUT");
   for (const auto& node : nodes) {

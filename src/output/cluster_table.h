@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-// Table of a cluster's servers, one row each, for `natsctl status` and the live view. Pure.
+// The server table shown by `natsctl status` and the live view. No I/O.
 namespace output {
 
 // Additional notes by node: "done", "in progress", "temporary".
 using Notes = std::map<std::string, std::string>;
 
-// Forecast drain duration and method by node: "12s in batches". Empty: not shown.
+// Estimated drain duration and method by node: "12s in batches". If empty, the column is omitted.
 using Drains = std::map<std::string, std::string>;
 
 // Returns one row per node, in the order of `nodes`. Columns in brackets are optional:
@@ -26,13 +26,13 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const Terminal& terminal,
                     const Drains& drains = {});
 
-// Returns the narrower table of the live view, which has only the values of the journal.
+// Returns the narrower table for the live view, which uses only values from the journal.
 Table rollout_table(const std::vector<std::string>& nodes,
                     const cluster::ServerStatuses& statuses,
                     const Notes& notes,
                     const Terminal& terminal);
 
-// Returns the servers to which it has routes, by the names that they report: "B, C".
+// Returns the names of the sampled server's route peers: "B, C".
 std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& snapshot);
 
 // Returns the table as JSON, for `natsctl status --output json`.

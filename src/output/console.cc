@@ -121,7 +121,7 @@ int fail(Output format, run::Reason reason, const std::string& text) {
 
 int fail_if_interrupted(Output format) {
   if (base::check_canceled()) return run::kSuccess;
-  return fail(format, run::Reason::interrupted, "stopped, and nothing was changed");
+  return fail(format, run::Reason::interrupted, "stopped; nothing was changed");
 }
 
 std::string with_reason(const std::string& text, run::Reason reason) {

@@ -38,7 +38,7 @@ const findings::Kind* find_accepted_loss(const findings::Acceptances& accepted,
 }
 
 std::string describe_acceptance(const findings::Kind* risk) {
-  return risk ? " is not verified, because " + risk->id + " was accepted" : "";
+  return risk ? " was not verified because " + risk->id + " was accepted" : "";
 }
 
 // Returns the rest of a sentence about the stream; empty if it is complete.
@@ -50,7 +50,7 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
   if (at == end.streams.end()) return " no longer exists";
   const auto& before = start.streams.at(key);
   const auto& now = at->second;
-  if (now.created > start.taken) return " was created again";
+  if (now.created > start.taken) return " was recreated";
   if (now.last_seq < before.last_seq)
     return fmt::format(": last sequence was {}, now {}", before.last_seq, now.last_seq);
   if (now.removed > 0)
@@ -58,7 +58,7 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
   const auto* risk = find_accepted_loss(
       accepted, key, before.storage, before.may_have_dead_letters || now.may_have_dead_letters);
   return !risk && now.is_in_doubt
-             ? " shows no damage, but could not be compared while it removes messages"
+             ? " shows no damage, but could not be compared while messages were being removed"
              : describe_acceptance(risk);
 }
 
@@ -69,10 +69,10 @@ bool may_have_skipped_messages(const run::RunState& state, const std::string& ke
   });
 }
 
-void judge_consumers(DataVerdict& verdict,
-                     const findings::Acceptances& accepted,
-                     const cluster::JetStreamBaseline& start,
-                     const cluster::JetStreamBaseline& end) {
+void compare_consumers(DataVerdict& verdict,
+                       const findings::Acceptances& accepted,
+                       const cluster::JetStreamBaseline& start,
+                       const cluster::JetStreamBaseline& end) {
   for (const auto& [key, before] : start.consumers) {
     if (before.expires) continue;
     ++verdict.consumers;
@@ -81,7 +81,7 @@ void judge_consumers(DataVerdict& verdict,
     if (at == end.consumers.end()) {
       difference = " no longer exists";
     } else if (at->second.created > start.taken) {
-      difference = " was created again";
+      difference = " was recreated";
     } else {
       ++verdict.remaining_consumers;
       difference =
@@ -96,8 +96,8 @@ void judge_consumers(DataVerdict& verdict,
 
 }  // namespace
 
-std::optional<DataVerdict> judge_data(const run::RunState& state,
-                                      const cluster::JetStreamBaseline& end) {
+std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
+                                                  const cluster::JetStreamBaseline& end) {
   const auto recorded = state.before.find(cluster::kWholeCluster);
   if (recorded == state.before.end() || !recorded->second.jetstream) return std::nullopt;
   const auto& start = *recorded->second.jetstream;
@@ -111,7 +111,7 @@ std::optional<DataVerdict> judge_data(const run::RunState& state,
     }
     auto difference = find_stream_difference(state.accepted, key, start, end);
     if (difference.empty() && may_have_skipped_messages(state, key))
-      difference = " may have dropped messages while a consumer stalled";
+      difference = " may have dropped messages while a consumer was stalled";
     if (difference.empty()) {
       ++verdict.complete_streams;
     } else {
@@ -124,9 +124,9 @@ std::optional<DataVerdict> judge_data(const run::RunState& state,
         !playbook::has_effect(state.steps, playbook::Effect::removes_peers))
       continue;
     ++verdict.streams;
-    verdict.differences.push_back(fmt::format("stream {} has come back empty, or is new", key));
+    verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
   }
-  judge_consumers(verdict, state.accepted, start, end);
+  compare_consumers(verdict, state.accepted, start, end);
   verdict.is_verified =
       state.succeeded() && state.find_action(std::string(playbook::kVerify)) != nullptr;
   return verdict;

@@ -10,13 +10,14 @@
 
 namespace output {
 
-// Compares JetStream at the end of a run with its start. All outputs take their words about data from
-// here. Counts refer to what existed at the start, and omit the consumers that expire. Pure.
+// The result of comparing JetStream data at the start and end of a run. All outputs base their
+// statements about data on this result. Counts cover what existed at the start, excluding consumers
+// that expire.
 struct DataVerdict {
   std::size_t streams = 0;
   std::size_t remaining_streams = 0;
-  // The same stream, without an accepted risk to its content, and limits and acknowledgments explain
-  // all that it has removed.
+  // Streams that were not recreated, have no accepted data risk, and lost messages only to limits
+  // or acks.
   std::size_t complete_streams = 0;
   std::size_t consumers = 0;
   std::size_t remaining_consumers = 0;
@@ -25,11 +26,12 @@ struct DataVerdict {
   bool has_smaller_stream = false;
   // Why a stream or consumer is not complete, streams first: "stream APP > ORDERS no longer exists".
   std::vector<std::string> differences = {};
-  bool is_verified = false;  // the run has succeeded with the step `verify`
+  bool is_verified = false;  // the run succeeded and included the `verify` step
 };
 
-// `end` is the baseline in the ending of the run. Returns nothing if the run began without JetStream.
-std::optional<DataVerdict> judge_data(const run::RunState& state,
-                                      const cluster::JetStreamBaseline& end);
+// Compares the run's initial JetStream state with its final state, `end`. Returns nullopt if the
+// run started without JetStream. No I/O.
+std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
+                                                  const cluster::JetStreamBaseline& end);
 
 }  // namespace output

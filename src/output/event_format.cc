@@ -54,7 +54,7 @@ struct EventText {
     if (lines.size() > kMaxNotes && !terminal.verbose) {
       const auto more = lines.size() - kMaxNotes;
       lines.resize(kMaxNotes);
-      lines.push_back(fmt::format("The report has {} more.", more));
+      lines.push_back(fmt::format("See the report for {} more.", more));
     }
     return base::join(lines, "\n");
   }
@@ -75,7 +75,7 @@ struct EventText {
 
   std::string operator()(const run::HoldStarted&) const {
     return terminal.paint(Color::yellow,
-                          fmt::format("on hold before {}, because {}", event.node, event.text));
+                          fmt::format("on hold before {} because {}", event.node, event.text));
   }
 
   std::string operator()(const run::HoldEnded&) const { return event.text; }
@@ -110,14 +110,14 @@ struct EventText {
   }
 
   std::string operator()(const run::RecoveryStarted&) const {
-    return terminal.paint(Color::yellow, event.node + ": undoing its changes");
+    return terminal.paint(Color::yellow, event.node + ": reverting changes");
   }
 
   std::string operator()(const run::RecoveryFinished& finished) const {
     if (!finished.recovered)
       return terminal.paint(Color::red, event.node + ": recovery failed: " + event.text);
-    const auto* result = finished.restarted ? ": recovered; it runs as it did before"
-                                            : ": its server was not stopped";
+    const auto* result =
+        finished.restarted ? ": recovered to its previous state" : ": the server was not stopped";
     return terminal.paint(Color::yellow, event.node + result);
   }
 

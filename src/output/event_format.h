@@ -16,7 +16,7 @@ namespace output {
 //   07:15:40  A/move-clients              succeeded
 std::optional<std::string> format_event(const run::Event& event, const Terminal& terminal);
 
-// Returns green for a success, yellow for a pause, and red for trouble.
+// Returns green for success, yellow for a pause, and red for a failure.
 Color color_of(run::Reason reason);
 
 // Returns the UTC time of day: "07:15:31".

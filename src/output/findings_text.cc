@@ -158,11 +158,12 @@ std::string explanation_text(const findings::Description& kind, const Terminal& 
                           wrap(std::string(base::trim(kind.explanation)), terminal.width),
                           wrap("Why it matters: " + kind.why, terminal.width));
   if (kind.severity == Severity::risk) {
-    text +=
-        "\n" + wrap(fmt::format("To accept this risk, use --accept {0}. If a finding lists "
-                                "subjects after its ID, --accept {0}:SUBJECT accepts one of them.",
-                                kind.id),
-                    terminal.width);
+    text += "\n" +
+            wrap(fmt::format(
+                     "To accept this risk, use --accept {0}. If the finding lists subjects after "
+                     "its ID, use --accept {0}:SUBJECT to accept the risk for a single subject.",
+                     kind.id),
+                 terminal.width);
   }
   if (!kind.source.empty()) text += "\n" + wrap("Source: " + kind.source, terminal.width);
   return text;

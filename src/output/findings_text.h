@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-// Findings for people and for programs. Pure.
+// Formats findings as text and as JSON. No I/O.
 namespace output {
 
 // Returns one block for each ID, wrapped to the terminal's width. The most important comes last:
@@ -24,7 +24,7 @@ std::string findings_text(const findings::Findings& found,
                           const findings::Acceptances& accepted,
                           const Terminal& terminal);
 
-// Returns the IDs of the findings with this severity, each once.
+// Returns the distinct IDs of the findings with this severity.
 std::vector<std::string> ids_with(findings::Severity severity, const findings::Findings& found);
 
 // Returns a list in which findings that differ only in their subject are one element:

@@ -13,15 +13,14 @@ namespace {
 
 constexpr std::size_t kMaxNames = 3;
 
-// Returns the leader of each domain's meta group, as reported by itself: "b leads the meta group of
-// 3".
+// Returns the self-reported meta leader of each domain: "meta leader b (3 peers)".
 std::vector<std::string> meta_leaders(const cluster::Snapshot& snapshot) {
   std::vector<std::string> found;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!sample.jetstream || !sample.varz || !sample.jetstream->jsz.meta_cluster) continue;
     const auto& meta = *sample.jetstream->jsz.meta_cluster;
     if (meta.leader == sample.varz->server_name)
-      found.push_back(fmt::format("{} leads the meta group of {}", node, meta.cluster_size));
+      found.push_back(fmt::format("meta leader {} ({} peers)", node, meta.cluster_size));
   }
   return found;
 }

@@ -7,9 +7,9 @@
 
 namespace output {
 
-// Summarizes JetStream in one line: leader of the meta group, number of streams and consumers,
-// their leaders, and those without a leader. Empty if no server has JetStream. Pure.
-//   "JetStream: b leads the meta group of 3; 9 streams, 2 consumers; leaders: a 4, b 5, c 2"
+// Summarizes JetStream in one line: the meta leader, stream and consumer counts, leaders per
+// server, and any leaderless groups. Returns an empty string if no server has JetStream enabled.
+//   "JetStream: meta leader b (3 peers); 9 streams, 2 consumers; leaders: a 4, b 5, c 2"
 std::string jetstream_line(const cluster::Snapshot& snapshot);
 
 }  // namespace output

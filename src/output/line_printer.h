@@ -17,8 +17,8 @@ class LinePrinter {
  public:
   LinePrinter(std::FILE* out, const Terminal& terminal) : out_(out), terminal_(terminal) {}
 
-  void print(const std::string& line);               // permanent
-  void show(const std::vector<std::string>& block);  // until the next show(), print() or clear()
+  void print(const std::string& line);               // prints a permanent line
+  void show(const std::vector<std::string>& block);  // replaces the live block
   void clear();
 
   const Terminal& terminal() const { return terminal_; }

@@ -3,8 +3,8 @@
 
 #include "base/printable.h"
 #include "run/next_steps.h"
+#include "run/recovery_options.h"
 #include "run/status.h"
-#include "run/ways_out.h"
 
 #include <cctype>
 
@@ -51,12 +51,12 @@ std::string describe_ending(const run::RunState& state) {
   auto text = predicate_for(status_of(*state.reason));
   if (!state.succeeded()) text += fmt::format(" ({})", id_of(*state.reason));
   text += ": " + for_chat(state.message);
-  for (const auto& harm : state.harm)
-    text += "\n" + for_chat(harm);
+  for (const auto& impact : state.impact)
+    text += "\n" + for_chat(impact);
   if (!state.succeeded()) text += "\n" + for_chat(run::describe_servers(state));
   for (const auto& left : state.left)
     text += "\nLeft to do: " + for_chat(left);
-  const auto ways = run::ways_out(state);
+  const auto ways = run::recovery_options(state);
   if (state.phase == run::Phase::paused && !ways.empty())
     text += with_command(ways.front().purpose, ways.front().command);
   return text;
@@ -72,9 +72,9 @@ std::string predicate_of(const run::Event& event, const run::RunState& state) {
            with_command("To approve", run::command_line(state.state_dir, {"resume", state.run}));
   }
   if (const auto* given = event.as<run::ApprovalGiven>())
-    return "continues, approved by " + for_chat(given->by) + ".";
+    return "was approved by " + for_chat(given->by) + ".";
   if (event.is<run::HoldStarted>())
-    return predicate_for(run::Status::held) + ", because " + for_chat(event.text);
+    return predicate_for(run::Status::held) + " because " + for_chat(event.text);
   if (event.is<run::ClusterSampled>() && !event.text.empty())
     return "reports: " + for_chat(event.text);
   return event.ending() != nullptr ? describe_ending(state) : std::string();

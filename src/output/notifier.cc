@@ -86,7 +86,7 @@ base::Result<void> Notifier::finish() {
     if (!std::exchange(has_said, true)) print_error(text);
   });
   const base::Wait wait{
-      "waiting for the webhook, for at most " + base::format_duration(timing_.finish),
+      "waiting for the webhook for up to " + base::format_duration(timing_.finish),
       timing_.finish,
       kNotifierInterval};
   static_cast<void>(base::wait_until(wait, [this] { return is_done_.load(); }));

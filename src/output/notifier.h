@@ -15,9 +15,9 @@
 
 namespace output {
 
-// Posts the notifications of a run to a webhook (notification.h). It reads the journal on a thread of
-// its own, so it cannot delay the run. The posts keep their order. One that fails is repeated, with
-// growing pauses, so the webhook may receive it twice. The URL is in no message (I21).
+// Posts a run's notifications to a webhook, in order (notification.h). Reads the journal on its own
+// thread, so it cannot delay the run. Failed posts are retried with backoff, so the webhook may
+// receive duplicates. The URL never appears in messages (I21).
 class Notifier {
  public:
   struct Timing {
@@ -29,8 +29,9 @@ class Notifier {
   // Posts the events that are written to the journal from now on.
   Notifier(std::string url, const run::fs::path& journal, Timing timing);
 
-  // Call it once, after the last event. Waits for the remaining posts, for at most Timing::finish.
-  // The WaitContext of the thread cancels that. The error says how many were not delivered, and why.
+  // Waits up to Timing::finish for the remaining posts. Call once, after the last event. The
+  // calling thread's WaitContext can cancel the wait. An error reports how many posts were not
+  // delivered, and why.
   base::Result<void> finish();
 
  private:
@@ -42,13 +43,13 @@ class Notifier {
   const Timing timing_;
   std::atomic<bool> is_finishing_ = false;
   std::atomic<bool> is_done_ = false;
-  // These belong to the thread until it has ended.
+  // Accessed only by the background thread until it is joined.
   run::JournalReader reader_;
   run::RunState state_;
   std::deque<std::string> waiting_;
-  int rejections_ = 0;                   // of the first waiting post
-  std::size_t dropped_ = 0;              // posts that the webhook has rejected for good
-  std::string failure_ = "no response";  // the last one
+  int rejections_ = 0;                   // times the oldest queued post was rejected
+  std::size_t dropped_ = 0;              // posts that the webhook rejected permanently
+  std::string failure_ = "no response";  // the most recent error
   std::jthread thread_;
 };
 

@@ -73,21 +73,21 @@ std::string temporary_changes(const plan::Plan& plan,
   const auto& steps = preview.steps.list;
   if (std::ranges::any_of(steps, [](const auto& step) { return step.type().adds_temp_node(); })) {
     const auto& host = plan.temp_node->node.executor.host;
-    changes.push_back("a temporary server joins" + (host.empty() ? "" : " on " + host));
+    changes.push_back("a temporary node joins" + (host.empty() ? "" : " on " + host));
   }
   if (!names.empty()) {
     changes.push_back(fmt::format(
-        "{} {} three replicas", base::first_few(names, 2), names.size() == 1 ? "gets" : "get"));
+        "{} {} scaled to R3", base::first_few(names, 2), names.size() == 1 ? "is" : "are"));
   }
   return base::join(changes, "; ");
 }
 
-std::string path_text(const std::string& from, const Outlook& outlook) {
-  const auto& omitted = outlook.omitted_hops;
-  if (outlook.releases.size() == 1) return omitted.empty() ? "" : "direct, " + omitted;
-  return fmt::format("{} → {}, one run each{}",
+std::string path_text(const std::string& from, const RunDetails& details) {
+  const auto& omitted = details.omitted_hops;
+  if (details.releases.size() == 1) return omitted.empty() ? "" : "direct, " + omitted;
+  return fmt::format("{} → {}, one run per hop{}",
                      from,
-                     base::join(outlook.releases, " → "),
+                     base::join(details.releases, " → "),
                      omitted.empty() ? "" : "; " + omitted);
 }
 
@@ -95,7 +95,7 @@ std::string describe_maintenance(const playbook::Steps& steps) {
   Texts parts;
   for (const auto& step : steps.list) {
     if (step.args.contains(playbook::kRunLocal))
-      add_once(parts, "`" + step.argument(playbook::kRunLocal) + "` here");
+      add_once(parts, "`" + step.argument(playbook::kRunLocal) + "` locally");
     if (step.args.contains(playbook::kRun))
       add_once(parts, "`" + step.argument(playbook::kRun) + "` on its host");
     if (step.action == playbook::kRebootHost)
@@ -125,7 +125,7 @@ std::string describe_undo(const run::RunRecord& record) {
   if (std::ranges::any_of(record.undo, [](const auto& action) {
         return playbook::action_type(action).removes_temp_node();
       }))
-    changes.emplace_back("its temporary server leaves");
+    changes.emplace_back("its temporary node is removed");
   std::map<int, Texts> streams;  // by their original replica count
   std::size_t consumers = 0;
   for (const auto& [key, original] : record.scaled) {
@@ -142,10 +142,11 @@ std::string describe_undo(const run::RunRecord& record) {
                                   base::count_of(static_cast<std::size_t>(replicas), "replica")));
   }
   if (consumers > 0)
-    changes.push_back("the previous replica count for " + base::count_of(consumers, "consumer"));
+    changes.push_back("the original replica count is restored for " +
+                      base::count_of(consumers, "consumer"));
   if (record.unlisted_groups > 0) {
     changes.push_back(
-        fmt::format("{} more keep three replicas, since only the journal of that run lists them",
+        fmt::format("{} more stay at R3, because they are listed only in that run's journal",
                     record.unlisted_groups));
   }
   return base::join(changes, "; ");
@@ -180,7 +181,7 @@ std::string name_clusters(const plan::Plan& plan) {
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
-                            const Outlook& outlook,
+                            const RunDetails& details,
                             const Terminal& terminal) {
   const auto view = cluster::observe(plan, now);
   auto nodes = playbook::members_of(preview.steps);
@@ -188,45 +189,44 @@ std::string overview_of_run(const plan::Plan& plan,
     std::erase(nodes, skipped.node);
   auto facts = size_of_cluster(plan, view, now);
   facts.push_back("about " +
-                  playbook::about(preview.chosen.total * outlook.releases.size() + outlook.pauses));
+                  playbook::about(preview.chosen.total * details.releases.size() + details.pauses));
   const auto from = other_releases(plan, now);
-  const auto& earlier = outlook.predecessor;
+  const auto& earlier = details.predecessor;
   Texts skipped;
   for (const auto& node : preview.steps.skipped)
     skipped.push_back(node.reason);
   return first_line(name_clusters(plan),
-                    (from.empty() ? "" : from + " → ") + outlook.releases.back() +
+                    (from.empty() ? "" : from + " → ") + details.releases.back() +
                         (is_downgrade(plan, now) ? " (a downgrade)" : ""),
                     facts,
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
-         row("path", path_text(from, outlook), terminal) +
+         row("path", path_text(from, details), terminal) +
          row("order", order_of(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
-         row("during", temporary_changes(plan, preview, outlook.kept_online), terminal) +
-         rows("hosts", outlook.host_changes, kMaxHostChanges, terminal);
+         row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
+         rows("hosts", details.host_changes, kMaxHostChanges, terminal);
 }
 
 std::string overview_of_repair(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,
-                               const RepairOutlook& outlook,
+                               const RepairDetails& details,
                                const Terminal& terminal) {
-  const auto& earlier = outlook.predecessor;
-  auto text =
-      first_line(name_clusters(plan),
-                 "repair",
-                 size_of_cluster(plan, cluster::observe(plan, now), now),
-                 terminal) +
-      row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
-      row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
-      row("beside",
-          outlook.paused_run ? describe_run(*outlook.paused_run) + ", which stays paused" : "",
-          terminal) +
-      row("removes", base::join(outlook.peers, ", "), terminal);
-  const auto& streams = outlook.streams;
+  const auto& earlier = details.predecessor;
+  auto text = first_line(name_clusters(plan),
+                         "repair",
+                         size_of_cluster(plan, cluster::observe(plan, now), now),
+                         terminal) +
+              row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
+              row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
+              row("keeps",
+                  details.paused_run ? describe_run(*details.paused_run) + " paused" : "",
+                  terminal) +
+              row("removes", base::join(details.peers, ", "), terminal);
+  const auto& streams = details.streams;
   if (streams.empty()) return text;
   const auto shown = terminal.verbose ? streams.size() : std::min(streams.size(), kMaxHostChanges);
   for (std::size_t i = 0; i < shown; ++i)
@@ -237,16 +237,16 @@ std::string overview_of_repair(const plan::Plan& plan,
   return text +
          row("during",
              (temp.empty() ? "" : temp + "; ") +
-                 "each replica leads for a moment, also a damaged one; then only the good one "
-                 "remains, until the others are copied from it",
+                 "each replica briefly becomes leader, even a damaged one; then only the good "
+                 "replica is kept until the others are rebuilt from it",
              terminal) +
-         row("backup", outlook.backup, terminal);
+         row("backup", details.backup, terminal);
 }
 
 std::string overview_of_replacement(const plan::Plan& plan,
                                     const playbook::Preview& preview,
                                     const cluster::Snapshot& now,
-                                    const ReplacementOutlook& outlook,
+                                    const ReplacementDetails& details,
                                     const Terminal& terminal) {
   const auto servers = playbook::replacement_of(preview.steps);
   const auto leaving = servers.names();
@@ -255,10 +255,10 @@ std::string overview_of_replacement(const plan::Plan& plan,
   Texts remaining;
   for (const auto& node : plan.nodes)
     remaining.push_back(node.name);
-  const auto& earlier = outlook.predecessor;
+  const auto& earlier = details.predecessor;
   const bool is_pod = view.nodes.at(plan.nodes.front().name).has_template;
   const auto moved = fmt::format("{} ({}), and the clients of {}",
-                                 base::first_few(outlook.streams, kMaxListed),
+                                 base::first_few(details.streams, kMaxListed),
                                  base::format_bytes(view.excluded_bytes),
                                  leaving);
   return first_line(name_clusters(plan),
@@ -267,11 +267,11 @@ std::string overview_of_replacement(const plan::Plan& plan,
                     {"about " + playbook::about(preview.chosen.total)},
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
-         row("moves", outlook.streams.empty() ? "the clients of " + leaving : moved, terminal) +
+         row("moves", details.streams.empty() ? "the clients of " + leaving : moved, terminal) +
          row("during", temporary_changes(plan, preview, {}), terminal) +
          row("then",
-             (is_pod ? "you lower the replicas, which removes " + leaving
-                     : leaving + " stops for good") +
+             (is_pod ? "you scale down the StatefulSet, which removes " + leaving
+                     : leaving + " is stopped permanently") +
                  "; no store is deleted",
              terminal) +
          row("remain", base::first_few(remaining, kMaxOrderedNodes), terminal);
@@ -280,7 +280,7 @@ std::string overview_of_replacement(const plan::Plan& plan,
 std::string overview_of_reload(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,
-                               const ReloadOutlook& outlook,
+                               const ReloadDetails& details,
                                const Terminal& terminal) {
   constexpr std::size_t kMaxChanges = 10;
   const auto& steps = preview.steps;
@@ -299,38 +299,38 @@ std::string overview_of_reload(const plan::Plan& plan,
   const auto followed = [](const std::string& text, const std::string& more) {
     return text.empty() ? text : text + more;
   };
-  const auto& earlier = outlook.predecessor;
+  const auto& earlier = details.predecessor;
   return first_line(name_clusters(plan),
                     source.restores.empty() ? "reload" : "rollback of a reload",
                     facts,
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
-         rows("changes", outlook.changes, kMaxChanges, terminal) +
+         rows("changes", details.changes, kMaxChanges, terminal) +
          row("files",
-             followed(base::first_few(outlook.edited, kMaxListed),
-                      " may have changed; the old values are unknown, except those that monitoring "
-                      "shows"),
+             followed(base::first_few(details.edited, kMaxListed),
+                      " may have changed; old values are known only where monitoring reports them"),
              terminal) +
-         row("replaces", base::first_few(outlook.replaced, kMaxHostChanges), terminal) +
+         row("replaces", base::first_few(details.replaced, kMaxHostChanges), terminal) +
          row("reloads",
-             followed(
-                 base::first_few(reloaded, kMaxOrderedNodes),
-                 playbook::reloads_together(steps) ? ", all at once for the route password" : ""),
+             followed(base::first_few(reloaded, kMaxOrderedNodes),
+                      playbook::reloads_together(steps)
+                          ? ", all at once because of the route password"
+                          : ""),
              terminal) +
          row("restarts",
              followed(order_of(restarted, view),
-                      outlook.restart_reasons.empty()
+                      details.restart_reasons.empty()
                           ? ""
-                          : ", for " + base::first_few(outlook.restart_reasons, kMaxListed)),
+                          : ", because of " + base::first_few(details.restart_reasons, kMaxListed)),
              terminal) +
-         rows("note", outlook.caveats, kMaxChanges, terminal) +
+         rows("note", details.caveats, kMaxChanges, terminal) +
          row("leaves",
              followed(base::first_few(unchanged, kMaxOrderedNodes), " unchanged"),
              terminal) +
-         row("during", temporary_changes(plan, preview, outlook.kept_online), terminal) +
+         row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          row("undo",
-             source.empty() ? "none; with --edit or --config, natsctl would keep the old files"
+             source.empty() ? "none; use --edit or --config to have natsctl back up the old files"
              : source.path.empty() ? ""
                                    : "natsctl rollback",
              terminal);
@@ -348,15 +348,15 @@ std::string overview_of_rollback(const run::RunState& state,
   for (const auto& skipped : state.steps.skipped) {
     if (state.version_before(skipped.node) == state.release) staying.push_back(skipped.node);
   }
-  const auto to = previous.empty() ? "the previous release" : base::first_few(previous, kMaxListed);
+  const auto to = previous.empty() ? "the previous version" : base::first_few(previous, kMaxListed);
   return first_line(state.cluster,
                     state.release + " → " + to,
                     {"rollback of " + base::count_of(nodes.size(), "server")},
                     terminal) +
          row("servers", base::first_few(nodes, kMaxOrderedNodes), terminal) +
-         row("not",
+         row("skipped",
              staying.empty() ? ""
-                             : base::first_few(staying, kMaxOrderedNodes) + ", which had " +
+                             : base::first_few(staying, kMaxOrderedNodes) + ", already on " +
                                    state.release + " before this run",
              terminal) +
          row("run", state.run, terminal);

@@ -10,34 +10,35 @@
 #include <string>
 #include <vector>
 
-// The first lines of the screen before a confirmation. They say what is about to happen. Pure.
+// The overview shown above the confirmation prompt, which summarizes what is about to happen. No
+// I/O.
 //
 //   prod  2.9.10 → 2.10.27   3 servers, 6 clients, 3 streams, about 1m15s
 //     order    nats3, nats2, nats1 (meta leader)
-//     during   a temporary server joins on h1; APP/LOGS gets three replicas
+//     during   a temporary node joins on h1; APP/LOGS is scaled to R3
 //     hosts    apt installs nats-server 2.10.27-1
 namespace output {
 
-// What the steps of a run do not show.
-struct Outlook {
-  std::vector<std::string> releases;     // that of this run, then those of the runs that follow it
+// Details for the overview that cannot be derived from the run's steps.
+struct RunDetails {
+  std::vector<std::string> releases;     // target versions of this run and of later hops
   std::string omitted_hops;              // see upgrade::ReleasePath
-  base::nanoseconds pauses{};            // between the runs
-  std::vector<std::string> kept_online;  // the streams and consumers that get replicas
+  base::nanoseconds pauses{};            // total wait between hops
+  std::vector<std::string> kept_online;  // streams and consumers that are scaled up
   std::vector<std::string> host_changes;
-  std::optional<run::RunRecord> predecessor = {};  // the unfinished run that this one takes over
+  std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
 };
 
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
-                            const Outlook& outlook,
+                            const RunDetails& details,
                             const Terminal& terminal);
 
-struct RepairOutlook {
+struct RepairDetails {
   findings::Findings streams;      // a note for each stream to repair
-  std::vector<std::string> peers;  // to remove
-  std::string backup;              // where their backups go
+  std::vector<std::string> peers;  // peers to remove
+  std::string backup;              // where the streams are backed up
   std::optional<run::RunRecord> predecessor = {};
   std::optional<run::RunRecord> paused_run = {};
 };
@@ -45,26 +46,26 @@ struct RepairOutlook {
 std::string overview_of_repair(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,
-                               const RepairOutlook& outlook,
+                               const RepairDetails& details,
                                const Terminal& terminal);
 
-struct ReplacementOutlook {
-  std::vector<std::string> streams;  // to move
+struct ReplacementDetails {
+  std::vector<std::string> streams;  // streams to move
   std::optional<run::RunRecord> predecessor = {};
 };
 
 std::string overview_of_replacement(const plan::Plan& plan,
                                     const playbook::Preview& preview,
                                     const cluster::Snapshot& now,
-                                    const ReplacementOutlook& outlook,
+                                    const ReplacementDetails& details,
                                     const Terminal& terminal);
 
-struct ReloadOutlook {
+struct ReloadDetails {
   std::vector<std::string> changes;  // "max_payload: 1048576 → 2097152"
-  std::vector<std::string> edited;   // the files whose previous content natsctl does not know
+  std::vector<std::string> edited;   // files whose previous content is unknown
   std::vector<std::string> restart_reasons;
   std::vector<std::string> caveats;
-  std::vector<std::string> replaced;  // files
+  std::vector<std::string> replaced;  // files to replace
   std::vector<std::string> kept_online;
   std::optional<run::RunRecord> predecessor = {};
 };
@@ -72,23 +73,24 @@ struct ReloadOutlook {
 std::string overview_of_reload(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,
-                               const ReloadOutlook& outlook,
+                               const ReloadDetails& details,
                                const Terminal& terminal);
 
 std::string overview_of_rollback(const run::RunState& state,
                                  const cluster::Snapshot& now,
                                  const Terminal& terminal);
 
-// Returns "hub, leaf"; empty if the clusters have no names.
+// Returns the plan's cluster names, such as "hub, leaf", or an empty string if they are unnamed.
 std::string name_clusters(const plan::Plan& plan);
 
-// Returns what an unfinished run has yet to take back; empty: nothing. It names every stream.
+// Describes the changes that an unfinished run still has to undo, listing every stream. Returns an
+// empty string if there are none.
 std::string describe_undo(const run::RunRecord& record);
 
-// Returns the releases that the plan's servers run, other than that of the plan: "2.9.10".
+// Returns the running versions that differ from the plan's target version: "2.9.10".
 std::string other_releases(const plan::Plan& plan, const cluster::Snapshot& now);
 
-// Returns whether one of the plan's servers runs a newer release than that of the plan.
+// Returns whether any server in the plan is running a newer version than the target.
 bool is_downgrade(const plan::Plan& plan, const cluster::Snapshot& now);
 
 }  // namespace output

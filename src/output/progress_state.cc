@@ -5,7 +5,7 @@
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 #include "run/control_request.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -32,7 +32,7 @@ std::string bar(std::size_t done, std::size_t all, std::size_t width) {
 
 std::string head_line(const ProgressState& progress, const Terminal& terminal) {
   const auto& state = progress.state;
-  const auto* direction = state.request == run::ControlRequest::rollback ? "back from" : "to";
+  const auto* direction = state.request == run::ControlRequest::rollback ? "rollback from" : "to";
   const auto& heading = playbook::operation_of(state.steps).heading;
   const auto change = heading.empty() ? fmt::format("{} {}", direction, state.release) : heading;
   return fmt::format("{}  {}",
@@ -47,7 +47,7 @@ std::string time_line(const ProgressState& progress, base::WallTime now, const T
   const auto done = all - state.remaining_steps().size();
   const auto spent = base::format_duration(whole_seconds(now - state.started));
   const auto left = base::format_duration(whole_seconds(remaining_time(progress, now)));
-  return fmt::format("{}  {} of {} steps, {} spent, about {} left",
+  return fmt::format("{}  {} of {} steps, {} elapsed, about {} left",
                      terminal.paint(Color::green, bar(done, all, 24)),
                      done,
                      all,
@@ -55,7 +55,7 @@ std::string time_line(const ProgressState& progress, base::WallTime now, const T
                      left);
 }
 
-// Unmet conditions come first, and in full, since their end may say how to go on.
+// Unmet conditions come first and are not clipped, because they may end with a remedy.
 std::vector<std::string> condition_lines(std::vector<run::GateCondition> conditions,
                                          const Terminal& terminal) {
   std::stable_partition(
@@ -115,7 +115,7 @@ Notes notes_of(const ProgressState& progress) {
         });
     if (server == progress.temp_node) {
       notes[server] = "temporary";
-    } else if (!playbook::operation_of(state.steps).takes_turns) {
+    } else if (!playbook::operation_of(state.steps).is_rolling) {
       notes[server] = "";
     } else if (is_returning(state.phase_of(server))) {
       notes[server] = "recovering";
@@ -214,7 +214,7 @@ std::string describe_server_to_approve(const ProgressState& progress) {
   const auto at = question ? progress.statuses.find(question->node) : progress.statuses.end();
   if (at == progress.statuses.end()) return {};
   const auto& [node, status] = *at;
-  if (status.version.empty()) return node + " does not respond.";
+  if (status.version.empty()) return node + " is not responding.";
   auto text =
       fmt::format("{} runs {} and {}. It has {}",
                   node,

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-// Reports of a run. Pure: the same events give the same text.
+// Run reports. No I/O: the same events always produce the same text.
 namespace output {
 
 // Returns the plain text report that `natsctl report` prints.
@@ -20,8 +20,8 @@ std::string junit_report(const std::vector<run::Event>& events,
                          const std::string& suite,
                          const findings::Findings& more = {});
 
-// Returns a short Markdown summary for the overview page of a CI job: the result, failed steps,
-// messages, and the findings `more`.
+// Returns a short Markdown summary for a CI job page: the result, failed steps, probe traffic, and
+// the findings in `more`.
 std::string markdown_summary(const std::vector<run::Event>& events,
                              const std::string& title,
                              int exit_code,

@@ -117,7 +117,8 @@ std::string severity_in_run(const findings::Finding& finding, const run::RunStat
 }
 
 std::string jetstream_summary(const RunResult& result) {
-  const auto data = result.jetstream ? judge_data(result.state, *result.jetstream) : std::nullopt;
+  const auto data =
+      result.jetstream ? compare_jetstream_data(result.state, *result.jetstream) : std::nullopt;
   if (!data) return {};
   std::set<std::string> names;
   for (const auto& [id, name] : result.jetstream->peers)
@@ -139,9 +140,9 @@ std::string jetstream_summary(const RunResult& result) {
   if (!data->differences.empty()) {
     parts.push_back(base::join(data->differences, "; "));
   } else if (!data->is_verified) {
-    parts.emplace_back("the run has not verified the data");
+    parts.emplace_back("the run did not verify the data");
   } else if (data->has_smaller_stream) {
-    parts.emplace_back("limits or acknowledgments explain the removed messages");
+    parts.emplace_back("all removed messages are accounted for by limits or acks");
   } else {
     parts.emplace_back("no data lost");
   }

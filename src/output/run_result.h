@@ -11,7 +11,7 @@
 
 namespace output {
 
-// Result of a run, step by step; the common input of all reports. Pure.
+// The step-by-step result of a run, from which all reports are built. No I/O.
 enum class StepStatus { done, already_applied, failed, incomplete, not_started };
 
 struct StepResult {
@@ -21,23 +21,23 @@ struct StepResult {
   std::string gate = {};
   StepStatus end = StepStatus::not_started;
   bool recovery = false;     // the step belongs to a recovery
-  bool was_skipped = false;  // its effect was already present
+  bool was_skipped = false;  // the step was already applied
   base::WallTime started_at = {};
   base::nanoseconds took{};
-  std::string reason = {};  // the error; or what the step was waiting for, if no later event exists
-  std::vector<run::GateCondition> conditions = {};  // of the gate at which it waits, or has failed
+  std::string reason = {};  // the error, or what the step was last waiting for
+  std::vector<run::GateCondition> conditions = {};  // results of a pending or failed health gate
 };
 
 struct RunResult {
   run::RunState state;
   std::vector<StepResult> steps;  // in order of execution, followed by those not executed
   base::nanoseconds took{};       // from the first event to the last, including pauses
-  std::optional<probe::ProbeResult> traffic;  // nothing if there was no traffic probe
-  run::ReaderReport readers;                  // of the last natsctl process
-  // At the end of the run; nothing without JetStream.
+  std::optional<probe::ProbeResult> traffic;  // nullopt if there was no traffic probe
+  run::ConsumerReport readers;                // as observed by the last natsctl process
+  // The JetStream state at the end of the run, or nullopt without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;
 
-  // Adds an event. `steps` then has the executed steps only.
+  // Applies an event. Adds only executed steps to `steps`; see steps_not_started() for the rest.
   void apply(const run::Event& event);
 
   std::vector<StepResult> steps_not_started() const;
@@ -45,7 +45,7 @@ struct RunResult {
 
 RunResult make_run_result(const std::vector<run::Event>& events);
 
-std::string step_status_name(StepStatus end);  // "done", "failed" ...
+std::string step_status_name(StepStatus end);  // "succeeded", "failed" ...
 
 // Returns "step-failed (exit code 5)"; "running, or natsctl was killed" if the run has not stopped.
 std::string describe_result(const run::RunState& state);

@@ -8,8 +8,8 @@
 #include "output/event_format.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
+#include "run/recovery_options.h"
 #include "run/status.h"
-#include "run/ways_out.h"
 
 #include <algorithm>
 #include <utility>
@@ -54,7 +54,7 @@ std::string node_marks(const ProgressState& progress, const Terminal& terminal) 
 std::string verified_streams(const run::RunState& state, const run::Ending& ending) {
   const auto cluster = ending.jetstream.find(cluster::kWholeCluster);
   if (cluster == ending.jetstream.end() || !cluster->second.jetstream) return {};
-  const auto data = judge_data(state, *cluster->second.jetstream);
+  const auto data = compare_jetstream_data(state, *cluster->second.jetstream);
   if (!data || !data->is_verified || data->streams == 0) return {};
   auto text =
       fmt::format("{} of {} ", data->complete_streams, base::count_of(data->streams, "stream"));
@@ -75,9 +75,9 @@ std::string returned_applications(const run::ApplicationCount& count, bool is_an
     return fmt::format("{} of {}", part, base::count_of(static_cast<std::size_t>(all), noun));
   };
   auto text = part_of(count.back, count.expected, "application") +
-              (count.back == 1 ? " is " : " are ") + (is_any_stalled ? "connected" : "back");
+              (is_any_stalled ? " connected" : " reconnected");
   if (count.instances == 0) return text;
-  return text + ", with " + part_of(count.instances_back, count.instances, "instance");
+  return text + " (" + part_of(count.instances_back, count.instances, "instance") + ")";
 }
 
 std::string cause_of_stop(const run::RunState& state,
@@ -90,14 +90,14 @@ std::string cause_of_stop(const run::RunState& state,
   if (lines.size() > kMaxLinesOfCause && !terminal.verbose) {
     const auto more = lines.size() - kMaxLinesOfCause + 1;
     lines.resize(kMaxLinesOfCause - 1);
-    lines.push_back(with_reason(fmt::format("… the report has {} more lines", more), reason));
+    lines.push_back(with_reason(fmt::format("… {} more lines in the report", more), reason));
   }
   return base::join(lines, "\n") + "\n";
 }
 
 }  // namespace
 
-std::string what_was_verified(const run::RunState& state, const run::Ending& ending) {
+std::string describe_verification(const run::RunState& state, const run::Ending& ending) {
   std::vector<std::string> parts;
   if (ending.applications.expected > 0)
     parts.push_back(returned_applications(ending.applications, !ending.readers.stalled.empty()));
@@ -106,14 +106,14 @@ std::string what_was_verified(const run::RunState& state, const run::Ending& end
   return base::join(parts, "; ");
 }
 
-std::string what_readers_noticed(const run::ReaderReport& readers) {
+std::string describe_consumer_impact(const run::ConsumerReport& readers) {
   constexpr std::size_t kMaxStalled = 2;
   std::vector<std::string> parts;
   if (!readers.stalled.empty())
     parts.push_back(
         fmt::format("stalled with a backlog: {}", base::first_few(readers.stalled, kMaxStalled)));
   if (readers.longest_pause >= std::chrono::seconds(1))
-    parts.push_back(fmt::format("longest pause of a reader: {} ({})",
+    parts.push_back(fmt::format("longest consumer pause: {} ({})",
                                 rounded(readers.longest_pause),
                                 readers.paused_consumer));
   if (!readers.disconnected.empty())
@@ -126,7 +126,7 @@ std::string summary_text(const ProgressState& progress,
                          const Terminal& terminal) {
   const auto& state = progress.state;
   std::string text;
-  for (const auto& line : ending.harm)
+  for (const auto& line : ending.impact)
     text += wrap(terminal.paint(Color::bold, line), terminal.width);
   text += node_marks(progress, terminal);
   const auto add = [&](const std::string& line) {
@@ -134,8 +134,8 @@ std::string summary_text(const ProgressState& progress,
   };
   if (state.succeeded()) {
     add(terminal.paint(Color::green, state.message) + ", " + rounded(state.ended - state.started));
-    add(what_was_verified(state, ending));
-    add(what_readers_noticed(ending.readers));
+    add(describe_verification(state, ending));
+    add(describe_consumer_impact(ending.readers));
     add(state.balance);
     for (const auto& note : findings::with_id(state.findings, "not-exercised"))
       add(note.what);
@@ -144,8 +144,8 @@ std::string summary_text(const ProgressState& progress,
     if (!playbook::members_of(state.steps).empty() ||
         playbook::describe_progress(state.steps, state.done, state.undo))
       add(run::describe_servers(state));
-    if (ending.harm.empty() || !ending.readers.stalled.empty())
-      add(what_readers_noticed(ending.readers));
+    if (ending.impact.empty() || !ending.readers.stalled.empty())
+      add(describe_consumer_impact(ending.readers));
   }
   for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
     // An indented line is a command. It stays whole, so that it can be copied.
@@ -158,8 +158,8 @@ std::string summary_text(const ProgressState& progress,
   return text;
 }
 
-std::string ways_out_text(const run::RunState& state, const Terminal& terminal) {
-  const auto ways = run::ways_out(state);
+std::string recovery_options_text(const run::RunState& state, const Terminal& terminal) {
+  const auto ways = run::recovery_options(state);
   std::size_t width = 0;
   std::size_t longest = 0;
   for (const auto& way : ways) {
@@ -181,7 +181,7 @@ std::string next_steps_text(const run::RunState& state,
                             const std::string& report,
                             const Terminal& terminal) {
   return terminal.paint(Color::dim, "report") + "  " + report + "\n" +
-         ways_out_text(state, terminal);
+         recovery_options_text(state, terminal);
 }
 
 }  // namespace output

@@ -5,35 +5,38 @@
 
 #include <string>
 
-// The last lines of a run that has stopped. They fit the terminal's width, except for commands and
-// paths. Pure.
+// The summary printed when a run stops. Text is wrapped to the terminal width, except for commands
+// and paths. No I/O.
 namespace output {
 
-// Returns what happened. `ending` is that of the last event in `progress`. Its harm comes first.
+// Summarizes the run, starting with any impact on applications. `ending` comes from the last event
+// in `progress`.
 //
 //   ✓ nats3 24s   ✓ nats2 18s   ✓ nats1 22s
 //   prod runs 2.10.27 (was 2.9.10), 1m18s
-//   6 of 6 applications are back, with 8 of 8 instances; 3 of 3 streams are complete
+//   6 of 6 applications reconnected (8 of 8 instances); 3 of 3 streams are complete
 std::string summary_text(const ProgressState& progress,
                          const run::Ending& ending,
                          const Terminal& terminal);
 
-// Returns the last line of that example; empty if the run had neither applications nor streams.
-std::string what_was_verified(const run::RunState& state, const run::Ending& ending);
+// Returns the summary line about reconnected applications and verified streams, or an empty string
+// if there were neither.
+std::string describe_verification(const run::RunState& state, const run::Ending& ending);
 
-// Returns "longest pause of a reader: 3s (APP/ORDERS/DUR); 2 stalled clients reconnected". Readers that are
-// still stalled come first. Empty if no reader has paused for a second.
-std::string what_readers_noticed(const run::ReaderReport& readers);
+// Describes the impact on consumers: "longest consumer pause: 3s (APP/ORDERS/DUR); 2 stalled
+// clients reconnected". Consumers that are still stalled come first. Pauses shorter than a second
+// are omitted.
+std::string describe_consumer_impact(const run::ConsumerReport& readers);
 
-// Returns where the report is, and the commands that lead on.
+// Returns the report location, followed by the recovery options.
 //
 //   report  ~/.local/state/natsctl/runs/20261123-082216-prod-5c0f1e/report.html
-//   To continue after a repair:  natsctl resume 20261123-082216-prod-5c0f1e
+//   To continue once fixed:  natsctl resume 20261123-082216-prod-5c0f1e
 std::string next_steps_text(const run::RunState& state,
                             const std::string& report,
                             const Terminal& terminal);
 
-// Returns only the commands.
-std::string ways_out_text(const run::RunState& state, const Terminal& terminal);
+// Returns the recovery options, each with its command.
+std::string recovery_options_text(const run::RunState& state, const Terminal& terminal);
 
 }  // namespace output

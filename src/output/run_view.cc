@@ -6,7 +6,7 @@
 #include "output/event_format.h"
 #include "output/run_summary.h"
 #include "run/control_request.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -81,7 +81,7 @@ void RunView::print_question() {
                  run::command_line(state.state_dir, {"resume", state.run}));
 }
 
-bool RunView::deserves_line(const run::Event& event) const {
+bool RunView::should_print(const run::Event& event) const {
   const auto& terminal = printer_.terminal();
   if (event.is<run::StepWaiting>()) {
     if (terminal.smart) return false;  // the block shows it
@@ -95,7 +95,7 @@ bool RunView::deserves_line(const run::Event& event) const {
         step != nullptr && step->type().changes() && !progress_.is_step_skipped;
     return has_changed || !event.text.empty();
   }
-  // The screen before the run has shown its findings and acceptances.
+  // The confirmation prompt has already shown the findings and accepted risks.
   return !event.is<run::StepStarted>() && !event.is<run::StepSkipped>() &&
          !event.is<run::RisksAccepted>() && !event.is<run::OrderChanged>();
 }
@@ -105,8 +105,7 @@ void RunView::print_text(const run::Event& event) {
   std::string text;
   if (const auto* ending = event.ending()) {
     text = "\n" + summary_text(progress_, *ending, terminal);
-  } else if (const auto line =
-                 deserves_line(event) ? format_event(event, terminal) : std::nullopt) {
+  } else if (const auto line = should_print(event) ? format_event(event, terminal) : std::nullopt) {
     last_line_ = event.time;
     // The summary has the whole cause of a failure.
     const bool is_repeated =
@@ -139,7 +138,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
     }
     if (is_last_read) return {};
     if (unsaid) unsaid->time = clock.wall();
-    if (unsaid && format_ == Output::text && deserves_line(*unsaid))
+    if (unsaid && format_ == Output::text && should_print(*unsaid))
       print_text(*std::exchange(unsaid, std::nullopt));
     if (interrupt_ != nullptr && interrupt_->take_acknowledgment()) {
       printer_.clear();
@@ -161,10 +160,10 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
-  document.set("harm", base::Json(state.harm));
+  document.set("harm", base::Json(state.impact));
   document.set("left", base::Json(state.left));
   auto commands = base::Json::array();
-  for (const auto& way : run::ways_out(state))
+  for (const auto& way : run::recovery_options(state))
     commands.push(base::Json::object({{"purpose", way.purpose}, {"command", way.command}}));
   document.set("next", std::move(commands));
   auto found = base::Json::array();

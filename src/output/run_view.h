@@ -32,31 +32,32 @@ class RunView {
   RunView(std::FILE* out, Output format, const Terminal& terminal)
       : format_(format), printer_(out, terminal) {}
 
-  // For the process that executes the run: after the first Ctrl-C, follow() says on stderr what the
-  // run is finishing. `interrupt` must outlive the view.
+  // Makes follow() respond to the first Ctrl-C by printing on stderr what the run is finishing.
+  // Only for the process that executes the run. `interrupt` must outlive the view.
   void acknowledge_signals(const base::Interrupt& interrupt) { interrupt_ = &interrupt; }
 
-  // For the same process: follow() asks for approvals, and passes the answers to `send`.
+  // Makes follow() prompt for approvals and pass the answers to `send`. Only for the process that
+  // executes the run.
   void take_answers(std::function<void(run::ControlRequest)> send) {
     prompt_.emplace(std::move(send));
   }
 
-  // Takes note of an event without printing it.
+  // Applies an event without printing it.
   void add(const run::Event& event);
 
-  // Takes note of an event and prints it.
+  // Applies an event and prints it.
   void show(const run::Event& event);
 
-  // Shows the events that `reader` has yet to read, as they are written. Returns after an event that
-  // stops the run, when `is_active` says that nobody executes the run, or when `stop` is requested.
-  // In the last two cases it first shows all that was written before.
+  // Prints new events from `reader` as they are written. Returns after an event that stops the run,
+  // when `is_active` returns false, or when `stop` is requested. In the last two cases, first
+  // prints all events written so far.
   base::Result<void> follow(run::JournalReader& reader,
                             base::Clock& clock,
                             const std::stop_token& stop,
                             const std::function<bool()>& is_active);
 
  private:
-  bool deserves_line(const run::Event& event) const;
+  bool should_print(const run::Event& event) const;
   void print_question();
   void print_server_to_approve();
   std::string health_to_approve() const;
@@ -68,11 +69,11 @@ class RunView {
   base::WallTime last_line_;  // time of the event that was printed last
   const base::Interrupt* interrupt_ = nullptr;
   std::optional<ApprovalPrompt> prompt_;
-  std::vector<run::Event> events_;  // only for the format json
+  std::vector<run::Event> events_;  // collected only for Output::json
 };
 
-// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "harm", "left", "next",
-// "findings", "events"}. `next` has the commands that lead on. It omits the samples of the cluster.
+// Returns a run as one JSON document: {"run", "reason", "exit_code", "text", "harm", "left",
+// "next", "findings", "events"}. `next` lists the recovery options. Cluster samples are omitted.
 base::Json events_to_json(const std::vector<run::Event>& events);
 
 }  // namespace output

@@ -15,7 +15,7 @@ struct Table {
   std::vector<std::vector<std::string>> rows;
 };
 
-// Returns one line per row, the heads first. Pure.
+// Returns the header line, followed by one line per row.
 std::vector<std::string> format_table(const Table& table, const Terminal& terminal);
 
 }  // namespace output

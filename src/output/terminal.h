@@ -15,17 +15,17 @@ struct Terminal {
   bool smart = false;  // lines can be overwritten
   bool color = false;
   int width = 80;
-  bool verbose = false;  // the operator wants all notes and all steps
+  bool verbose = false;  // show all notes and all steps
 
   // Detects the capabilities of standard output. Respects NO_COLOR and TERM=dumb
-  // (https://no-color.org); automatic enables color on terminals only.
-  // A pipe gets whole lines, unless $COLUMNS gives a width.
+  // (https://no-color.org). UseColor::automatic enables color only on terminals. Piped output is
+  // not wrapped unless $COLUMNS is set.
   static Terminal of_stdout(UseColor use);
 
   std::string paint(Color text_color, std::string_view text) const;
 
-  // Escapes control characters, which names and messages from other systems may contain. Only with
-  // `color` does it keep the sequences of paint().
+  // Escapes control characters, which names and messages from other systems may contain. Color
+  // sequences from paint() are preserved only if `color` is set.
   std::string escape(std::string_view text) const;
 };
 
@@ -35,11 +35,11 @@ std::size_t columns(std::string_view text);
 // Clips the text to the width and appends "…" if it was longer. Resets the color.
 std::string clip(std::string_view text, int width);
 
-// Breaks each line of the text between words, so that it fits the width with `indent` spaces before
-// it. A word that is too long, such as a path, stays whole. Every line ends with a newline.
+// Word-wraps the text to `width`, indenting each line by `indent` spaces. Long words, such as
+// paths, are never split. Every line ends with a newline.
 std::string wrap(std::string_view text, int width, int indent = 0);
 
-// As wrap(), with `label` before the first line, and the others aligned below it.
+// Like wrap(), but prefixes the first line with `label` and indents the other lines to match.
 std::string wrap_after(std::string_view label, std::string_view text, int width);
 
 // Returns the width for text on this file descriptor, as Terminal::of_stdout() determines it.

@@ -3,7 +3,7 @@
 #include "output/reports.h"
 #include "output/run_summary.h"
 #include "output/table.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <fmt/format.h>
 
@@ -27,8 +27,8 @@ std::string head(const RunResult& result) {
   if (!state.message.empty()) text += fmt::format("          {}\n", state.message);
   if (const auto traffic = traffic_sentence(result.traffic); !traffic.empty())
     text += fmt::format("traffic   {}\n", traffic);
-  if (const auto readers = what_readers_noticed(result.readers); !readers.empty())
-    text += fmt::format("readers   {}\n", readers);
+  if (const auto readers = describe_consumer_impact(result.readers); !readers.empty())
+    text += fmt::format("consumers {}\n", readers);
   if (const auto jetstream = jetstream_summary(result); !jetstream.empty())
     text += fmt::format("jetstream {}\n", jetstream);
   for (const auto& change : state.changes)
@@ -49,7 +49,7 @@ std::string tail(const RunResult& result) {
   if (state.has_temp_node() && state.reason) text += "The temporary node is still running.\n";
   for (const auto& sentence : state.left)
     text += sentence + "\n";
-  text += ways_out_text(state, {});
+  text += recovery_options_text(state, {});
   return text.empty() ? text : "\n" + text;
 }
 

@@ -40,35 +40,36 @@ MapSchema<Auth> make_auth_schema() {
       key<Auth>("context",
                 &Auth::context,
                 text_value(),
-                "Context of the nats CLI; provides the values that are not set here"),
-      key<Auth>("user", &Auth::user, text_value(), "User name of natsctl's clients"),
+                "nats CLI context that supplies any values not set here"),
+      key<Auth>("user", &Auth::user, text_value(), "User name that natsctl connects as"),
   };
   add_secret(schema, "password", &Auth::password, "the password");
   add_secret(schema, "token", &Auth::token, "the token");
   add_secret(schema, "nkey", &Auth::nkey, "the user's NKey seed");
+  schema.push_back(key<Auth>("creds",
+                             &Auth::creds,
+                             path_value(),
+                             "Credentials file containing a JWT and seed, or a directory with one "
+                             "*.creds file per account"));
+  schema.push_back(
+      key<Auth>("ca", &Auth::ca, path_value(), "CA certificates used to verify the servers (PEM)"));
   schema.push_back(key<Auth>(
-      "creds",
-      &Auth::creds,
-      path_value(),
-      "Credentials file with JWT and seed, or a directory with one *.creds for each account"));
+      "cert", &Auth::cert, path_value(), "Client certificate that natsctl presents (PEM)"));
   schema.push_back(
-      key<Auth>("ca", &Auth::ca, path_value(), "CA certificates to verify the servers, PEM"));
+      key<Auth>("key", &Auth::key, path_value(), "Private key for the client certificate (PEM)"));
   schema.push_back(
-      key<Auth>("cert", &Auth::cert, path_value(), "Client certificate of natsctl, PEM"));
-  schema.push_back(
-      key<Auth>("key", &Auth::key, path_value(), "Private key of the client certificate, PEM"));
-  schema.push_back(key<Auth>("tls_name",
-                             &Auth::tls_name,
-                             text_value(),
-                             "Name in the servers' certificates; default: the host of the address, "
-                             "or the name that a server shows through ssh or Kubernetes"));
+      key<Auth>("tls_name",
+                &Auth::tls_name,
+                text_value(),
+                "Host name to expect in the server certificates; default: the host in the server's "
+                "address, or the name the server presents when reached through ssh or Kubernetes"));
   return schema;
 }
 
 }  // namespace
 
 const MapSchema<Secret>& notify_map() {
-  static const MapSchema<Secret> schema = secret_keys("url", "the URL of the webhook");
+  static const MapSchema<Secret> schema = secret_keys("url", "the webhook URL");
   return schema;
 }
 

@@ -10,10 +10,11 @@
 #include <string>
 #include <vector>
 
-// The observed state of the cluster: input of compile() together with plan and playbook.
+// The observed state of the cluster. compile() takes this as input, along with the plan and the
+// playbook.
 namespace plan {
 
-// How a server gets to run with its config, for a playbook that applies one.
+// What a server needs in order to pick up its new config.
 enum class ConfigLoad { reload, restart, none };
 
 struct NodeView {
@@ -24,20 +25,20 @@ struct NodeView {
   std::string server_name = {};
   std::string cluster = {};
   int clients = 0;
-  int remotes = 0;             // number of distinct servers it has routes to
+  int remotes = 0;             // number of distinct route peers
   bool healthy = false;        // /healthz returns 200
   bool meta_leader = false;    // leader of the JetStream meta group
   bool jetstream = false;      // JetStream is enabled
-  bool has_template = false;   // its next start takes its settings from a template
-  bool advertises = true;      // it advertises the other servers to its clients
+  bool has_template = false;   // restarts from a Pod template
+  bool advertises = true;      // advertises its peers to clients
   bool operator_mode = false;  // accounts and users are JWTs
   bool access_only = false;    // a temporary node that accepts only natsctl
-  std::uint64_t groups = 0;    // streams and consumers with a replica on it
-  std::uint64_t streams = 0;   // among these groups
-  std::uint64_t stored = 0;    // bytes of these streams
-  // What its platform takes to stop and start a server, in addition to the server's own time.
+  std::uint64_t groups = 0;    // streams and consumers with a replica on this node
+  std::uint64_t streams = 0;   // how many of `groups` are streams
+  std::uint64_t stored = 0;    // total size of those streams, in bytes
+  // The platform's overhead for a restart, on top of the server's own shutdown and startup time.
   base::nanoseconds restart_time{};
-  std::string machine = {};  // as platform::Facts::machine, if a run needs it
+  std::string machine = {};  // platform::Facts::machine; set only when needed
   ConfigLoad config_load = ConfigLoad::reload;
 
   bool operator==(const NodeView&) const = default;
@@ -46,21 +47,20 @@ struct NodeView {
 // The additional replicas that keep streams and consumers online during a run.
 struct Replication {
   std::size_t streams = 0;
-  std::size_t consumers = 0;  // with a replica count of their own
-  std::uint64_t disk = 0;     // bytes, total of all servers
+  std::size_t consumers = 0;  // only consumers with an explicit replica count
+  std::uint64_t disk = 0;     // total bytes across all servers
   std::uint64_t memory = 0;
-  std::vector<std::string> names = {};  // of these streams and consumers
+  std::vector<std::string> names = {};  // the streams and consumers to scale up
 
   bool empty() const { return streams + consumers == 0; }
 
   bool operator==(const Replication&) const = default;
 };
 
-// What an unfinished run has left to the run that takes it over.
+// State that a new run inherits from the unfinished run it takes over.
 struct LeftOver {
-  std::set<std::string> restarted =
-      {};                             // members that need no restart, although their release stays
-  std::string node_in_progress = {};  // it has yet to pass the steps after its restart
+  std::set<std::string> restarted = {};  // servers that were already restarted
+  std::string node_in_progress = {};     // server whose post-restart steps are still pending
   bool has_added_replicas = false;
 
   bool operator==(const LeftOver&) const = default;
@@ -70,16 +70,18 @@ struct ClusterView {
   // By node name; contains every node of the plan.
   std::map<std::string, NodeView> nodes;
   Replication replication = {};
-  std::uint64_t excluded_bytes = 0;  // of the streams on excluded nodes, such as one that leaves
-  std::uint64_t stream_bytes = 0;    // of one replica of each stream
+  std::uint64_t excluded_bytes = 0;  // stream data on excluded nodes, such as a departing server
+  std::uint64_t stream_bytes = 0;    // total stream data, counting one replica each
   // The replicas that policy.jetstream.verify_content selects, and their total size.
   std::int64_t verified_replicas = 0;
   std::int64_t verified_messages = 0;
   std::uint64_t verified_bytes = 0;
   LeftOver left_over = {};
-  // The members' config lets a temporary node take their clients and give natsctl access at once.
+  // Whether the cluster's config allows one temporary node to both serve clients and give natsctl
+  // access.
   bool can_share_temp_node = true;
-  // The route password may change, so that a server with the new config cannot talk to one with the old.
+  // Whether all servers must reload at once because the route password may change, which would stop
+  // servers with the old and new configs from connecting to each other.
   bool reloads_together = false;
   bool toggles_jetstream = false;  // see playbook::Steps
 

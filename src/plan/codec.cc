@@ -95,11 +95,12 @@ Codec<std::string> name_value() {
     if (value.starts_with('-')) {
       reject_leading_dash(yaml, value);
     } else if (!is_node_name(value)) {
-      yaml.add_problem(fmt::format("invalid node name '{}'", value),
-                       "allowed are letters, digits, '_' and ':', and after those '.' and '-'");
+      yaml.add_problem(
+          fmt::format("invalid node name '{}'", value),
+          "use letters, digits, '_', ':', '.' and '-', and do not start with '.' or '-'");
     } else if (value == "cluster") {
       yaml.add_problem("the node name 'cluster' is reserved",
-                       "it identifies steps of the whole cluster");
+                       "natsctl uses this name for cluster-wide steps");
     }
   };
   return codec;

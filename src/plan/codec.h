@@ -11,8 +11,9 @@
 
 namespace plan {
 
-// Reads and writes one type of value in a plan, and describes it in the JSON Schema. `read` expands
-// variables, so `write` escapes them: a value that a server has chosen stays data (I30).
+// Reads and writes one type of plan value, and describes it in the JSON Schema. `read` expands
+// variables and `write` escapes them, so text reported by a server is never interpreted as a
+// variable (I30).
 template <class V>
 struct Codec {
   base::Json schema;  // JSON Schema of the value
@@ -22,7 +23,7 @@ struct Codec {
 };
 
 Codec<std::string> text_value();
-Codec<std::string> argument_value();  // an argument for other programs: must not start with '-'
+Codec<std::string> argument_value();  // a command argument; must not start with '-'
 Codec<std::vector<std::string>> texts_value();
 Codec<std::string> url_value();  // http or https, without a password
 // Read as an absolute path; written relative if inside the plan's directory.
@@ -41,7 +42,7 @@ void add_choice_problem(const base::Yaml& yaml,
                         const std::string& text,
                         const std::vector<std::string>& names);
 
-// One of a fixed set of words.
+// Returns a codec for an enum that is written as one of `words`.
 template <class E>
 Codec<E> choice_value(std::vector<std::pair<std::string, E>> words) {
   std::vector<std::string> names;

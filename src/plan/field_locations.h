@@ -9,9 +9,9 @@
 
 namespace plan {
 
-// Maps the fields of a plan to their position in its file, so that later checks (plan_check.h) can
-// report it. A field is identified by its path in the plan: "release.binary", "nodes[1].client". A
-// value inherited from `defaults` has its position there.
+// Maps plan fields to their positions in the plan file, for error messages from later checks
+// (plan_check.h). Fields are identified by path, such as "release.binary" or "nodes[1].client". An
+// inherited value maps to its position in `defaults`.
 class FieldLocations {
  public:
   explicit FieldLocations(std::string file) : file_(std::move(file)) {}
@@ -22,8 +22,8 @@ class FieldLocations {
 
   bool contains(const std::string& path) const { return positions_.contains(path); }
 
-  // Creates a problem at the position of that field, or of the nearest enclosing element if the
-  // field is not in the file.
+  // Creates a problem located at the field `path`, or at the nearest enclosing element if the field
+  // is not in the file.
   base::Problem problem(const std::string& path,
                         const std::string& what,
                         std::string hint = "") const;

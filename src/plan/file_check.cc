@@ -37,7 +37,8 @@ class FileCheck {
   void binary(const std::string& path, const fs::path& file, const std::string& sha256) {
     if (file.empty()) return;
     const auto error = find_read_error(file);
-    if (!error.empty()) return add(path, error, "relative paths start at the plan's directory");
+    if (!error.empty())
+      return add(path, error, "relative paths are resolved against the plan's directory");
     if (::access(file.c_str(), X_OK) != 0) {
       return add(path,
                  fmt::format("{} is not executable", file.string()),
@@ -49,7 +50,7 @@ class FileCheck {
     if (*digest == sha256) return;
     add("release.sha256",
         fmt::format("SHA-256 mismatch: {} has {}", file.string(), *digest),
-        "the file is damaged or is another release");
+        "the file is corrupt or belongs to a different release");
   }
 
  private:
@@ -62,7 +63,7 @@ class FileCheck {
 };
 
 void check_files_of(const Auth& auth, const std::string& where, FileCheck& check) {
-  const std::string hint = "natsctl's clients need it to log in";
+  const std::string hint = "natsctl needs this file to connect to the servers";
   check.file(where + ".password_file", auth.password.file, hint);
   check.file(where + ".token_file", auth.token.file, hint);
   check.file(where + ".nkey_file", auth.nkey.file, hint);
@@ -84,11 +85,11 @@ base::Problems check_files(const Plan& plan, const FieldLocations& locations) {
     if (plan.nodes[i].executor.has_own_files() || plan.nodes[i].executor.sudo) continue;
     check.file(fmt::format("nodes[{}].config", i),
                plan.nodes[i].config,
-               "relative paths start at the plan's directory");
+               "relative paths are resolved against the plan's directory");
   }
   check.file("release.image_archive",
              plan.release.image_archive,
-             "`docker save IMAGE -o FILE` writes one");
+             "create the archive with `docker save IMAGE -o FILE`");
   if (plan.temp_node) check.binary("temp_node.binary", plan.temp_node->binary, "");
   check_files_of(plan.auth, "auth", check);
   if (plan.system_auth) check_files_of(*plan.system_auth, "system_auth", check);

@@ -37,8 +37,8 @@ struct Key {
 template <class T>
 using MapSchema = std::vector<Key<T>>;
 
-// `get` is a pointer to member, or a function that returns a reference into a T. A value equal to
-// that of a default-constructed T is not written.
+// Creates the schema row for one key. `get` is a pointer to member, or a function that returns a
+// reference into a T. Optional keys are not written if they have their default value.
 template <class T, class Get, class V>
 Key<T> key(std::string name,
            Get get,
@@ -62,7 +62,7 @@ Key<T> key(std::string name,
           }};
 }
 
-// Converts the keys of a member of T to keys of T.
+// Adapts the schema of a member of T so that its keys appear directly in T's map.
 template <class T, class Part, class Get>
 MapSchema<T> lifted(const MapSchema<Part>& shape, Get get) {
   MapSchema<T> result;
@@ -121,7 +121,7 @@ base::Json map_schema(const MapSchema<T>& shape) {
   return result;
 }
 
-// A nested map.
+// Returns a codec for a nested map.
 template <class V>
 Codec<V> map_value(const MapSchema<V>& shape) {
   return {map_schema(shape),
@@ -133,7 +133,7 @@ Codec<V> map_value(const MapSchema<V>& shape) {
           }};
 }
 
-// A value that may be absent.
+// Wraps `codec` for a value that may be absent.
 template <class V>
 Codec<std::optional<V>> optional_value(Codec<V> codec) {
   return {codec.schema,

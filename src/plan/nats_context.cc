@@ -111,7 +111,7 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   const auto context = TRY(read_nats_context(auth.context, environment)).auth;
   Auth result = auth;
   result.context.clear();
-  // A login method in `auth` replaces that of the context; the two are never combined.
+  // An authentication method in `auth` overrides the context's; the two are never combined.
   const bool logs_in =
       !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() || !auth.creds.empty();
   if (!logs_in) {

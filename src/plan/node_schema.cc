@@ -38,8 +38,8 @@ const MapSchema<ExecutorSpec>& executor_map() {
       key<Spec>("dir",
                 &Spec::dir,
                 path_value(),
-                "Directory of natsctl on the node's host, for releases, PID record and log; "
-                "default state/{node}, with ssh /var/lib/natsctl/{node}"),
+                "Directory on the node's host where natsctl keeps releases, the PID record and the "
+                "log; default state/{node}, or /var/lib/natsctl/{node} with ssh"),
       key<Spec>("host",
                 &Spec::host,
                 argument_value(),
@@ -51,8 +51,8 @@ const MapSchema<ExecutorSpec>& executor_map() {
           "sudo",
           &Spec::sudo,
           flag_value(),
-          "Run privileged commands through sudo; natsctl asks for its password if it needs one"),
-      key<Spec>("service", &Spec::service, unit_value(), "systemd unit of the server"),
+          "Run privileged commands through sudo; natsctl prompts for the password if required"),
+      key<Spec>("service", &Spec::service, unit_value(), "systemd unit that runs the server"),
       key<Spec>(
           "user_unit", &Spec::user_unit, flag_value(), "The unit is managed by systemctl --user"),
       key<Spec>("start",
@@ -62,11 +62,11 @@ const MapSchema<ExecutorSpec>& executor_map() {
                 "DIR/current/nats-server"),
       key<Spec>(
           "stop", &Spec::stop, text_value(), "Command that stops the server; default: SIGINT"),
-      key<Spec>(
-          "install",
-          &Spec::install,
-          text_value(),
-          "Command that puts $NATSCTL_PROGRAM where a supervisor expects it, before the restart"),
+      key<Spec>("install",
+                &Spec::install,
+                text_value(),
+                "Command that installs $NATSCTL_PROGRAM where the process supervisor expects it; "
+                "runs before the restart"),
       key<Spec>("container",
                 &Spec::container,
                 argument_value(),
@@ -75,8 +75,7 @@ const MapSchema<ExecutorSpec>& executor_map() {
       key<Spec>("socket",
                 &Spec::socket,
                 path_value(),
-                "Socket of the container engine; default /var/run/docker.sock or "
-                "/run/podman/podman.sock"),
+                "Container engine socket; default /var/run/docker.sock or /run/podman/podman.sock"),
       key<Spec>("pod",
                 &Spec::pod,
                 argument_value(),
@@ -84,7 +83,7 @@ const MapSchema<ExecutorSpec>& executor_map() {
       key<Spec>("namespace",
                 &Spec::name_space,
                 argument_value(),
-                "Namespace of the Pod; default: the context's"),
+                "Namespace of the Pod; default: the context's namespace"),
       key<Spec>("context",
                 &Spec::context,
                 argument_value(),
@@ -92,7 +91,7 @@ const MapSchema<ExecutorSpec>& executor_map() {
       key<Spec>("kubeconfig",
                 &Spec::kubeconfig,
                 path_value(),
-                "kubeconfig file; default: that of kubectl"),
+                "kubeconfig file; default: the file that kubectl uses"),
       key<Spec>(
           "kubectl", &Spec::kubectl, argument_value(), "kubectl binary; default: kubectl in $PATH"),
   };
@@ -173,7 +172,7 @@ void complete_temporary_pod(Node& node, const base::Yaml& executor) {
   if (!field_of(executor, "dir")) spec.dir = kTemporaryPodDirectory;
   if (spec.pod.empty()) spec.pod = temporary_pod_name(node.name);
   if (is_stateful_set_pod(spec.pod))
-    executor.add_problem(fmt::format("'{}' is a name for Pods of a StatefulSet", spec.pod),
+    executor.add_problem(fmt::format("'{}' looks like the name of a StatefulSet Pod", spec.pod),
                          "choose a name for the temporary node that does not end with a number");
 }
 
@@ -190,7 +189,8 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
   }
   if (!spec.service.empty() &&
       (!spec.start.empty() || !spec.stop.empty() || !spec.install.empty())) {
-    at.add_problem("executor.service cannot be combined with start, stop or install", "keep one");
+    at.add_problem("executor.service cannot be combined with start, stop or install",
+                   "use either the service or the commands");
   }
   if (!spec.is_pod() && spec.is_container() == spec.container.empty()) {
     at.add_problem(spec.is_container()
@@ -321,22 +321,23 @@ const MapSchema<Node>& node_map() {
       key<Node>("monitor",
                 &Node::monitor,
                 address_value(),
-                "Monitoring address; default host: that of `client`. Without this key, the node is "
-                "monitored through the system account"),
+                "Monitoring address; the host defaults to the `client` host. Without this key, the "
+                "node is monitored through the system account"),
       key<Node>("monitor_tls",
                 &Node::monitor_tls,
                 flag_value(),
-                "Whether `monitor` is the server's `https` port; `auth.ca` verifies it"),
+                "Whether `monitor` is the server's `https` port; the certificate is verified "
+                "against `auth.ca`"),
       key<Node>("monitor_path", &Node::monitor_path, text_value(), "The server's `http_base_path`"),
-      key<Node>("config", &Node::config, path_value(), "Config file of the server"),
+      key<Node>("config", &Node::config, path_value(), "Server config file"),
       key<Node>("args",
                 &Node::args,
                 texts_value(),
-                "Arguments of the server, in addition to or instead of a config file"),
+                "Server command-line arguments, in addition to or instead of a config file"),
       key<Node>("pid_file",
                 &Node::pid_file,
                 path_value(),
-                "PID file of the server; without it, the process is found by its port"),
+                "Server PID file; if omitted, natsctl finds the process by its port"),
       key<Node>(
           "executor", &Node::executor, executor_value(), "How natsctl accesses the node's host"),
   };
@@ -364,8 +365,8 @@ const MapSchema<TempNode>& temp_node_map() {
             &TempNode::use,
             choice_value<Use>(
                 {{"auto", Use::automatic}, {"always", Use::always}, {"never", Use::never}}),
-            "auto: it gives natsctl access to the servers and takes clients, as far as that helps "
-            "and is possible; always: it takes clients; never: it is not used"),
+            "auto: the node gives natsctl access to the servers and serves clients, where useful "
+            "and possible; always: the node serves clients; never: no temporary node is started"),
     };
     for (auto& row : lifted<TempNode>(node_map(), &TempNode::node)) {
       if (row.name == "cluster" || row.name == "config" || row.name == "args" ||
@@ -375,28 +376,30 @@ const MapSchema<TempNode>& temp_node_map() {
       if (row.name == "name") row.description = "Name of the server; default temp";
       if (row.name == "client")
         row.description =
-            "Address for clients. Without it, `route` and `executor`, the node runs next to "
-            "`copy_from`: on its host with ports that are 100 higher, or as a Pod";
+            "Address for clients. If `client`, `route` and `executor` are all omitted, the node "
+            "runs alongside `copy_from`: on the same host with ports offset by 100, or as a Pod";
       if (row.name == "monitor")
         row.description =
-            "Monitoring address if it takes clients, with TLS and on the loopback if that of "
-            "`copy_from` is; default: the client port + 4000, or none if `copy_from` has none";
+            "Monitoring address, used if the node serves clients. Uses TLS or the loopback "
+            "interface if `copy_from` does; default: the client port + 4000, or none if "
+            "`copy_from` has no monitoring port";
       result.push_back(std::move(row));
     }
-    result.push_back(key<TempNode>(
-        "copy_from",
-        &TempNode::copy_from,
-        name_value(),
-        "Node whose accounts, users, permissions and TLS settings are copied; default: the first"));
-    result.push_back(key<TempNode>("binary",
-                                   &TempNode::binary,
-                                   path_value(),
-                                   "Binary of the temporary node; default: that of the release"));
+    result.push_back(key<TempNode>("copy_from",
+                                   &TempNode::copy_from,
+                                   name_value(),
+                                   "Node whose accounts, users, permissions and TLS settings are "
+                                   "copied; default: the first node"));
+    result.push_back(
+        key<TempNode>("binary",
+                      &TempNode::binary,
+                      path_value(),
+                      "Binary that the temporary node runs; default: the target release"));
     result.push_back(key<TempNode>(
         "ttl",
         &TempNode::ttl,
         duration_value(),
-        "The temporary node ends when natsctl has been silent for this long; default 4h"));
+        "The temporary node exits if it has not heard from natsctl for this long; default 4h"));
     return result;
   }();
   return shape;

@@ -34,74 +34,77 @@ struct Address {
 // Parses "127.0.0.1:4222", "[::1]:4222" or "4222". The host may be missing; callers must check.
 base::Result<Address> parse_address(std::string_view text);
 
-// The target release: a binary, and an image for containers. The version is sufficient: see
+// The target release: a binary, or an image for containers. Only the version is required; see
 // Plan::release_of().
 struct Release {
   std::string version;  // version as in /varz, without a leading v: "2.10.27"
-  fs::path binary;      // absolute path; empty: the official binary of the version
+  fs::path binary;      // absolute path; empty: use the official binary
   std::string sha256;   // lower-case hex; empty: not checked
-  // Image reference for the engine: "nats:2.10.27", "nats@sha256:5f0c…". Empty: the image that the
-  // node runs, with this version.
+  // Image reference, such as "nats:2.10.27" or "nats@sha256:5f0c…". Defaults to the node's current
+  // image at the target version.
   std::string image = {};
   std::string image_id = {};  // image ID, lower-case hex; empty: not checked
   // Archive from `docker save`; empty: use the engine's image or pull it.
   fs::path image_archive = {};
-  std::string mirror = {};  // base URL of a mirror of the official releases; empty: the default
-  // The releases to run on the way to this one, oldest first. Absent: natsctl chooses them.
+  std::string mirror = {};  // base URL of a release mirror; empty: the default
+  // Intermediate versions to upgrade through, oldest first. If unset, natsctl chooses the path.
   std::optional<std::vector<std::string>> via = {};
-  // Not in the plan file. The Debian package that takes the place of a binary on a node's host:
-  // "nats-server=2.10.27-1".
+  // The Debian package to install instead of a binary, such as "nats-server=2.10.27-1". Not part of
+  // the plan file.
   std::string package = {};
 
   bool operator==(const Release&) const = default;
 };
 
-// Access to a node's host, and how its server is started: by `service`, by `start`, as a container,
-// as a Pod, or, if none is set, as a plain process.
+// Describes how to reach a node's host and how its server is started: as a systemd `service`, by a
+// custom `start` command, as a container, as a Pod or, by default, as a plain process.
 struct ExecutorSpec {
   std::string type = "process";  // "process" (this host), "ssh", "docker", "podman" or "kubernetes"
-  // natsctl's directory for the node on its host: releases, PID record, log; absolute
+  // Absolute path of natsctl's directory on the node's host, holding releases, the PID record and
+  // the log.
   fs::path dir = {};
   std::string host = {};     // ssh destination: a name from ~/.ssh/config, or user@host
   fs::path ssh_config = {};  // replaces ~/.ssh/config
   bool sudo = false;         // run privileged commands through sudo -n
   std::string service = {};  // systemd unit of the server
-  bool user_unit = false;    // unit of the user's service manager: systemctl --user
+  bool user_unit = false;    // managed with systemctl --user
   std::string start = {};    // the operator's command that starts DIR/current/nats-server
   std::string stop = {};     // the operator's stop command, instead of a signal
-  // The operator's command that puts a binary where the supervisor expects it.
+  // Custom command that installs a binary where the process supervisor expects it.
   std::string install = {};
   std::string container = {};  // container name; in a Pod, the server's container
-  fs::path socket = {};        // socket of the container engine; empty: the default one
+  fs::path socket = {};        // container engine socket; empty: the default
   std::string pod = {};        // Pod of a StatefulSet: NAME-ORDINAL
-  // namespace of the Pod; this and the next two: empty: kubectl's default
+  // The Pod's namespace. If this, `context` or `kubeconfig` is empty, kubectl's default applies.
   std::string name_space = {};
   std::string context = {};  // kubectl context
   fs::path kubeconfig = {};
   std::string kubectl = {};    // replaces the `kubectl` binary
-  std::string copy_from = {};  // not in the plan file; member whose Pod a temporary Pod copies
-  // Not in the plan file. For runbooks: a command prefix that runs a program in the context of the
-  // node's server. For a container, the command with which Compose starts it.
+  std::string copy_from = {};  // Pod that a temporary Pod is cloned from; not in the plan file
+  // A command prefix that runs a binary in the server's process context or, for a container, the
+  // Compose command that starts it. Used by runbooks; not part of the plan file.
   std::string launcher = {};
-  // Not in the plan file. For runbooks: the file of the server's output; empty: DIR/server.log.
+  // The file that receives the server's output, by default DIR/server.log. Used by runbooks; not
+  // part of the plan file.
   fs::path log = {};
-  // Not in the plan file. For runbooks: the binary that the unit runs, the Debian package that owns
-  // it, and whether it is diverted.
+  // The binary that the unit runs, the Debian package that owns it, and whether it has a dpkg
+  // diversion. Used by runbooks; not part of the plan file.
   fs::path program = {};
   std::string package = {};
   bool is_diverted = false;
 
   bool is_container() const { return type == "docker" || type == "podman"; }
 
-  // Returns whether commands go over ssh; for a container, those to its engine.
+  // Returns whether the host or container engine is reached over ssh.
   bool is_remote() const { return type == "ssh" || (is_container() && !host.empty()); }
 
-  // Returns whether the address has a meaning only on the remote host of this spec.
+  // Returns whether `address` is only valid on the remote host, such as a loopback address or a
+  // container name.
   bool is_local_to_remote_host(const Address& address) const {
     return is_remote() && (address.is_loopback() || (is_container() && address.host == container));
   }
 
-  // Returns the name of the ssh destination without a user; "localhost" if there is none.
+  // Returns the ssh destination without the user name, or "localhost" for a local node.
   std::string host_name() const {
     return host.empty() ? "localhost" : host.substr(host.find('@') + 1);
   }
@@ -113,7 +116,8 @@ struct ExecutorSpec {
   // Returns whether the server runs from an image instead of an installed binary.
   bool runs_image() const { return is_container() || is_pod(); }
 
-  // Returns whether paths in the node's config or arguments are not paths of this host.
+  // Returns whether the node's paths refer to a remote or container file system rather than the
+  // local one.
   bool has_own_files() const { return is_remote() || runs_image(); }
 
   // Returns whether the server is a plain process on this host. Otherwise it is a service or on a
@@ -126,13 +130,13 @@ struct ExecutorSpec {
   bool operator==(const ExecutorSpec&) const = default;
 };
 
-// A reference to a secret. The secret is read only when used, and never appears in argv, journal,
-// log or report.
+// A reference to a secret. The value is read only when needed, and never appears in command lines,
+// journals, logs or reports.
 struct Secret {
   fs::path file = {};         // first line of the file
   std::string variable = {};  // environment variable
   std::string command = {};   // shell command on this host; first line of its output
-  // If the file is JSON, such as a context of the nats CLI: the field to read.
+  // The field to read if `file` contains JSON, as a nats CLI context does.
   std::string field = {};
 
   bool empty() const { return file.empty() && variable.empty() && command.empty(); }
@@ -140,9 +144,9 @@ struct Secret {
   bool operator==(const Secret&) const = default;
 };
 
-// Credentials of natsctl's own clients.
+// Credentials and TLS settings for natsctl's own NATS connections.
 struct Auth {
-  std::string context = {};  // context of the nats CLI; provides the fields that are not set here
+  std::string context = {};  // nats CLI context; supplies any fields not set here
   std::string user = {};
   Secret password = {};
   Secret token = {};
@@ -151,7 +155,7 @@ struct Auth {
   fs::path ca = {};
   fs::path cert = {};
   fs::path key = {};
-  std::string tls_name = {};  // in the servers' certificates; empty: see net/server_name.h
+  std::string tls_name = {};  // expected certificate name; default: net/server_name.h
 
   bool empty() const { return *this == Auth(); }
 
@@ -164,44 +168,44 @@ struct Node {
   Address client = {};
   Address route = {};
   Address monitor = {};
-  fs::path config = {};  // absolute path of the config file; empty: the server has only arguments
-  std::vector<std::string> args = {};  // additional arguments of the server
+  fs::path config = {};                // absolute path; empty if the server has no config file
+  std::vector<std::string> args = {};  // additional command-line arguments
   // Where the server writes its PID; empty: the process is found by its listening port.
   fs::path pid_file = {};
   ExecutorSpec executor = {};
   int line = 0;  // line in the plan file, for findings about this node
-  // Not in the plan file: the plan's release with the binary or image for this node, set by
-  // release/complete_releases.h.
+  // The target release, with the binary or image resolved for this node by
+  // release/complete_releases.h. Not part of the plan file.
   std::optional<Release> release = {};
   bool monitor_tls = false;       // `monitor` is the server's `https` port
-  std::string monitor_path = {};  // its http_base_path: "/nats"
+  std::string monitor_path = {};  // the server's http_base_path, such as "/nats"
 
-  // Returns the URL to which the monitoring endpoints are appended: "https://h1:8222/nats".
+  // Returns the base URL of the monitoring endpoints, such as "https://h1:8222/nats".
   std::string monitor_url() const;
 
   bool operator==(const Node&) const = default;
 };
 
-// The temporary node.
+// An extra server that joins the cluster for the duration of a run.
 struct TempNode {
   enum class Use { automatic, always, never };
 
   Use use = Use::automatic;
-  Node node;  // its config is derived from that of `copy_from`; config and args stay empty
-  // The member whose accounts, users, permissions and TLS settings it copies.
+  Node node;  // `config` and `args` are empty; the config is derived from `copy_from`
+  // The cluster member from which accounts, users, permissions and TLS settings are copied.
   std::string copy_from;
-  fs::path binary;  // its binary; empty: that of the release
-  // Afterwards any run may remove it.
+  fs::path binary;  // empty: use the target release
+  // How long the node may outlive natsctl. Once this has expired, any run may remove the node.
   base::nanoseconds ttl = std::chrono::hours(4);
 
-  fs::path config_file() const;  // on its host, while it runs
+  fs::path config_file() const;  // path on the node's host; exists only while the node runs
 
   bool operator==(const TempNode&) const = default;
 };
 
 enum class OnFailure { pause, rollback };
 
-// The ID of the risk that a server loads a harmful change of its config.
+// The finding ID for the risk that a server will load a disruptive config change.
 inline constexpr const char* kConfigChangeRisk = "config-change";
 
 struct Policy {
@@ -230,9 +234,10 @@ struct Policy {
   // What natsctl does to protect streams. Patterns: "ORDERS" in any account, "APP/ORDERS", "APP/*",
   // "*"; for one consumer "APP/ORDERS/DUR" or "ORDERS/DUR".
   struct JetStream {
-    // Get three replicas during the run. Absent: all that have fewer.
+    // Streams and consumers to scale to R3 during the run. If unset, all with fewer than three
+    // replicas.
     std::optional<std::vector<std::string>> keep_online;
-    std::uint64_t keep_online_max_size = std::uint64_t{1} << 30U;  // bytes of one stream
+    std::uint64_t keep_online_max_size = std::uint64_t{1} << 30U;  // in bytes, per stream
     fs::path backup;                          // directory for a backup of all streams; empty: none
     std::vector<std::string> verify_content;  // streams whose messages are compared
     std::uint64_t verify_rate = std::uint64_t{4} << 20U;  // bytes per second
@@ -244,13 +249,13 @@ struct Policy {
   OnFailure on_failure = OnFailure::pause;
   findings::Acceptances accept;
 
-  // Returns whether the risk kConfigChangeRisk is accepted for this setting: "server_name".
+  // Returns whether kConfigChangeRisk is accepted for a config key, such as "server_name".
   bool accepts_config_change(const std::string& key) const;
 
   bool operator==(const Policy&) const = default;
 };
 
-// Returns the value of Policy::playbook for a name, or for a file that is relative to `directory`.
+// Returns a built-in playbook name unchanged, and resolves a playbook path against `directory`.
 std::string resolve_playbook(const std::string& name_or_file, const fs::path& directory);
 
 // Returns whether a pattern matches the stream, including its consumers ("ORDERS", "APP/ORDERS",
@@ -260,18 +265,18 @@ bool matches_asset(const std::vector<std::string>& patterns,
                    const std::string& stream,
                    const std::string& consumer = {});
 
-// Synthetic traffic during a run; absent in the plan: none.
+// Settings for synthetic traffic during a run. No traffic is sent unless the plan has a `probe`.
 struct Probe {
   int rate = 50;        // messages per second
-  int subscribers = 0;  // of each kind, and as many publishers; 0: one per server
+  int subscribers = 0;  // per subscriber kind, and also the publisher count; 0: one per server
   int max_lost = 0;
   base::nanoseconds max_gap = std::chrono::milliseconds(500);
-  Auth auth = {};  // login for a separate account; empty: the plan's
+  Auth auth = {};  // credentials for a separate account; empty: use Plan::auth
 
   bool operator==(const Probe&) const = default;
 };
 
-// The operator's own commands. Run on this host with the node's name in NATSCTL_NODE.
+// Custom commands that run locally, with NATSCTL_NODE set to the node name.
 struct Hooks {
   std::vector<std::string> before_node;
   std::vector<std::string> after_node;
@@ -280,54 +285,55 @@ struct Hooks {
 };
 
 struct Plan {
-  fs::path file;  // absolute; relative paths in the plan start at its directory
+  fs::path file;  // absolute; relative paths are resolved against its directory
   // Cluster name that the servers report; empty: generated by the servers.
   std::string cluster;
   Release release;
   std::vector<Node> nodes;  // in file order
   // Names of servers that are not upgraded; "WEST/*" excludes a whole cluster.
   std::vector<std::string> excluded_servers;
-  // Excluded servers that `nodes` describes: monitored, but not changed.
+  // Excluded servers that have an entry in the plan file. They are monitored but never changed.
   std::vector<Node> excluded_nodes;
-  // Not in the plan file: the members that a restart is limited to; empty: all.
+  // Limits a restart to these servers (--only); empty means all. Not part of the plan file.
   std::vector<std::string> only;
   std::optional<TempNode> temp_node;
   Policy policy;
   std::optional<Probe> probe;
-  Auth auth;                        // login with the permissions of an ordinary client
-  std::optional<Auth> system_auth;  // login in the system account; absent: none
+  Auth auth;                        // credentials of an ordinary user
+  std::optional<Auth> system_auth;  // system account credentials, if any
   Hooks hooks;
-  Secret notify;  // the URL of a webhook; empty: none
+  Secret notify;  // webhook URL, if any
 
   // Finds a member, an excluded node or the temporary node by name.
   const Node* find(const std::string& name) const;
 
-  // Returns whether `nodes` contains it: neither an excluded node nor the temporary one.
+  // Returns whether `name` is in `nodes`. False for excluded nodes and the temporary node.
   bool is_member(const std::string& name) const;
 
-  // Returns whether it is a member that `only` does not leave out.
+  // Returns whether `name` is in `nodes` and passes the `only` filter.
   bool is_selected(const std::string& name) const;
 
-  // Returns the release with the binary or image for this node. Without complete_releases(), these
-  // are only known if the plan file contains them.
+  // Returns the target release for `node`. Until complete_releases() has run, the binary and image
+  // are set only if the plan file specifies them.
   const Release& release_of(const Node& node) const {
     return node.release ? *node.release : release;
   }
 
   bool excludes(const std::string& server) const;
 
-  // Returns the plan line that additionally excludes these servers: "excluded_servers: [n2, n3]".
+  // Returns the plan file line that adds `servers` to the exclusions, such as "excluded_servers:
+  // [n2, n3]".
   std::string line_excluding(const std::vector<std::string>& servers) const;
 
   // Returns whether some excluded servers are not monitored. Their state and their clients are
   // unknown.
   bool has_unmonitored_servers() const;
 
-  // Returns the cluster of a node. Members of one cluster have routes to each other; clusters are
-  // connected by gateways or leaf node connections. Defaults to the plan's cluster, and for the
-  // temporary node to that of the member it copies.
+  // Returns the name of a node's cluster, which defaults to the plan's cluster. The temporary node
+  // belongs to the same cluster as `copy_from`. Servers within a cluster are connected by routes;
+  // clusters are connected by gateways or leaf node connections.
   const std::string& cluster_of(const std::string& node) const;
-  const std::string& cluster_of(const Node& node) const;  // one of this plan, without a search
+  const std::string& cluster_of(const Node& node) const;  // `node` must belong to this plan
   std::vector<std::string> clusters() const;              // in order of first appearance
   std::vector<const Node*> nodes_of_cluster(const std::string& name) const;
 

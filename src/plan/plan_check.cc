@@ -114,12 +114,12 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
       (temp.copy_from.empty() || is_member(temp.copy_from))) {
     problems.push_back(
         locations.problem("temp_node.executor",
-                          "a temporary node in a Pod requires a node in a Pod to copy",
-                          "specify one in temp_node.copy_from, or use type: process"));
+                          "a temporary Pod can only be copied from a node that runs in a Pod",
+                          "set temp_node.copy_from to such a node, or use type: process"));
   }
   if (temp.node.executor.is_pod() && !temp.binary.empty()) {
     problems.push_back(locations.problem("temp_node.binary",
-                                         "a Pod runs an image, not a binary of this host",
+                                         "a Pod runs an image, not a local binary",
                                          "remove the key; the Pod runs release.image"));
   }
   for (const auto& [key, is_set] : {std::pair("name", !temp.node.name.empty()),
@@ -134,7 +134,7 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
   }
 }
 
-// Checks that the properties of an image belong to one.
+// Checks that image_id and image_archive are only set together with image.
 void check_release(const Plan& plan, const FieldLocations& locations, Problems& problems) {
   const auto& release = plan.release;
   if (!release.image.empty() || (release.image_id.empty() && release.image_archive.empty())) return;
@@ -186,8 +186,8 @@ void check_policy(const Plan& plan, const FieldLocations& locations, Problems& p
         fmt::format("the grace period ({}) must be shorter than the duration ({})",
                     base::format_duration(policy.drain.grace),
                     base::format_duration(policy.drain.duration)),
-        "nats-server rejects such values; they are lame_duck_duration and lame_duck_grace_period "
-        "in its config"));
+        "these values correspond to lame_duck_duration and lame_duck_grace_period, and nats-server "
+        "rejects this combination"));
   }
   if (policy.gates.stable_for >= policy.gates.timeout) {
     problems.push_back(
@@ -238,13 +238,14 @@ void check_auth(const Auth& auth,
   }
 }
 
-// Checks the system account login, which must not be empty.
+// Checks the system account credentials, which must not be empty.
 void check_system(const Plan& plan, const FieldLocations& locations, Problems& problems) {
   if (!plan.system_auth) return;
   check_auth(*plan.system_auth, "system_auth", locations, problems);
   if (plan.system_auth->empty()) {
-    problems.push_back(locations.problem(
-        "system_auth", "no login specified", "set a system account login, or remove the key"));
+    problems.push_back(locations.problem("system_auth",
+                                         "no credentials specified",
+                                         "set system account credentials, or remove the key"));
   }
 }
 

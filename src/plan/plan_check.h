@@ -5,14 +5,14 @@
 #include "plan/field_locations.h"
 #include "plan/plan.h"
 
-// Checks that involve several fields of a plan. Report all problems, each with position and hint.
+// Cross-field plan validation. Each function reports all problems, with positions and hints.
 namespace plan {
 
-// Checks names, addresses and durations for consistency. Pure.
+// Checks names, addresses and durations for consistency. No I/O.
 base::Problems check_plan(const Plan& plan, const FieldLocations& locations);
 
-// Checks on this host that binaries exist, are executable and have the required checksum, and that
-// other named files exist. Read-only.
+// Checks that the local files referenced by the plan exist, and that binaries are executable and
+// match their checksums. Read-only.
 base::Problems check_files(const Plan& plan, const FieldLocations& locations);
 
 }  // namespace plan

@@ -42,7 +42,7 @@ bool is_other_document(const base::Yaml& yaml) {
       continue;
     const bool playbook = field.text() == "Playbook";
     field.add_problem(fmt::format("this file is a {}, expected a ClusterPlan", field.text()),
-                      playbook ? "pass the plan file, and specify this file in its policy.playbook"
+                      playbook ? "pass the plan file instead, and set policy.playbook to this file"
                                : "set kind: ClusterPlan");
     return true;
   }
@@ -96,7 +96,7 @@ void complete_pod(TempNode& temp, const std::vector<Node>& members) {
   if (executor.kubeconfig.empty()) executor.kubeconfig = model_executor.kubeconfig;
 }
 
-// The monitoring of the temporary node is no more open than that of the member which it copies.
+// The temporary node's monitoring port is never more exposed than that of `copy_from`.
 void complete_monitoring(Node& temp, const Node& model) {
   temp.monitor_tls = model.monitor_tls;
   if (!temp.monitor && temp.client && model.monitor)

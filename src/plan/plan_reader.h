@@ -12,15 +12,15 @@
 
 namespace plan {
 
-// Reads and validates a plan file. Returns nothing if there are errors; `problems` then has all of
-// them, sorted by position: syntax (unknown keys, wrong types, unset variables), contradictions
-// (plan_check.h), and files missing on this host (binaries, configs).
+// Reads and validates a plan file. On failure, returns nullopt and stores all errors in `problems`,
+// sorted by position. These include syntax errors (unknown keys, wrong types, unset variables),
+// inconsistencies (plan_check.h) and missing local files.
 std::optional<Plan> read_plan(const fs::path& file,
                               base::Problems& problems,
                               const Environment& environment = process_environment());
 
-// Same for a text in memory, without checking files on this host. `file` is the base of relative
-// paths and the name in problems.
+// Like read_plan(), but parses `text` and does not check local files. `file` is used to resolve
+// relative paths and in error messages.
 std::optional<Plan> parse_plan(const fs::path& file,
                                const std::string& text,
                                base::Problems& problems,

@@ -48,7 +48,7 @@ Codec<std::string> digest_value() {
     if (yaml.kind() == base::Yaml::Kind::scalar && (value.size() != 64 || !is_hex)) {
       yaml.add_problem(fmt::format("expected a SHA-256 of 64 hex digits, got {}",
                                    base::count_of(value.size(), "character")),
-                       "`sha256sum FILE` prints it");
+                       "compute the checksum with `sha256sum FILE`");
     }
   };
   return codec;
@@ -120,8 +120,8 @@ const MapSchema<Release>& release_map() {
       key<Release>("image",
                    &Release::image,
                    argument_value(),
-                   "Image for nodes in containers, such as nats:2.10.27, or with a digest; "
-                   "default: the image that they run, with this version"),
+                   "Image for containerized nodes, by tag (nats:2.10.27) or digest; default: the "
+                   "current image at the target version"),
       key<Release>("image_id",
                    &Release::image_id,
                    digest_value(),
@@ -139,7 +139,7 @@ const MapSchema<Release>& release_map() {
       key<Release>("via",
                    &Release::via,
                    optional_value(versions_value()),
-                   "Versions to run on the way to this one; [] upgrades directly; default: the "
+                   "Intermediate versions to upgrade through; [] upgrades directly; default: a "
                    "path that avoids known incompatibilities"),
   };
   return shape;
@@ -157,37 +157,41 @@ const MapSchema<Plan>& plan_map() {
       key<Plan>("release",
                 &Plan::release,
                 map_value(release_map()),
-                "Target release of all nodes",
+                "Target release for all nodes",
                 Need::required),
       defaults_row(),
-      key<Plan>("nodes", &Plan::nodes, nodes_value(), "Nodes of the cluster", Need::required),
+      key<Plan>("nodes", &Plan::nodes, nodes_value(), "Servers in the cluster", Need::required),
       key<Plan>("excluded_servers",
                 &Plan::excluded_servers,
                 texts_value(),
-                "Names of servers that are not upgraded; CLUSTER/* excludes another cluster. "
-                "Excluded servers that `nodes` contains are still monitored"),
+                "Names of servers that are not upgraded; CLUSTER/* excludes another cluster "
+                "entirely. Excluded servers listed in `nodes` are still monitored"),
       key<Plan>("temp_node",
                 &Plan::temp_node,
                 optional_value(temp_node_value()),
-                "Additional server during the upgrade; default: one next to the first node, unless "
-                "that is a container"),
-      key<Plan>("policy", &Plan::policy, map_value(policy_map()), "Safety settings of the upgrade"),
+                "Extra server that joins the cluster during the upgrade; by default it runs "
+                "alongside the first node, unless that node is a container"),
+      key<Plan>(
+          "policy", &Plan::policy, map_value(policy_map()), "Safety settings for the upgrade"),
       key<Plan>("probe",
                 &Plan::probe,
                 optional_value(map_value(probe_map())),
                 "Synthetic traffic during the upgrade, to measure loss and gaps"),
-      key<Plan>("auth", &Plan::auth, map_value(auth_map()), "Login of natsctl's clients"),
+      key<Plan>("auth",
+                &Plan::auth,
+                map_value(auth_map()),
+                "Credentials for natsctl's own NATS connections"),
       key<Plan>("system_auth",
                 &Plan::system_auth,
                 optional_value(map_value(auth_map())),
-                "Login of natsctl in the system account, with the same keys as `auth`; default: "
-                "access through temp_node, if possible"),
+                "System account credentials, with the same keys as `auth`; default: access through "
+                "temp_node, if possible"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
       key<Plan>("notify",
                 &Plan::notify,
                 map_value(notify_map()),
-                "Webhook that is told about the start, a pause, an approval and the end of a run; "
-                "NATSCTL_NOTIFY and --notify-file take precedence"),
+                "Webhook to notify about run starts, pauses, approvals and results; NATSCTL_NOTIFY "
+                "and --notify-file take precedence"),
   };
   return shape;
 }

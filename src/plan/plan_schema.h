@@ -9,7 +9,7 @@ namespace plan {
 const MapSchema<Plan>& plan_map();
 const MapSchema<Release>& release_map();
 const MapSchema<Node>& node_map();
-const MapSchema<Node>& defaults_map();  // keys of a node, without those that must be unique
+const MapSchema<Node>& defaults_map();  // node keys, except those that must be unique
 const MapSchema<TempNode>& temp_node_map();
 const MapSchema<Policy>& policy_map();
 const MapSchema<Probe>& probe_map();
@@ -17,7 +17,8 @@ const MapSchema<Auth>& auth_map();
 const MapSchema<Secret>& notify_map();
 const MapSchema<Hooks>& hooks_map();
 
-// A node and the temporary node, with `defaults` merged in and derived fields filled in.
+// Codecs for a node and for the temporary node. Both merge in `defaults` and fill in derived
+// fields.
 Codec<Node> node_value();
 Codec<TempNode> temp_node_value();
 

@@ -8,9 +8,9 @@
 
 namespace plan {
 
-// Returns the plan as YAML for the path `plan.file`. Omits default values; reading the text returns
-// an equal plan or an error, whatever its values contain. `comments` are placed above the fields that their keys name ("release",
-// "nodes[0].args").
+// Serializes the plan as YAML to be stored at `plan.file`, omitting default values. Whatever the
+// values contain, parsing the result yields either an equal plan or an error. `comments` maps field
+// paths ("release", "nodes[0].args") to comments placed above those fields.
 std::string write_plan(const Plan& plan, const std::map<std::string, std::string>& comments = {});
 
 }  // namespace plan

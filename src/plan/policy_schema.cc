@@ -11,14 +11,14 @@ const MapSchema<Policy::Drain>& drain_map() {
       key<Drain>("duration",
                  &Drain::duration,
                  duration_value(),
-                 "lame_duck_duration of the servers: the time over which clients are disconnected; "
+                 "The servers' lame_duck_duration: the period over which clients are disconnected; "
                  "default 2m"),
       key<Drain>("grace",
                  &Drain::grace,
                  duration_value(),
-                 "lame_duck_grace_period of the servers: the delay before the first client is "
-                 "disconnected. If natsctl drains the server, it waits only while clients leave; "
-                 "default 10s"),
+                 "The servers' lame_duck_grace_period: the delay before the first client is "
+                 "disconnected. When natsctl drains a server, it waits only as long as clients "
+                 "keep leaving; default 10s"),
       key<Drain>("adaptive",
                  &Drain::adaptive,
                  flag_value(),
@@ -34,16 +34,16 @@ const MapSchema<Policy::Gates>& gates_map() {
       key<Gates>("stable_for",
                  &Gates::stable_for,
                  duration_value(),
-                 "Duration for which all conditions of a gate must hold; default 3s"),
+                 "How long all conditions of a health gate must hold; default 3s"),
       key<Gates>("timeout",
                  &Gates::timeout,
                  duration_value(),
-                 "Timeout of a gate, after which the step fails; default 5m"),
+                 "How long to wait for a health gate before the step fails; default 5m"),
       key<Gates>(
           "max_sample_age",
           &Gates::max_sample_age,
           duration_value(),
-          "Maximum age of monitoring data; conditions are not met with older data; default 2s"),
+          "Maximum age of monitoring data; older data never satisfies a condition; default 2s"),
   };
   return shape;
 }
@@ -58,7 +58,7 @@ const MapSchema<Policy::Canary>& canary_map() {
       key<Canary>("soak",
                   &Canary::soak,
                   optional_value(duration_value()),
-                  "Duration of the observation; default: that of the playbook"),
+                  "How long to observe the canary nodes; default: set by the playbook"),
   };
   return shape;
 }
@@ -81,18 +81,18 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
       key<JetStream>("keep_online",
                      &JetStream::keep_online,
                      optional_value(streams_value()),
-                     "Streams and consumers with one or two replicas that get three during the "
-                     "run: all, or a list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or "
-                     "ACCOUNT/STREAM/CONSUMER; [] turns this off; default all"),
+                     "R1 and R2 streams and consumers to scale to R3 during the run: all, or a "
+                     "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] "
+                     "turns this off; default all"),
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
                      size_value(),
-                     "Size of the largest stream that is kept online; default 1GiB"),
+                     "Streams larger than this are not kept online; default 1GiB"),
       key<JetStream>("backup",
                      &JetStream::backup,
                      path_value(),
-                     "Directory on this host for a backup of every stream before the first server "
-                     "stops, in the format of `nats stream backup`; default: no backup"),
+                     "Local directory to back up every stream to before the first server stops, in "
+                     "`nats stream backup` format; default: no backup"),
       key<JetStream>("verify_content",
                      &JetStream::verify_content,
                      streams_value(),
@@ -105,8 +105,8 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
       key<JetStream>("rebalance_leaders",
                      &JetStream::rebalance_leaders,
                      flag_value(),
-                     "Distribute the leaders of streams and consumers evenly after the last node; "
-                     "each move can pause a client; default false"),
+                     "Rebalance stream and consumer leaders after the last node; each move can "
+                     "briefly stall a client; default false"),
   };
   return shape;
 }
@@ -150,20 +150,22 @@ const MapSchema<Policy>& policy_map() {
       key<Policy>("playbook",
                   &Policy::playbook,
                   playbook_value(),
-                  "Name of a built-in playbook, or path of a playbook file; default temp-node"),
+                  "Built-in playbook name, or path to a playbook file; default temp-node"),
       key<Policy>(
-          "drain", &Policy::drain, map_value(drain_map()), "Lame duck settings of the servers"),
-      key<Policy>(
-          "gates", &Policy::gates, map_value(gates_map()), "Defaults for the gates of playbooks"),
+          "drain", &Policy::drain, map_value(drain_map()), "The servers' lame duck mode settings"),
+      key<Policy>("gates",
+                  &Policy::gates,
+                  map_value(gates_map()),
+                  "Defaults for the health gates in playbooks"),
       key<Policy>("canary",
                   &Policy::canary,
                   map_value(canary_map()),
-                  "Observation of the first upgraded nodes before the others follow"),
-      key<Policy>(
-          "jetstream",
-          &Policy::jetstream,
-          map_value(jetstream_map()),
-          "Protection of streams during the run: additional replicas, backup, verification"),
+                  "Observe the first upgraded nodes before upgrading the rest"),
+      key<Policy>("jetstream",
+                  &Policy::jetstream,
+                  map_value(jetstream_map()),
+                  "How streams are protected during the run: additional replicas, backups and "
+                  "verification"),
       key<Policy>("rebalance",
                   &Policy::rebalance,
                   flag_value(),
@@ -173,12 +175,12 @@ const MapSchema<Policy>& policy_map() {
           "on_failure",
           &Policy::on_failure,
           choice_value<OnFailure>({{"pause", OnFailure::pause}, {"rollback", OnFailure::rollback}}),
-          "Reaction to a failed step; default pause"),
+          "What to do when a step fails; default pause"),
       key<Policy>(
           "accept",
           [](auto& policy) -> auto& { return policy.accept.entries; },
           texts_value(),
-          "Risks that are accepted, each as ID or ID:SUBJECT; natsctl check lists them"),
+          "Accepted risks, each as ID or ID:SUBJECT; natsctl check lists the risks"),
   };
   return shape;
 }
@@ -197,12 +199,12 @@ const MapSchema<Probe>& probe_map() {
       key<Probe>("max_gap",
                  &Probe::max_gap,
                  duration_value(),
-                 "Maximum gap of a handover subscriber; default 500ms"),
-      key<Probe>(
-          "auth",
-          &Probe::auth,
-          map_value(auth_map()),
-          "Login of the probe clients, with the same keys as `auth`; default: `auth` of the plan"),
+                 "Longest allowed gap between messages for a handover subscriber; default 500ms"),
+      key<Probe>("auth",
+                 &Probe::auth,
+                 map_value(auth_map()),
+                 "Credentials for the probe clients, with the same keys as `auth`; default: the "
+                 "plan's `auth`"),
   };
   return shape;
 }

@@ -58,7 +58,7 @@ std::vector<std::string> without_secrets(std::vector<std::string> args) {
   return args;
 }
 
-bool has_secret_marks(const std::vector<std::string>& args) {
+bool has_redacted_secrets(const std::vector<std::string>& args) {
   return std::any_of(args.begin(), args.end(), is_redacted);
 }
 

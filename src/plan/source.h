@@ -12,23 +12,23 @@ namespace plan {
 
 // Context for the field readers while a plan file is read.
 struct Source {
-  fs::path directory;  // base of relative paths
+  fs::path directory;  // relative paths are resolved against this
   FieldLocations locations;
   Variables variables;
-  base::Yaml defaults;  // default values of every node
+  base::Yaml defaults;  // defaults that apply to every node
   std::string where;    // path of the current field: "nodes[1].executor"
 
   // Returns the text with variables expanded.
   std::string text(const base::Yaml& yaml) const;
 
-  // Same for a given text; reports errors at the position of `yaml`.
+  // Expands the variables in `text`, reporting errors at the position of `yaml`.
   std::string expanded(const std::string& text, const base::Yaml& yaml) const;
 
   // Records the position of the current field.
   void note(const base::Yaml& yaml) { locations.note(where, yaml.place()); }
 };
 
-// Appends `key` to the path of the current field during its lifetime.
+// Appends `key` to the current field path for the lifetime of this object.
 class FieldScope {
  public:
   FieldScope(Source& source, const std::string& key) : source_(source), before_(source.where) {

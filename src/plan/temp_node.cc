@@ -18,7 +18,7 @@ bool has_port(const Plan& plan, int port) {
          (plan.temp_node && uses_it(plan.temp_node->node));
 }
 
-// The host of the routes is one that the members reach. That of the clients may be a load balancer.
+// Uses the route host, which the other servers can reach. The client host may be a load balancer.
 void place_process(const Plan& plan, Node& temp, const Node& model) {
   temp.executor = process_on_host_of(model.executor);
   temp.executor.dir = model.executor.dir.parent_path() / temp.name;

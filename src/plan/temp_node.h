@@ -3,22 +3,23 @@
 
 #include "plan/plan.h"
 
-// What follows from a plan for its temporary node. Pure.
+// Derives the temporary node's settings from a plan. No I/O.
 namespace plan {
 
-inline constexpr const char* kTempNodeName = "temp";                   // by default
-inline constexpr const char* kTemporaryPodDirectory = "/etc/natsctl";  // likewise
+inline constexpr const char* kTempNodeName = "temp";                   // default name
+inline constexpr const char* kTemporaryPodDirectory = "/etc/natsctl";  // default directory
 
-// Gives the temporary node a name, an executor and addresses next to the member that it copies: a process
-// on its host, or a Pod in its namespace. Keeps `use` and what else the plan has set. Returns false and
-// changes nothing if that member is a container or has no route address.
+// Assigns the temporary node a name, executor and addresses based on its `copy_from` server: either
+// a process on the same host or a Pod in the same namespace. Values set in the plan are kept.
+// Returns false and changes nothing if that server is a container or has no route address.
 bool place_temp_node(Plan& plan);
 
-// Returns whether natsctl sees a member only while the temporary node runs. That member has no monitoring
-// port, and the plan has no login of the system account.
+// Returns whether monitoring depends on the temporary node, because some server has no monitoring
+// port and the plan has no system account credentials.
 bool is_watched_through_temp_node(const Plan& plan);
 
-// Returns the spec of a plain process on the host that `spec` reaches over ssh, or else on this host.
+// Returns an executor spec for a plain process on the same host as `spec`, whether local or reached
+// over ssh.
 ExecutorSpec process_on_host_of(const ExecutorSpec& spec);
 
 }  // namespace plan

@@ -62,7 +62,7 @@ base::Result<std::string> expand(std::string_view text, const Variables& variabl
       if (!value) {
         return base::Error(
             base::ErrorCode::invalid,
-            fmt::format("environment variable {} is not set; export it, or replace it by its value",
+            fmt::format("environment variable {} is not set; export it, or use a literal value",
                         name));
       }
       result += *value;

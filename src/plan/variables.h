@@ -25,7 +25,7 @@ struct Variables {
 // Fails if a variable is unknown or not set, and names it.
 base::Result<std::string> expand(std::string_view text, const Variables& variables);
 
-// The inverse: returns a text that expand() turns into this one, whatever the variables are.
+// Escapes `text` so that expand() returns the original text, regardless of the variables defined.
 std::string escape_variables(std::string_view text);
 
 }  // namespace plan

@@ -1,17 +1,17 @@
 module(platform DEPENDS base nats findings plan net ZLIB::ZLIB)
 
 # Embeds the host scripts in the binary; a change reruns CMake.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS host/launch.sh host/sudo.sh host/rights.sh host/program.sh host/restart.sh host/files.sh host/host_script.sh host/record.sh)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS host/launch.sh host/sudo.sh host/privileges.sh host/unit_binary.sh host/restart.sh host/files.sh host/host_script.sh host/record.sh)
 file(READ host/launch.sh LAUNCH_SCRIPT)
 file(READ host/sudo.sh SUDO_SCRIPT)
-file(READ host/rights.sh RIGHTS_SCRIPT)
-file(READ host/program.sh PROGRAM_SCRIPT)
+file(READ host/privileges.sh PRIVILEGES_SCRIPT)
+file(READ host/unit_binary.sh UNIT_BINARY_SCRIPT)
 file(READ host/restart.sh RESTART_SCRIPT)
 file(READ host/files.sh FILES_SCRIPT)
 file(READ host/host_script.sh HOST_SCRIPT)
 file(READ host/record.sh RECORD_SCRIPT)
-# The script travels with every call, so it does without its comments and its indentation.
-foreach(part LAUNCH_SCRIPT SUDO_SCRIPT RIGHTS_SCRIPT PROGRAM_SCRIPT RESTART_SCRIPT FILES_SCRIPT HOST_SCRIPT RECORD_SCRIPT)
+# The script is sent with every call, so strip its comments and indentation.
+foreach(part LAUNCH_SCRIPT SUDO_SCRIPT PRIVILEGES_SCRIPT UNIT_BINARY_SCRIPT RESTART_SCRIPT FILES_SCRIPT HOST_SCRIPT RECORD_SCRIPT)
   string(REGEX REPLACE "\n *# [^\n]*" "" ${part} "\n${${part}}")
   string(REGEX REPLACE "\n +" "\n" ${part} "${${part}}")
 endforeach()

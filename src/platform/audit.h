@@ -5,8 +5,8 @@
 
 #include <string>
 
-// What the audits of all platforms have in common. An audit checks how a server is run: its systemd
-// unit, its container or its StatefulSet.
+// Finding kinds and helpers shared by all platform audits. An audit checks the systemd unit,
+// container or StatefulSet that runs a server.
 namespace platform {
 
 extern const findings::Kind kAbruptStop;
@@ -18,8 +18,8 @@ extern const findings::Kind kTempNodeRefused;
 extern const findings::Kind kUnstableAddress;
 extern const findings::Kind kWrongRelease;
 
-// Collects the findings about one node. Their texts should name neither the node nor its container
-// or Pod, so that they merge with equal findings about other nodes.
+// Collects the findings for one node. Messages should not name the node, container or Pod, so that
+// identical findings for different nodes can be merged.
 struct AuditReport {
   std::string node;
   findings::Findings found = {};

@@ -5,14 +5,14 @@
 
 namespace platform {
 
-plan::fs::path copy_of(const plan::Node& node,
-                       const std::string& change,
-                       const plan::fs::path& file) {
+plan::fs::path backup_path(const plan::Node& node,
+                           const std::string& change,
+                           const plan::fs::path& file) {
   return node.executor.dir / "config" / change / base::url_encode(file.string());
 }
 
 plan::fs::path backup_marker(const plan::Node& node, const std::string& change) {
-  return copy_of(node, change, ".kept");
+  return backup_path(node, change, ".kept");
 }
 
 }  // namespace platform

@@ -10,66 +10,72 @@
 
 namespace platform {
 
-// What an audit needs to know of the server's config. The defaults are those of nats-server.
+// The server settings that audit() depends on. The defaults match nats-server's.
 struct ConfigSummary {
   base::nanoseconds lame_duck_duration = std::chrono::minutes(2);
   bool has_jetstream = false;
 };
 
-// How a server leaves for good if only its owner can remove it.
+// Describes how to permanently remove a server that only the deployment's owner can remove.
 struct Removal {
-  std::vector<std::string> along = {};  // the servers that the owner would remove with it
-  std::string request = {};             // what the owner has to do
-  bool has_begun = false;               // the owner has done that
-  std::string remains = {};             // a sentence about what is left afterwards; may be empty
+  std::vector<std::string> along = {};  // other servers that would be removed along with this one
+  std::string request = {};             // instructions for the owner
+  bool has_begun = false;               // the owner has already requested the removal
+  std::string remains = {};             // a sentence describing what is left behind; may be empty
 };
 
-// What the owner of a server has set up around it: a unit, a Compose project or a StatefulSet. It must
-// work afterwards as before (I26). Part of the node's Executor.
+// The systemd unit, Compose project or StatefulSet that manages a server. It must keep working as
+// before once natsctl is done (I26). Part of the node's Executor.
 class Deployment {
  public:
   virtual ~Deployment() = default;
 
-  // Checks the configuration of the host beyond facts(). Read-only.
+  // Checks the deployment for problems that facts() does not reveal. Read-only.
   virtual base::Result<findings::Findings> audit(const ConfigSummary& /*config*/) {
     return findings::Findings();
   }
 
-  // Adds to the node's spec what a runbook must know about its host. Read-only.
+  // Adds the host details that a runbook needs to `spec`. Read-only.
   virtual void add_runbook_details(plan::ExecutorSpec& /*spec*/) {}
 
-  // A run has got its leases, and takes the owner's settings as they are now. Idempotent.
+  // Called once a run has acquired its leases. Records the current deployment settings as the
+  // baseline. Idempotent.
   virtual base::Result<void> begin_change() { return {}; }
 
-  // Says which other servers the platform gives no clients yet, although they may be healthy. Empty:
-  // it can do without this server. Read-only.
+  // Describes the other servers that the platform is not yet routing clients to, even though they
+  // may be healthy. An empty result means that this server can be taken out of service. Read-only.
   virtual base::Result<std::string> find_unready_peers() { return std::string(); }
 
-  // Says what another writer has changed about the server's next start since begin_change(), and what to
-  // do about it. Empty: nothing. Read-only.
-  virtual std::string find_foreign_change() { return {}; }
+  // Describes any external change since begin_change() that affects the server's next start, and
+  // what to do about it. Returns an empty string if there is none. Read-only.
+  virtual std::string find_external_change() { return {}; }
 
-  // After the last step of a run: restores the settings that it has suspended. Returns
-  // ErrorCode::refused if the platform would not start the running release again. Idempotent.
+  // Restores the settings that the run suspended. Called after the last step. Returns
+  // ErrorCode::refused if a restart would switch the server to a different release. Idempotent.
   virtual base::Result<void> finish_change() { return {}; }
 
-  // The run stops for any reason, and still has its leases. Restores and removes what it safely can.
+  // Restores settings and cleans up as far as is safe. Called whenever a run stops, before its
+  // leases are released.
   virtual void end_change() {}
 
-  // Returns nothing if natsctl itself would have to stop the server for good. Read-only.
+  // Returns how the deployment's owner removes this server, or nullopt if natsctl has to stop it
+  // permanently itself. Read-only.
   virtual base::Result<std::optional<Removal>> removal_by_owner() {
     return std::optional<Removal>();
   }
 
-  // Says whether only its config makes the server outdated (Facts::is_outdated), and who would reload that.
+  // Whether a config change is the only reason that the server is outdated (Facts::is_outdated),
+  // and if so, how the config gets reloaded.
   enum class ConfigUpdate { none, manual, by_reloader };
 
   virtual ConfigUpdate pending_config_update() { return ConfigUpdate::none; }
 
-  // Says what `natsctl controller` does with the servers, and why. Empty: it does not serve them.
+  // Describes what `natsctl controller` is doing with the servers, and why. Returns an empty string
+  // if no controller manages them.
   virtual std::string describe_controller() { return {}; }
 
-  // Returns the manual steps that remain after the active release was started, one sentence each.
+  // Returns the manual follow-up steps that remain once the active release is running, one sentence
+  // each.
   virtual std::vector<std::string> manual_follow_ups() { return {}; }
 };
 

@@ -17,19 +17,20 @@ namespace platform {
 
 namespace fs = std::filesystem;
 
-// Access to the host of one node. All operations can be repeated after a crash of natsctl or of the
-// host: completed parts remain in effect, and incomplete parts have no effect. After
-// ErrorCode::timeout, which includes a lost connection, the effect is unknown; use facts() to
-// determine it. tests/support/executor_contract.h tests this contract for every executor.
+// Manages one node's server on its platform. Every operation is safe to retry after natsctl or the
+// host crashes: completed parts remain in effect, and incomplete parts have no effect. After
+// ErrorCode::timeout, which includes a lost connection, the outcome is unknown; call facts() to
+// find out. tests/support/executor_contract.h verifies this contract for every executor.
 //
-// Not thread-safe; different executors are independent.
+// Not thread-safe, but separate executors are independent.
 class Executor : public ServerControl,
                  public Releases,
                  public HostAccess,
                  public ConfigFiles,
                  public Deployment {
  public:
-  // Returns the store of a member, which lives as long as this object. Others may have none.
+  // Returns the node's run record store, which is owned by this executor. May return nullptr for a
+  // temporary node.
   virtual RecordStore* records() { return nullptr; }
 };
 

@@ -9,18 +9,17 @@
 
 namespace platform {
 
-// Calls `work` for each node, several at a time. Nodes of the same remote host are processed
-// sequentially over one connection; local nodes are not serialized. Blocks until all are done.
+// Calls `work` for each node in parallel and blocks until all calls return. Nodes on the same
+// remote host are processed sequentially over one connection; local nodes are not serialized.
 //
-// `work` is called concurrently from several threads, but not for nodes of the same remote host.
-// These threads have the WaitContext of the caller.
+// `work` must be thread-safe. The worker threads inherit the caller's WaitContext.
 void for_each_node_parallel(const std::vector<const plan::Node*>& nodes,
                             const std::function<void(const plan::Node&)>& work);
 
 using Sentences = std::vector<std::string>;
 
-// Calls `describe` in the same way, once for each distinct node. Returns each sentence once, ordered by
-// the name of its first node.
+// Calls `describe` in parallel, once per distinct node. Returns the resulting sentences without
+// duplicates, ordered by node name.
 Sentences collect_sentences(const std::vector<const plan::Node*>& nodes,
                             const std::function<Sentences(const plan::Node&)>& describe);
 

@@ -5,8 +5,8 @@
 
 namespace platform {
 
-// Converts an architecture to its name in nats-server's release archives, which is Go's, with the
-// version for 32-bit ARM: "x86_64" -> "amd64", "armv7l" -> "arm7".
+// Converts an architecture name to the one used in nats-server release archives (Go's name, plus
+// the version for 32-bit ARM): "x86_64" -> "amd64", "armv7l" -> "arm7".
 std::string go_arch(const std::string& architecture);
 
 }  // namespace platform

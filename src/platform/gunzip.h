@@ -6,7 +6,8 @@
 
 namespace platform {
 
-// Returns the content of a gzip file; empty if it is damaged, or much larger than `max_size` bytes. Pure.
+// Decompresses gzip data. Returns an empty string if the data is corrupt or expands to much more
+// than `max_size` bytes.
 std::string gunzip(const std::string& archive, std::size_t max_size);
 
 }  // namespace platform

@@ -48,7 +48,7 @@ base::Result<base::WallTime> HostAccess::change_time(const plan::fs::path& file)
   for (const auto& line : base::split(result.output, '\n'))
     latest = std::max(latest, parse_stat_time(line));
   if (!latest)
-    return base::Error(base::ErrorCode::io, "unexpected output of stat: " + result.output);
+    return base::Error(base::ErrorCode::io, "unexpected output from stat: " + result.output);
   return *latest;
 }
 

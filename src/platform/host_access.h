@@ -10,17 +10,18 @@
 
 namespace platform {
 
-// Commands and files, as the server of one node sees them. Part of its Executor.
+// Runs commands and accesses files in the environment of a node's server. Part of the node's
+// Executor.
 class HostAccess {
  public:
   virtual ~HostAccess() = default;
 
-  // Runs a command on the host and waits for it. If the first word is program() or
+  // Runs a command on the host and waits for it to exit. If argv[0] is program() or
   // RunningServer::binary, the command has access to the server's files.
   virtual base::Result<base::CommandResult> run(const base::Command& command) = 0;
 
-  // Returns the resources for the next start of the running server, whose files are in `directory`.
-  // Read-only.
+  // Returns the resources that will be available to the server when it restarts. `directory` is its
+  // data directory. Read-only.
   virtual base::Result<Resources> resources(const base::ProcessId& running,
                                             const plan::fs::path& directory,
                                             const plan::fs::path& other) {
@@ -28,8 +29,9 @@ class HostAccess {
   }
 
   virtual base::Result<std::string> read_file(const plan::fs::path& file) = 0;
-  // Returns when the file was last written or replaced, rounded up if only seconds are known;
-  // ErrorCode::not_found if it does not exist. Another error: the time is unknown.
+  // Returns when the file was last written or replaced, rounded up if timestamps have one-second
+  // resolution. Returns ErrorCode::not_found if the file does not exist; any other error means that
+  // the time is unknown.
   virtual base::Result<base::WallTime> change_time(const plan::fs::path& file);
   virtual base::Result<void> write_file(const plan::fs::path& file,
                                         const std::string& text,

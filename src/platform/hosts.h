@@ -7,7 +7,7 @@
 
 namespace platform {
 
-// What natsctl uses instead of the real platforms if it is injected (base/injected.h).
+// A test seam that replaces the real platforms when injected (base/injected.h).
 class Hosts {
  public:
   virtual ~Hosts() = default;
@@ -16,7 +16,7 @@ class Hosts {
   virtual std::unique_ptr<Executor> make_executor(const plan::Node& node) = 0;
   // Replaces platform::inspect_local_server().
   virtual Installation inspect_local_server(const plan::Address& listens) = 0;
-  // Responds as the Kubernetes API server.
+  // Handles a request in place of the Kubernetes API server.
   virtual net::HttpResponse kubernetes_request(const net::HttpRequest& request) = 0;
 };
 

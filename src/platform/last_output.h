@@ -7,17 +7,16 @@
 
 namespace platform {
 
-// Returns "; its last lines:" and the output of an exited server, or a note that there was none.
-// The log may contain output of previous servers; the PID in nats-server's line prefix, "[1234] ",
-// distinguishes them. In containers it is always 1. Pure except for reading the log through the
-// executor.
+// Returns an error message suffix with the tail of an exited server's log, or "; no output". Output
+// from earlier servers is filtered out by the PID in nats-server's line prefix, "[1234] ", except
+// in containers, where the PID is always 1.
 std::string last_output_of(ServerControl& server, const base::ProcessId& exited);
 
-// Formats lines that are known to be from that server. Returns an empty string if there are none.
+// Formats log lines as an error message suffix. Returns an empty string if `lines` is empty.
 std::string format_last_lines(const std::string& lines);
 
-// Returns the lines after the last line of another process. `pid` 0 selects the process that wrote
-// last.
+// Returns the log lines that follow the last line written by a process other than `pid`. If `pid`
+// is 0, uses the process that logged most recently.
 std::string lines_of_process(const std::string& text, int pid);
 
 }  // namespace platform

@@ -4,13 +4,15 @@
 #include <filesystem>
 #include <vector>
 
-// For those who choose the ports of servers on this host; see host/host_record_store.h.
+// Helpers for code that allocates ports for local servers and must avoid leftover run records. See
+// host/host_record_store.h.
 namespace platform {
 
-// Returns the directories of the records on this host for a client port, whoever owns them.
+// Returns the local run record directories for a client port, regardless of owner.
 std::vector<std::filesystem::path> local_record_directories(int port);
 
-// Removes them as far as permitted. For the ports of servers that no longer exist.
+// Removes the run record directories for a client port, where permissions allow. Use only for
+// servers that no longer exist.
 void remove_local_records(int port);
 
 }  // namespace platform

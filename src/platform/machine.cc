@@ -13,11 +13,11 @@ namespace platform {
 const findings::Kind kCannotReboot(
     {.id = "cannot-reboot",
      .severity = findings::Severity::error,
-     .why = "The reboot would lose a server, its data, or the run.",
-     .explanation = "natsctl reboots a host that it reaches over ssh, if systemd starts its "
-                    "servers at boot and their stores survive. The meta group and every replicated "
-                    "stream must keep a quorum without the servers of that host. For other "
-                    "machines, pass your own command to --run-local."});
+     .why = "A reboot would leave a server down, lose its data, or interrupt the run.",
+     .explanation = "natsctl can reboot a host over ssh if systemd starts the servers at boot and "
+                    "their JetStream stores are persistent. The meta group and every replicated "
+                    "stream must keep quorum while the host is down. For other machines, pass your "
+                    "own command to --run-local."});
 
 namespace {
 
@@ -41,8 +41,8 @@ bool is_volatile(const HostResponse& boot) {
 
 }  // namespace
 
-std::string why_no_commands(const plan::Node& node) {
-  return node.executor.is_pod() ? "natsctl has no shell on the Kubernetes node of its Pod" : "";
+std::string find_command_blocker(const plan::Node& node) {
+  return node.executor.is_pod() ? "natsctl has no shell access to the Pod's Kubernetes node" : "";
 }
 
 base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
@@ -74,24 +74,28 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
     return found;
   };
   if (spec.runs_image())
-    return add("It runs in a container or a Pod.", "Drain its machine with --run-local instead.");
+    return add("The server runs in a container or a Pod.",
+               "Drain the host with --run-local instead.");
   const auto boot = TRY(ask_machine(node, {"boot", spec.service, store.string()}));
   if (boot.value("id") == base::trim(base::read_or_empty("/proc/sys/kernel/random/boot_id")))
-    return add("natsctl itself runs on its host.", "Run natsctl on another machine, with --ssh.");
+    return add("natsctl itself is running on the server's host.",
+               "Run natsctl from another machine, using --ssh.");
   const auto state = boot.value("UnitFileState");
   if (spec.service.empty() || spec.user_unit) {
-    add("No system unit starts it at boot.", "Run the server as a unit of systemd.");
+    add("No systemd system unit starts the server at boot.",
+        "Run the server as a systemd service.");
   } else if (state == "enabled-runtime" || state == "transient" ||
              (state != "enabled" && (boot.value("WantedBy") + boot.value("RequiredBy")).empty())) {
-    add("Its unit would not start at boot.", "Run `systemctl enable " + spec.service + "` there.");
+    add("The server's unit would not start at boot.",
+        "Run `systemctl enable " + spec.service + "` on the host.");
   }
   if (!store.empty() && is_volatile(boot))
-    add(fmt::format("Its store {} does not survive a reboot.", store.string()),
-        "Move the store to a disk, and out of /tmp.");
+    add(fmt::format("The store {} would not survive a reboot.", store.string()),
+        "Move the JetStream store to a persistent disk, outside /tmp.");
   return found;
 }
 
-std::string why_no_retirement(const plan::Node& node) {
+std::string find_retirement_blocker(const plan::Node& node) {
   if (node.executor.runs_image()) return "it runs in a container";
   return node.executor.start.empty() ? "" : "your own supervisor would start it again";
 }

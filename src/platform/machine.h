@@ -8,43 +8,48 @@
 
 #include <string>
 
-// The machine under a server: commands on it, its reboot, and the retirement of the server from it.
-// None of these functions waits for a lost connection; they return ErrorCode::timeout then. Thread-safe.
+// Operations on a server's host: running maintenance commands, rebooting, and retiring the server.
+// If the connection is lost, these functions return ErrorCode::timeout without retrying.
+// Thread-safe.
 namespace platform {
 
-// Returns why the operator's commands cannot run on the node's host; empty if they can. Pure.
-std::string why_no_commands(const plan::Node& node);
+// Returns the reason why custom commands cannot run on the node's host, or an empty string if they
+// can. No I/O.
+std::string find_command_blocker(const plan::Node& node);
 
-// Runs a shell command on the node's host, as root if the node has sudo, and returns its last lines. It
-// goes on if natsctl dies, and the next one waits for it.
+// Runs a shell command on the node's host (as root if the node uses sudo) and returns the tail of
+// its output. The command keeps running if natsctl dies, and the next call waits for it to finish.
 base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
                                                  const std::string& command,
                                                  base::nanoseconds timeout);
 
-// Returns the version of the program that the node's unit runs next; empty if it has no such unit.
+// Returns the version that the node's systemd unit would start next, or an empty string if the node
+// has no unit.
 base::Result<std::string> installed_version(const plan::Node& node);
 
 struct Boot {
   std::string id;             // changes with each boot
-  bool is_requested = false;  // the distribution asks for a reboot
+  bool is_requested = false;  // the OS reports that a reboot is required
 };
 
 base::Result<Boot> read_boot(const plan::Node& node);
 
 extern const findings::Kind kCannotReboot;
 
-// Reports what a reboot of the node's host would break. `store`: its JetStream directory, if any. Read-only.
+// Reports what rebooting the node's host would break. `store` is the JetStream directory, if any.
+// Read-only.
 base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan::fs::path& store);
 
-// Returns why natsctl cannot keep the node's server from starting again; empty if it can. Pure.
-std::string why_no_retirement(const plan::Node& node);
+// Returns the reason why natsctl cannot stop the node's server permanently, or an empty string if
+// it can. No I/O.
+std::string find_retirement_blocker(const plan::Node& node);
 
-// Keeps the node's unit from starting its server again, also at boot. Does not stop it. Idempotent, and
-// does nothing for a plain process.
+// Prevents the node's systemd unit from starting again, including at boot. Does not stop a running
+// server, and does nothing for a plain process. Idempotent.
 base::Result<void> retire_unit(const plan::Node& node);
 base::Result<void> reinstate_unit(const plan::Node& node);
 
-// The drop-in with which it does that.
+// The name of the systemd drop-in that retire_unit() writes.
 inline constexpr const char* kRetiredDropIn = "90-natsctl-retired.conf";
 
 }  // namespace platform

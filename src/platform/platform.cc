@@ -48,11 +48,11 @@ bool refuses_clients(const plan::Node& node, int reported_port, const Facts& fac
   return !base::contains(facts.running ? facts.running->listens : facts.busy_ports, reported_port);
 }
 
-std::string how_to_bring_back(const plan::Plan& plan) {
+std::string missing_server_remedy(const plan::Plan& plan) {
   return !plan.nodes.empty() && traits_of(plan.nodes.front().executor).starts_from_template
-             ? "Raise the replicas of its StatefulSet again if they were lowered, since the volume "
-               "of its Pod still has its streams. Otherwise wait for that Pod."
-             : "Start it.";
+             ? "If the StatefulSet was scaled down, scale it back up; the Pod's volume still holds "
+               "its streams. Otherwise, wait for the Pod to start."
+             : "Start the server.";
 }
 
 findings::Finding server_not_found(const plan::Node& node) {

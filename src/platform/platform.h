@@ -9,9 +9,9 @@
 #include <memory>
 #include <string>
 
-// What the rest of natsctl knows about the place where a server runs. Code outside this directory never
-// asks which platform a node has. It uses the node's Executor (executor.h), its Runbook (runbook.h) and
-// its Traits. platform_table.h says how to add a platform.
+// The platform-independent interface to wherever a server runs. Code outside this directory never
+// branches on a node's platform; it uses the node's Executor (executor.h), Runbook (runbook.h) and
+// Traits. See platform_table.h for how to add a platform.
 namespace platform {
 
 // The properties of a node's platform on which other code depends.
@@ -20,24 +20,27 @@ struct Traits {
   bool uses_images = false;
   // The server's host is reached over ssh.
   bool is_behind_ssh = false;
-  // The paths in the server's config and arguments are not paths of this host, or need sudo.
+  // Paths in the server's config and arguments are not local, or require sudo to access.
   bool has_foreign_paths = false;
-  // The server may have a network of its own, with other ports than the plan's. Its executor finds it by
-  // name, not by its client port.
+  // The server may run in its own network namespace, where ports differ from those in the plan. The
+  // executor finds it by name instead of by client port.
   bool has_own_network = false;
   // The server has an IP address only while it runs. It listens on all interfaces and advertises its name.
   bool has_ephemeral_address = false;
   // natsctl's directory for the node is a read-only mount. Only the executor can change its files.
   bool has_read_only_directory = false;
-  // A service manager, an engine or a command starts the server. That may create or mount directories.
+  // The server is started by a service manager, container engine or custom command, which may
+  // create or mount directories.
   bool is_supervised = false;
   // The server is started with the plan's `config` and `args`. Otherwise it keeps its own arguments.
   bool takes_plan_arguments = false;
-  // The node takes its release from the member that it copies, because it has nothing to inspect yet.
+  // The node does not exist yet, so it inherits its release from the cluster member it is copied
+  // from.
   bool inherits_release = false;
-  // Each start takes the image and the settings from a template, in which changes may be pending.
+  // The image and settings are read from a template at every start. The template may contain
+  // pending changes.
   bool starts_from_template = false;
-  // Clients reach all servers at one address, so they need no other URL.
+  // Clients reach all servers through a single address, so they need only one URL.
   bool is_behind_service = false;
 };
 
@@ -46,28 +49,31 @@ Traits traits_of(const plan::ExecutorSpec& spec);
 // Tells the dialer (net/dialer.h) how to reach the node's addresses. Idempotent. Does no I/O.
 void add_routes(const plan::Node& node);
 
-// Creates the executor that a node's spec selects, and adds its routes. Does no I/O.
+// Creates the executor for the node's platform and registers its routes with the dialer. No I/O.
 std::unique_ptr<Executor> make_executor(const plan::Node& node);
 
-// Returns a function that reads files from the host of the node's server.
+// Returns a function that reads files from the node's host.
 std::function<base::Result<std::string>(const plan::fs::path&)> reader_for(const plan::Node& node);
 
-// Returns the arguments of the node's server: "-c", its config, and the additional ones of the plan.
+// Returns the server's command-line arguments: "-c CONFIG", followed by any extra arguments from
+// the plan.
 StartSpec start_spec(const plan::Node& node);
 
-// Returns whether a server that answers monitoring requests accepts no clients, because it is starting or
-// in lame duck mode. `reported_port` is the client port in its /varz. Pure.
+// Returns true if a server that responds to monitoring requests is not accepting clients, because
+// it is starting or in lame duck mode. `reported_port` is the client port from /varz.
 bool refuses_clients(const plan::Node& node, int reported_port, const Facts& facts);
 
-// Returns the first remedy for a server that the cluster misses: "Start it."
-std::string how_to_bring_back(const plan::Plan& plan);
+// Returns platform-specific advice for restoring a server that is missing from the cluster, such as
+// "Start the server."
+std::string missing_server_remedy(const plan::Plan& plan);
 
-// Returns the finding for a server that answers monitoring requests, but that its executor does not find.
+// Returns the finding for a server that responds to monitoring requests but cannot be found by its
+// executor.
 findings::Finding server_not_found(const plan::Node& node);
 
-// Copies the binary of the node's running server to a file on this host. This also works if its file was
-// replaced or deleted. Read-only for the node. Returns ErrorCode::not_found if no server is running. A
-// remote host and a Pod need a shell and base64.
+// Copies the running server's binary to a local file, even if the original was replaced or deleted.
+// Does not modify the node. Returns ErrorCode::not_found if no server is running. Remote hosts and
+// Pods must have a shell and base64.
 base::Result<void> copy_server_binary(Executor& executor,
                                       const plan::Node& node,
                                       const plan::fs::path& to);

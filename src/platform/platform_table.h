@@ -11,22 +11,23 @@
 #include <string>
 #include <vector>
 
-// The platforms on which servers can run. A platform is one subdirectory, which defines one Platform,
-// and one row in platform_table.cc. Its keys in the plan are in plan/node_schema.cc. Only this directory
-// includes this header.
+// The registry of platforms that servers can run on. To add a platform, define a Platform in a new
+// subdirectory, add a row to platform_table.cc, and add its plan keys to plan/node_schema.cc. This
+// header is internal to src/platform.
 namespace platform {
 
 struct Platform {
-  std::vector<std::string> types;  // its values of executor.type
+  std::vector<std::string> types;  // the executor.type values that select this platform
 
   Traits (*traits)(const plan::ExecutorSpec& spec) = nullptr;
   std::unique_ptr<Executor> (*make_executor)(const plan::Node& node) = nullptr;
   std::unique_ptr<Runbook> (*make_runbook)(const plan::Node& node,
                                            const plan::Release& release) = nullptr;
-  // How the dialer reaches a host name of a node's addresses. Without an ID: directly.
+  // Returns the dialer's route to a host name in a node's addresses. An empty route ID means a
+  // direct connection.
   net::Route (*route)(const plan::ExecutorSpec& spec, const std::string& host) = nullptr;
 
-  // Discovery: whether the search names servers of this platform, and how to find them.
+  // Discovery hooks: whether a search applies to this platform, and how to find its servers.
   bool (*is_searched)(const Search& search) = nullptr;
   base::Result<std::vector<Candidate>> (*find_candidates)(const Search& search) = nullptr;
 
@@ -42,11 +43,11 @@ Platform host_platform();
 Platform container_platform();
 Platform kubernetes_platform();
 
-// A search uses the first platform that it names. Hosts are last, because a search for containers may
-// name their hosts, too.
+// Returns all platforms in priority order; a search uses the first that applies. The host platform
+// is last because a container search may also list hosts.
 const std::vector<Platform>& platforms();
 
-// The spec must be from a validated plan.
+// Returns the platform for `spec`, which must come from a validated plan.
 const Platform& platform_of(const plan::ExecutorSpec& spec);
 
 }  // namespace platform

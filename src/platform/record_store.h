@@ -6,18 +6,18 @@
 #include <optional>
 #include <string>
 
-// One small document that is kept next to a server. It holds the lease and the record of a run
-// (run/run_record.h). The store does not interpret it.
+// Stores one small, opaque document alongside a server. The document holds the lease and the run
+// record (run/run_record.h).
 //
-// - Its place depends only on the server, and not on the plan, the operator or their machine.
+// - Its location depends only on the server, not on the plan, the operator or their machine.
 // - It survives a reboot, and can be read and written while the server is down.
-// - Only those who may control the server can write it. What others write is ignored.
+// - Only users who control the server can write it. Writes by other users are ignored.
 //
-// A store is independent of the other operations of its executor, and may be used during them.
+// A store may be used concurrently with the other operations of its executor.
 namespace platform {
 
 struct StoredRecord {
-  std::string text;      // empty: there is none; at most 200 kB
+  std::string text;      // at most 200 kB; empty if no record exists
   std::string revision;  // opaque; differs whenever the text differs
 };
 
@@ -25,16 +25,16 @@ class RecordStore {
  public:
   virtual ~RecordStore() = default;
 
-  // Names the store in messages: "h1:4222", "StatefulSet shop/nats". Nodes that share a store, such
-  // as the Pods of a StatefulSet, return the same name. Does no I/O.
+  // Returns the store's display name, such as "h1:4222" or "StatefulSet shop/nats". Nodes that
+  // share a store, such as the Pods of a StatefulSet, return the same name. No I/O.
   virtual std::string name() const = 0;
 
-  // Read-only.
+  // Returns the current document and its revision. Read-only.
   virtual base::Result<StoredRecord> read() = 0;
 
-  // Atomically and durably replaces the document if it still has this revision. An empty text removes
-  // it. Returns the new revision, or nothing if the document has changed meanwhile. After
-  // ErrorCode::timeout the effect is unknown.
+  // Atomically and durably replaces the document if it is still at `revision` (compare-and-swap).
+  // An empty `text` deletes it. Returns the new revision, or nullopt on a conflict. After
+  // ErrorCode::timeout, the write may or may not have been applied.
   virtual base::Result<std::optional<std::string>> replace(const std::string& revision,
                                                            const std::string& text) = 0;
 };

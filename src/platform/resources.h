@@ -9,28 +9,28 @@
 #include <optional>
 #include <string>
 
-// Resources for the next start of a server, as seen from its mount namespace and control groups.
-// Pure: an executor runs the command.
+// The disk space, file descriptors and memory available to a server, as seen from its mount
+// namespace and cgroups. No I/O; an executor runs the command.
 namespace platform {
 
-// Unreadable values are absent.
+// Resource usage and limits of a server. Values that could not be read are unset.
 struct Resources {
-  std::optional<std::uint64_t> free_bytes;  // free disk space of the directory, as reported by df
+  std::optional<std::uint64_t> free_bytes;  // free disk space in the directory, as reported by df
   bool shares_disk = false;                 // natsctl's directory for the node is on the same disk
   bool has_encrypted_streams = false;       // the directory contains encrypted JetStream streams
-  std::optional<std::uint64_t> open_files;  // number of open files of the process
-  // its hard limit, to which nats-server raises the soft limit
+  std::optional<std::uint64_t> open_files;  // number of files that the process has open
+  // The hard limit on open files. nats-server raises its soft limit to this value.
   std::optional<std::uint64_t> max_open_files;
-  std::optional<std::uint64_t> max_memory;  // limit of its control groups; absent if unlimited
+  std::optional<std::uint64_t> max_memory;  // cgroup memory limit; unset if unlimited
 };
 
-// Returns the command for the POSIX shell of the server's host or container. `directory` may be
-// relative to the server's working directory.
+// Returns a POSIX shell command that measures resources on the server's host or in its container.
+// `directory` may be relative to the server's working directory.
 base::Command resources_command(int pid,
                                 const std::filesystem::path& directory,
                                 const std::filesystem::path& other);
 
-// Parses the output of that command.
+// Parses the output of resources_command().
 Resources read_resources(const std::string& output);
 
 }  // namespace platform

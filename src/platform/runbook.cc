@@ -22,7 +22,7 @@ std::string Runbook::request(const std::string& path) const {
     const auto curl = "curl -s " + base::shell_word(node_.monitor_url() + path);
     auto line = on_host(curl);
     if (!spec().is_remote()) return line;
-    // A firewall may be in the way, and the host may lack curl.
+    // A firewall may block the port, and curl may not be installed on the host.
     if (!node_.monitor.is_loopback()) line = curl + " --max-time 2 || " + line;
     if (node_.monitor_tls) return line;
     return line +

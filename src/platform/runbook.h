@@ -12,8 +12,8 @@ namespace platform {
 
 using Lines = std::vector<std::string>;
 
-// The shell commands with which an operator does by hand what the executor of a node does. All
-// functions but read_deployment() are pure. A command may call `await` of playbook/runbook.h.
+// Generates the shell commands that let an operator perform an executor's operations by hand. Only
+// read_deployment() does I/O. Commands may call the `await` shell function from playbook/runbook.h.
 class Runbook {
  public:
   Runbook(plan::Node node, plan::Release release);
@@ -21,21 +21,22 @@ class Runbook {
 
   // Installs the release next to the active one.
   virtual Lines stage() const = 0;
-  // Tests the node's config with the release.
+  // Validates the node's config against the new release.
   virtual std::string test_config() const = 0;
-  // Select the release, or the one before it, for the next start.
+  // activate() selects the new release for the next start; revert() selects the previous one.
   virtual Lines activate() const = 0;
   virtual Lines revert() const = 0;
 
-  // Stops the server through lame duck mode if it runs, and starts the active release.
+  // Stops the server, if it is running, using lame duck mode, and starts the active release.
   virtual Lines restart() const = 0;
 
   virtual std::string signal(Signal signal) const = 0;
-  // Requests a monitoring endpoint such as "/varz": with curl, or with the nats CLI as a user of the
-  // system account.
+  // Returns a command that queries a monitoring endpoint such as "/varz", using either curl or the
+  // nats CLI with a system account user.
   virtual std::string request(const std::string& path) const;
 
-  // Reads what the commands must know about the node's container or StatefulSet. Read-only.
+  // Fetches the details of the node's container or StatefulSet that the commands depend on.
+  // Read-only.
   virtual base::Result<void> read_deployment(const plan::Policy::Drain& /*drain*/) { return {}; }
 
  protected:
@@ -45,7 +46,7 @@ class Runbook {
 
   const plan::Release& release() const { return release_; }
 
-  // Wrap a command for the node's host, with ssh and sudo as the executor does.
+  // These functions wrap a command in ssh and sudo, as needed to run it on the node's host.
   std::string on_host(const std::string& command) const;
   std::string as_root(const std::string& command) const;
 
@@ -62,8 +63,8 @@ std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Releas
 // Returns the name of the node's Pod, container or unit; empty for a plain process.
 std::string service_name(const plan::Node& node);
 
-// Adds to the node what a runbook needs to start its server as the running one was started. Does nothing
-// if that cannot be read, or if a supervisor starts the server.
+// Adds the details to `node` that a runbook needs to start the server the same way it was last
+// started. Does nothing if they cannot be read or a supervisor starts the server.
 void add_launcher(plan::Node& node, Executor& executor);
 
 }  // namespace platform

@@ -117,7 +117,7 @@ std::string unprivileged_script(const ServerContext& context,
   auto script = fmt::format("unset {}\n", kScriptVariable);
   if (const auto user = context.attribute("user"); !user.empty())
     script += fmt::format("[ \"$(id -u)\" = {} ] || exit 1\n", base::shell_word(user));
-  // Root may have started the server in a directory that is closed to it, such as /root.
+  // Root may have started the server in a directory that its user cannot access, such as /root.
   if (!context.directory.empty()) {
     script += fmt::format(
         "cd -- {0} 2>/dev/null || {{ ls -d -- {0}/. 2>&1 | grep -q 'denied$' && cd / {1}; }} ||\n"

@@ -11,75 +11,77 @@
 #include <string>
 #include <vector>
 
-// The context that a process inherits from its parent in addition to its arguments, and how to
-// start another process with the same context. Pure.
+// Captures the context that a process inherits from its parent (environment, working directory,
+// user, limits) and builds scripts that start a new process in the same context. No I/O.
 namespace platform {
 
-// The host's responses and the recorded context have one field in each line. Within a value, the byte
-// 037 stands for a line end.
+// Decodes a value from a host response or a saved context. Both formats have one field per line and
+// encode newlines within a value as the byte 037.
 std::string decode_field(std::string_view value);
 
 struct ServerContext {
   std::map<std::string, std::string> environment;
   std::vector<std::string> arguments = {};  // complete command line; empty if unknown
-  // working directory, the base of relative paths in the config; empty if unknown
+  // The working directory, against which relative paths in the config are resolved. Empty if
+  // unknown.
   std::filesystem::path directory;
-  // User, groups, capabilities, limits, umask, priorities, control groups and the files of its
-  // output, as lines "NAME VALUE" in the format of launch.sh. Empty if they are inherited from
-  // natsctl or set by a service manager.
+  // User, groups, capabilities, limits, umask, priorities, cgroups and output files, as "NAME
+  // VALUE" lines in the format of launch.sh. Empty if they are inherited from natsctl or set by a
+  // service manager.
   std::string attributes = {};
 
-  // Parses the output of the command `context` of host_script.sh, which is also the format of the
-  // record: the attributes, then "argument WORD" lines and "directory PATH", then "environment" and
-  // the NUL-terminated variables. Omits the variables that natsctl sets for start commands.
+  // Parses a saved context, or the output of the `context` verb of host_script.sh. The format is:
+  // attribute lines, "argument WORD" lines, "directory PATH", and "environment" followed by
+  // NUL-terminated variables. Omits the variables that natsctl sets for start commands.
   static ServerContext read(const std::string& text);
   std::string text() const;
 
   std::string attribute(const std::string& name) const;  // "4242" for "user"; empty if unknown
 
   struct OutputFile {
-    std::string id;  // DEVICE:INODE, or "granted" if root has opened it for the server
+    std::string id;  // DEVICE:INODE, or "granted" if root opened the file for the server
     std::filesystem::path path;
   };
 
-  // Returns the file to which the process writes its stdout (1) or stderr (2); nothing if that is a
-  // pipe, a terminal or a removed file.
+  // Returns the file that stdout (1) or stderr (2) is redirected to, or nullopt for a pipe, a
+  // terminal or a deleted file.
   std::optional<OutputFile> output_file(int stream) const;
 
-  // Removes user, groups, capabilities, control group, namespaces and output. For start commands
-  // that may delegate to a supervisor, which sets these itself.
+  // Removes the user, groups, capabilities, cgroup, namespaces and output files. Use this for start
+  // commands that may delegate to a supervisor, which sets these attributes itself.
   void remove_supervisor_attributes();
 
   nats::Environment variables() const;  // for parsing the server's config
 };
 
-// Returns the environment for a server without a predecessor: common variables, and those that
-// `read_config` looks up. Excludes all others, because they may contain passwords.
+// Returns the environment for a brand-new server: common variables such as PATH, plus any that
+// `read_config` looks up. All other variables are dropped because they may contain passwords.
 std::map<std::string, std::string> new_environment(
     const nats::Environment& variables,
     const std::function<void(const nats::Environment&)>& read_config);
 
-// Return command prefixes for manual use by `own_user`. The first takes the server's user and groups,
-// and is empty if that is the same user. The second also takes its file limit and directory, and the
-// variables on stdin, which has the format of /proc/PID/environ.
+// These functions return command prefixes for an operator logged in as `own_user`.
+// manual_user_switch() switches to the server's user and groups, and is empty if no switch is
+// needed. manual_launch_command() also sets the open file limit and working directory, and reads
+// the environment from stdin in the format of /proc/PID/environ.
 std::string manual_user_switch(const ServerContext& context, const std::string& own_user);
 std::string manual_launch_command(const ServerContext& context, const std::string& own_user);
 
 enum class Output {
-  as_before,  // appended to the same files, if they still exist; else inherited
-  inherited,  // from the process that runs the script
-  tried,      // inherited, and those files are reported as lost if they cannot be opened
+  as_before,  // append to the same files if they still exist, otherwise inherit
+  inherited,  // inherit from the process that runs the script
+  tried,      // inherit, but report output files that cannot be opened as lost
 };
 
-// Returns whether the process is still a script of start_script(), in a file named start.sh. It does
-// not have the server's context yet.
+// Returns whether the process is still executing start.sh (see start_script()), and so does not
+// have the server's context yet.
 bool is_starting(const ServerContext& context);
 
-// Returns a shell script that replaces itself with the binary in this context. Run it without an
-// environment. It takes the user and groups first, and only then the directory, the output files, the
-// environment and the binary, which that user may control (I30). It reports attributes that it cannot
-// set as "lost NAME VALUE", and continues unless that is the user or the directory. The script
-// contains the environment, so never pass it on a command line.
+// Returns a shell script that execs `argv` in `context`. Run the script with an empty environment.
+// It drops privileges before touching the directory, output files, environment or binary, all of
+// which the server's user may control (I30). It prints "lost NAME VALUE" for each attribute that it
+// cannot set; only the user and the directory are fatal. The script embeds the environment, so
+// never pass it on a command line.
 std::string start_script(const ServerContext& context,
                          const std::vector<std::string>& argv,
                          Output output);

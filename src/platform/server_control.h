@@ -17,15 +17,16 @@ namespace platform {
 
 struct RunningServer {
   base::ProcessId id;
-  plan::fs::path binary;  // the resolved path of the executable; the image of a container
+  plan::fs::path binary;             // resolved path of the executable, or a container's image
   std::vector<std::string> command;  // the complete command line
-  std::vector<int> listens;          // TCP ports; in lame duck mode without the client port
-  // the staged release it was started from; empty if not managed by natsctl yet
+  std::vector<int> listens;          // TCP ports; excludes the client port in lame duck mode
+  // The staged release that the server was started from. Empty if natsctl has not adopted the
+  // server yet.
   std::string release;
   std::string image = {};  // image reference of a container or Pod: "nats:2.10.27-alpine"
 };
 
-// The current state of the host.
+// A snapshot of the state of a node's host and server.
 struct Facts {
   std::string os;    // "linux"
   std::string arch;  // "amd64"
@@ -35,17 +36,19 @@ struct Facts {
   std::string active_release;         // version; empty if natsctl has not activated one yet
   std::vector<std::string> releases;  // versions of the staged releases
   std::vector<int> busy_ports;        // TCP ports with a listener on the host
-  // Directories that outlive the server's container or Pod; absent for a server without one, whose
-  // files all persist.
+  // Directories that outlive the server's container or Pod. Unset if the server is not
+  // containerized, in which case all files persist.
   std::optional<std::vector<std::string>> persistent_directories = {};
-  // With Traits::starts_from_template: the image of the next start.
+  // The image that the next start will use. Only set with Traits::starts_from_template.
   std::string next_image = {};
-  // With Traits::starts_from_template: the server was made from an earlier template.
+  // True if the server was created from an older template. Only set with
+  // Traits::starts_from_template.
   bool is_outdated = false;
-  bool is_ready = true;  // the platform sends clients to the server, as far as it decides that
-  // The platform works on a restart() of any natsctl, and has not started the next server yet.
+  bool is_ready = true;  // false if the platform is not routing clients to the server
+  // True if a restart() requested by any natsctl process is in progress and the new server has not
+  // started yet.
   bool is_restarting = false;
-  // The machine of the server, if the platform chooses it: the Kubernetes node of a Pod.
+  // The machine that the platform scheduled the server on, if any, such as a Pod's Kubernetes node.
   std::string machine = {};
 };
 
@@ -56,7 +59,7 @@ constexpr bool stops_server(Signal signal) {
   return signal != Signal::reload && signal != Signal::reopen_log;
 }
 
-// Returns the name without "SIG", as kill(1) takes it.
+// Returns the signal name without the "SIG" prefix, as kill(1) expects.
 constexpr const char* shell_signal_name(Signal signal) {
   switch (signal) {
     case Signal::interrupt:
@@ -75,21 +78,21 @@ constexpr const char* shell_signal_name(Signal signal) {
   return "";
 }
 
-// Arguments for the binary of the active release.
+// Options for starting the active release.
 struct StartSpec {
   std::vector<std::string> args;
-  // For the temporary node. It enters lame duck mode when keep_alive() has not been called for this
-  // long. Its secrets are removed when it exits. Where no watchdog can run, a Pod gets a fixed lifetime
-  // instead, and a container has no limit.
+  // Time to live of a temporary node. The server enters lame duck mode if keep_alive() is not
+  // called for this long, and its secrets are removed when it exits. If no watchdog can run, a Pod
+  // gets a fixed lifetime instead, and a container runs indefinitely.
   std::optional<base::nanoseconds> ttl = {};
 };
 
 struct RestartSpec {
   base::ProcessId server;
   Signal signal = Signal::lame_duck;  // or Signal::interrupt
-  base::nanoseconds stop_timeout{};   // afterwards the platform ends the server by force
+  base::nanoseconds stop_timeout{};   // the server is killed after this timeout
   StartSpec start = {};
-  bool reboots_host = false;  // only for a unit that machine.h accepts; the boot starts the server
+  bool reboots_host = false;  // reboot to restart the server; requires audit_reboot() to pass
 };
 
 // Finds, starts and stops the server of one node. Part of its Executor.
@@ -97,48 +100,52 @@ class ServerControl {
  public:
   virtual ~ServerControl() = default;
 
-  // Returns the current state. Read-only.
+  // Returns the current state of the host and the server. Read-only.
   virtual base::Result<Facts> facts() = 0;
 
-  // Returns the context of the running server, else the recorded one of its predecessor, else that
-  // of a new server. Read-only.
+  // Returns the process context of the running server. Falls back to the context saved from the
+  // previous server, and then to the default for a new server. Read-only.
   virtual base::Result<ServerContext> context() { return ServerContext(); }
 
-  // Asks the server for its ID from its own host, where no address of the plan can lead elsewhere (I2).
-  // Empty if natsctl reaches the server in that way already, or if it gives no answer. Read-only.
+  // Queries the server ID from the server's own host, so that a wrong address in the plan cannot
+  // reach a different server (I2). Returns an empty string if natsctl already connects that way or
+  // the server does not respond. Read-only.
   virtual base::Result<std::string> ask_server_id() { return std::string(); }
 
   // Returns whether the process is running.
   virtual base::Result<bool> runs(const base::ProcessId& id) = 0;
 
-  // Returns the last lines of the server's output, redacted. Empty if it is not available.
+  // Returns the tail of the server's output with secrets redacted, or an empty string if it is
+  // unavailable.
   std::string last_output(int lines) { return base::redacted_output(read_output(lines)); }
 
-  // Asks the platform to stop the server and then to start the active release. Returns as soon as the
-  // platform has taken the request, which it completes without natsctl (I27). Does nothing if that
-  // restart is already under way. Returns ErrorCode::not_found if the server is no longer running.
+  // Asks the platform to stop the server and then start the active release. Returns as soon as the
+  // request is accepted; the restart completes even if natsctl exits (I27). Does nothing if the
+  // restart is already in progress. Returns ErrorCode::not_found if the server is no longer
+  // running.
   virtual base::Result<void> restart(const RestartSpec& spec) = 0;
 
-  // Ensures that a server runs, and returns its process without checking its health. Waits for a
-  // restart that is under way, and fails if that does. If no server runs otherwise, starts the active
-  // release. Containers and units keep their arguments. Returns ErrorCode::invalid if the server would
-  // have no arguments.
+  // Ensures that the server is running and returns its process ID, without checking its health. If
+  // a restart is in progress, waits for it and reports its failure. Otherwise starts the active
+  // release if necessary. Containers and systemd units keep their own arguments. Returns
+  // ErrorCode::invalid if the server would start without arguments.
   virtual base::Result<base::ProcessId> start(const StartSpec& spec) = 0;
 
-  // Signals the server, also during a restart, which this may shorten. Never keeps its supervisor from
-  // starting it again. Returns ErrorCode::not_found if `expected` is no longer running.
+  // Sends a signal to the server. May be called during a restart to speed it up. Never prevents a
+  // supervisor from restarting the server. Returns ErrorCode::not_found if `expected` is no longer
+  // running.
   virtual base::Result<void> signal(Signal signal, const base::ProcessId& expected) = 0;
 
-  // Prepares the node's directory for a server without a predecessor, such as the temporary node.
-  // Other users cannot read its secrets, and it can write in the subdirectory `data`. With sudo, it
-  // gets the user and groups of `model`, if that has any. Call it before write_file().
+  // Prepares the node's directory for a brand-new server, such as the temporary node. The server
+  // can write to the subdirectory `data`, and other users cannot read its secrets. With sudo, the
+  // server runs with the user and groups of `model`, if set. Must be called before write_file().
   virtual base::Result<void> prepare_new_server(const plan::fs::path& /*data*/,
                                                 const ServerContext& /*model*/) {
     return {};
   }
 
-  // Restarts the time of StartSpec::ttl. Does nothing without such a server. May be called during
-  // another operation.
+  // Resets the StartSpec::ttl timer. Does nothing if the server has no TTL. May be called
+  // concurrently with other operations.
   virtual base::Result<void> keep_alive() { return {}; }
 
  private:

@@ -22,7 +22,7 @@ using base::Result;
 constexpr const char* kRunAsRootScript = R"sh(read_sudo_password
 [ "$(id -u)" != 0 ] || exec "$@"
 as_root "$@")sh";
-// A ticket of the terminal does not count, because it may expire during the run.
+// Ignore cached sudo credentials, because they may expire during the run.
 constexpr const char* kTrySudoScript = R"sh([ "$(id -u)" = 0 ] || LC_ALL=C sudo -n -k true)sh";
 
 // The second wording is that of sudo-rs.
@@ -33,7 +33,7 @@ Result<bool> asks_for_password(net::Transport& transport) {
          result.errors.find("authentication is required") != std::string::npos;
 }
 
-// Returns the last words of a sudo that refuses; empty if it accepts the password.
+// Returns the last line of sudo's error output, or an empty string if the password is accepted.
 Result<std::string> refusal_of(net::Transport& transport, const std::string& password) {
   const auto script =
       std::string(sudo_script()) + "read_sudo_password; export LC_ALL=C; as_root true";
@@ -95,20 +95,22 @@ class SudoPasswords {
       latest_ = *std::move(password);
       return {};
     }
-    refusal_ = Error(ErrorCode::refused,
-                     fmt::format("sudo on {} needs a password: {}",
-                                 host,
-                                 password ? "an empty one was given" : password.error().what));
+    refusal_ =
+        Error(ErrorCode::refused,
+              fmt::format("sudo on {} needs a password: {}",
+                          host,
+                          password ? "the password provided was empty" : password.error().what));
     return *refusal_;
   }
 
   void refuse(const std::string& host, const std::string& said, bool is_wrong) {
-    refusal_ = Error(ErrorCode::refused,
-                     fmt::format("sudo on {} refuses: {} ({})",
-                                 host,
-                                 said,
-                                 is_wrong ? "give the password of the user that natsctl has there"
-                                          : "allow it as in examples/ssh-systemd/sudoers"));
+    refusal_ =
+        Error(ErrorCode::refused,
+              fmt::format("sudo failed on {}: {} ({})",
+                          host,
+                          said,
+                          is_wrong ? "provide the password of the user that natsctl logs in as"
+                                   : "grant access as shown in examples/ssh-systemd/sudoers"));
   }
 
   std::mutex mutex_;

@@ -8,30 +8,32 @@
 #include <functional>
 #include <string>
 
-// Root's rights on a host, through a sudo that may need a password.
+// Runs commands as root through sudo, supplying a password if required.
 //
-// The password stays in the memory of this process. It reaches a host as the first line of a script's
-// stdin, and sudo through a pipe (host/sudo.sh). It is in no file, command line or environment (I21).
-// Only a host whose sudo asks for it gets it.
+// The password is held only in memory. It is sent as the first line of a script's stdin and piped
+// to sudo (host/sudo.sh), so it never appears in a file, command line or environment (I21). It is
+// sent only to hosts on which sudo prompts for it.
 //
 // Thread-safe.
 namespace platform {
 
 struct SudoPasswordSource {
-  // Returns the password for the sudo of this host. Calls do not overlap. Empty: there is none.
+  // Returns the sudo password for `host`. Never called concurrently. Unset if no password is
+  // available.
   std::function<base::Result<std::string>(const std::string& host)> read = {};
-  int attempts = 1;  // how often it is asked for one host while sudo calls the password wrong
+  int attempts = 1;  // maximum number of password prompts per host
 };
 
-// Applies to the whole process, and forgets all passwords.
+// Sets the process-wide password source and clears all cached passwords.
 void set_sudo_password_source(SudoPasswordSource source);
 
-// Returns the password that the host's sudo has accepted; empty if it needs none, or if there is no
-// source. The password of the previous host is tried first. After a final refusal, no further host is
-// tried, since failed attempts may lock the account. The error is ErrorCode::refused then.
+// Returns a password that sudo accepts on the host, trying the previous host's password first.
+// Returns an empty string if no password is needed or no source is set. Once authentication has
+// failed permanently, returns ErrorCode::refused without trying other hosts, to avoid locking the
+// account.
 base::Result<std::string> sudo_password(net::Transport& transport);
 
-// Runs the command as root. It must not have an input file.
+// Runs `command` as root. Command::input_file must be empty.
 base::Result<base::CommandResult> run_as_root(net::Transport& transport, base::Command command);
 
 }  // namespace platform

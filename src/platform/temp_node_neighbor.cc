@@ -19,7 +19,7 @@ const plan::Node* neighbor_of_temp_node(const plan::Plan& plan) {
 }
 
 // A temporary Pod is a copy of the member's Pod. A plain process takes the user of its neighbor.
-bool has_rights_of(const plan::Plan& plan, const plan::Node& member) {
+bool temp_node_runs_as(const plan::Plan& plan, const plan::Node& member) {
   const auto& executor = plan.temp_node->node.executor;
   return executor.is_temporary_pod() || (executor.service.empty() && executor.start.empty() &&
                                          neighbor_of_temp_node(plan) == &member);

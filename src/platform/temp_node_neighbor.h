@@ -7,19 +7,19 @@
 
 #include <string>
 
-// A temporary node that is a process takes its user from a member of its host. It can therefore run that
-// member's binary, too (I30).
+// A temporary node that runs as a plain process uses the OS user of a cluster member on the same
+// host, called its neighbor. It is therefore safe for it to run the neighbor's binary (I30).
 namespace platform {
 
-// Returns that member: the one that the temporary node copies, or else another process of its host;
-// nullptr if there is none. Pure.
+// Returns the temporary node's neighbor: preferably the member it is copied from, otherwise any
+// server process on the same host. Returns nullptr if there is none.
 const plan::Node* neighbor_of_temp_node(const plan::Plan& plan);
 
-// Returns whether the temporary node runs where that member does, and as its user. Pure.
-bool has_rights_of(const plan::Plan& plan, const plan::Node& member);
+// Returns whether the temporary node runs in the same environment and as the same user as `member`.
+bool temp_node_runs_as(const plan::Plan& plan, const plan::Node& member);
 
-// Stages the binary of a process on the node's host as a release of the node. It does not leave that
-// host. Idempotent.
+// Stages the binary of `process`, which runs on the node's host, as a release for `node`. The
+// binary never leaves the host. Idempotent.
 base::Result<void> stage_binary_of_process(const plan::Node& node,
                                            const base::ProcessId& process,
                                            const std::string& version);

@@ -6,7 +6,7 @@
 
 namespace platform {
 
-std::string version_in(const std::string& output) {
+std::string parse_version_output(const std::string& output) {
   const auto text = base::trim(output);
   const auto marker = text.rfind(": v");
   const auto version = marker == std::string_view::npos ? "" : text.substr(marker + 3);

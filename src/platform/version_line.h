@@ -5,8 +5,8 @@
 
 namespace platform {
 
-// Returns the version in the output of `nats-server -v`: "nats-server: v2.10.27" -> "2.10.27".
-// Empty if the output has another format.
-std::string version_in(const std::string& output);
+// Extracts the version from the output of `nats-server -v`: "nats-server: v2.10.27" -> "2.10.27".
+// Returns an empty string if the format is not recognized.
+std::string parse_version_output(const std::string& output);
 
 }  // namespace platform

@@ -6,35 +6,35 @@
 #include <string>
 #include <vector>
 
-// The actions that a playbook may use, and all that natsctl derives from the kind of a step: where
-// it is allowed, whether it requires node leases, what a failure undoes, and what a forecast
-// expects. The code of an action is in src/actions.
+// The actions available to playbooks and their static properties: where an action is allowed,
+// whether it requires node leases, how it is undone, and its estimated duration. The
+// implementations are in src/actions.
 namespace playbook {
 
-// What an action does to the server of its node, or to the cluster.
+// The effect of an action on its server or on the cluster.
 enum class Effect {
   none,              // read-only: may be repeated at any time
   moves_leaders,     // moves JetStream leadership between servers
-  balances_leaders,  // moves it between all servers
-  repairs_interest,  // moves a leader only if servers lack its subscriptions
+  balances_leaders,  // spreads JetStream leadership across all servers
+  repairs_interest,  // moves a leader whose subscriptions have not propagated
   moves_clients,     // moves clients away from a server that keeps running
   balances_clients,  // moves clients between all servers
   backs_up_streams,
-  reads_replicas,  // which requires moving the leaders of their streams
-  adds_replicas,   // of streams and consumers, for the duration of the run
+  reads_replicas,  // requires moving stream leaders
+  adds_replicas,   // scales up streams and consumers for the duration of the run
   restores_replicas,
-  rebuilds_replicas,  // of damaged streams
-  removes_peers,      // of the meta group
-  moves_replicas,     // to other servers, for good
-  retires_server,     // stops it for good
+  rebuilds_replicas,  // repairs damaged streams
+  removes_peers,      // removes servers from the meta group
+  moves_replicas,     // moves replicas to other servers permanently
+  retires_server,     // stops a server permanently
   reinstates_server,
-  stages_release,   // stores files next to those in use
-  selects_release,  // changes which release the next start runs
-  keeps_config,     // copies the config files in use
-  reloads_config,   // or replaces its files
+  stages_release,   // copies the new release alongside the active one
+  selects_release,  // selects the release used at the next start
+  keeps_config,     // backs up the current config files
+  reloads_config,   // reloads the config or replaces the config files
   drains_server,    // moves the clients of a member that is about to restart
   restarts_server,
-  adds_server,  // one that ends by itself if natsctl is silent
+  adds_server,  // the added server exits if it stops hearing from natsctl
   removes_server,
   runs_command,  // executes the operator's own command, whose effect is unknown
 };
@@ -42,19 +42,19 @@ enum class Effect {
 struct ActionType {
   enum class Scope {
     any,
-    each_node,  // only for one member: in `each-node` and `recover`
-    temp_node,  // for the temporary node, and not in `each-node`
+    each_node,  // applies to one server; valid in `each-node` and `recover`
+    temp_node,  // applies to the temporary node; invalid in `each-node`
   };
 
   std::string name;
-  std::string meaning;  // for documentation, schema and runbook
+  std::string meaning;  // description for the docs, schema and runbook
   Effect effect = Effect::none;
   Scope scope = Scope::any;
   std::vector<std::string> arguments = {};
   base::nanoseconds duration{};  // estimate for a local process, without waits
-  // The action that takes the effect back; empty: none does. A run that ends early executes it.
+  // The action that reverses this one if the run ends early; empty if there is none.
   std::string undo = {};
-  // It can take the node's host down, and the temporary node with it.
+  // Whether the action can take down the node's host, including a temporary node running there.
   bool maintains_host = false;
 
   // Whether the step changes a server or moves clients.
@@ -64,30 +64,32 @@ struct ActionType {
            !reads_streams();
   }
 
-  // Whether the node is recovered if the step, or a later one, fails.
+  // Whether the node needs recovery if this step or a later one fails.
   bool changes() const {
     return needs_leases() && effect != Effect::moves_clients && effect != Effect::balances_clients;
   }
 
-  // Whether an upgrade can do without the step (actions/common/help.h).
-  bool is_help() const {
+  // Whether the step is best-effort, meaning that an upgrade can proceed without it
+  // (actions/common/best_effort.h).
+  bool is_best_effort() const {
     return changes_replicas() || effect == Effect::moves_leaders ||
            effect == Effect::balances_leaders || effect == Effect::balances_clients;
   }
 
-  // Whether a failure ends the run, after its undo. No member has changed, so nothing is worth resuming.
+  // Whether a failure is undone and terminates the run instead of pausing it. No server has been
+  // changed at that point, so there is nothing to resume.
   bool ends_run_on_failure() const {
     return effect == Effect::rebuilds_replicas || effect == Effect::removes_peers ||
            effect == Effect::moves_replicas || effect == Effect::retires_server;
   }
 
-  // Whether no running server and no client notices the step.
+  // Whether the step only changes files, with no effect on running servers or clients.
   bool changes_only_files() const {
     return effect == Effect::stages_release || effect == Effect::selects_release ||
            effect == Effect::keeps_config;
   }
 
-  // Whether what the step does on a host is beyond the knowledge of the executor.
+  // Whether the step can change a host in ways that the executor cannot track.
   bool is_opaque() const {
     return maintains_host || effect == Effect::runs_command || effect == Effect::retires_server ||
            effect == Effect::reinstates_server;
@@ -118,7 +120,7 @@ struct ActionType {
 
 const std::vector<ActionType>& action_types();
 
-// Returns a type without a name and effect if there is no such action.
+// Looks up an action by name. For an unknown action, the result has an empty name and no effect.
 const ActionType& action_type(const std::string& name);
 
 }  // namespace playbook

@@ -91,7 +91,7 @@ class StepListBuilder {
     return seen != view_.nodes.end() && seen->second.config_load == plan::ConfigLoad::restart;
   }
 
-  // What an unfinished run has added for its restarts must be removed in any case.
+  // Replicas or a temporary node left behind by an unfinished run must always be cleaned up.
   bool has_restarts() const {
     return left_over_.has_added_replicas || is_temp_node_running_ ||
            std::ranges::any_of(node_order_.nodes,
@@ -136,12 +136,12 @@ class StepListBuilder {
 
   void add_temp_step(Step step) {
     if (temp_ == Temp::access_only) make_access_only(step);
-    // A node that natsctl can do without joins within seconds, or never.
+    // An optional temporary node either joins within seconds or not at all.
     if (step.type().adds_temp_node() && step.gate &&
         plan_.temp_node->use == plan::TempNode::Use::automatic)
       step.gate->timeout = std::min<base::nanoseconds>(step.gate->timeout, std::chrono::minutes(1));
     if (temp_ == Temp::with || step.type().adds_temp_node()) return add(std::move(step));
-    // The steps until then need the access.
+    // Remove the node last, because the remaining steps need the access it provides.
     if (!plan::is_watched_through_temp_node(plan_)) final_step_ = std::move(step);
   }
 
@@ -165,7 +165,7 @@ class StepListBuilder {
     return plan_.find(node)->executor.host_name();
   }
 
-  // A host with several members reboots in the turn of the last one, so their order must stay.
+  // A host with several servers reboots with the last of them, so their order must not change.
   void add_step_of_turn(Step step, std::size_t turn) {
     const auto seen = view_.nodes.find(step.node);
     const bool runs_release = seen != view_.nodes.end() && seen->second.reachable &&

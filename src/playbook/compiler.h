@@ -7,13 +7,16 @@
 #include "playbook/step.h"
 
 // Compiles a plan, a playbook and a cluster view into the step list that all other modules use.
-// Pure and deterministic.
+// Deterministic; no I/O.
 namespace playbook {
 
-// Whether to use the temporary node; ignored if the plan or the playbook has none. make_preview()
-// decides this. `access_only`: it takes no clients, and gives natsctl access to the servers.
-// `with_access`: it does both. In these two cases it is removed last. If the members are watched through
-// it, no step removes it: the run must see them until its very end.
+// The role of the temporary node, as chosen by make_preview(). Ignored if the plan or playbook has
+// no temporary node.
+// - `with`: the node serves clients.
+// - `access_only`: the node only gives natsctl access to the servers.
+// - `with_access`: both.
+// A node that provides access is removed last. If natsctl monitors the cluster through that node,
+// no removal step is generated, because monitoring is needed until the run ends.
 enum class Temp { with, with_access, access_only, without };
 
 // Returns the steps of an upgrade. Members that already run the release are skipped, with a reason.

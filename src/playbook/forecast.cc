@@ -327,8 +327,8 @@ base::nanoseconds shutdown_time(std::int64_t consumers) {
 
 std::string describe_replication(const plan::Replication& replication) {
   return fmt::format(
-      "{} and {} get three replicas during the run: {} to copy in about {}, which take {} of disk "
-      "space and {} of memory",
+      "{} and {} are scaled to R3 during the run: {} to copy in about {}, using {} of disk space "
+      "and {} of memory",
       base::count_of(replication.streams, "stream"),
       base::count_of(replication.consumers, "consumer"),
       base::format_bytes(replication.disk + replication.memory),

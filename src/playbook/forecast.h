@@ -10,18 +10,18 @@
 #include <string>
 #include <vector>
 
-// Estimates the effect of steps on clients, and their duration. That depends on the clients, the
-// streams and consumers, the size of the stores, and the platform. Pure.
+// Estimates how long each step takes and how it affects clients, based on the number of clients,
+// streams and consumers, the store sizes and the platform. No I/O.
 namespace playbook {
 
-// Number of clients by node. Fractional, because it is a mean: each client of a stopped server
-// reconnects to any of the others with equal probability.
+// Expected number of clients per node. Values are fractional because each client of a stopped
+// server is assumed to reconnect to any other server with equal probability.
 using Load = std::map<std::string, double>;
 
 struct ForecastRow {
   std::string step;  // step ID
   base::nanoseconds takes{};
-  Load clients = {};         // after the step; without nodes that are down
+  Load clients = {};         // after the step; omits nodes that are down
   double moved = 0;          // clients that had to reconnect
   std::string drained = {};  // node drained by the step
   bool in_batches = false;   // drained by natsctl, not by the server's lame duck mode
@@ -48,38 +48,41 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients);
 // overloaded and its clients ignore the lame duck notification.
 base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double clients);
 
-// Returns whether a server of this version can disconnect single clients.
+// Returns whether a server of this version can disconnect individual clients.
 bool can_disconnect_clients(const std::string& version);
 
-// Returns whether natsctl can close single clients of a server with that version. Requires access
-// to the system account, an adaptive drain policy and release 2.10 or later.
+// Returns whether natsctl can drain a server by disconnecting clients in batches. This requires
+// system account access, an adaptive drain policy and version 2.10 or later.
 bool can_drain_in_batches(const plan::Policy::Drain& drain,
                           bool has_access,
                           const std::string& version);
 
-// Returns the duration of the drain method that applies to that version.
+// Returns the estimated drain time, using batches if possible and lame duck mode otherwise.
 base::nanoseconds drain_time(const plan::Policy::Drain& drain,
                              bool has_access,
                              const std::string& version,
                              double clients);
 
-// Returns how many clients a rebalance-clients step tolerates on a server: its `max_over_mean` times the
-// `mean`, rounded up.
+// Returns the maximum number of clients per server that a rebalance-clients step allows: the step's
+// `max_over_mean` times `mean`, rounded up.
 double client_limit(const Step& step, double mean);
 
-// Returns how many clients that step leaves on a server that has too many. That is half-way between the
-// mean and the limit: every move may cost a client a message, but some clients come back.
+// Returns the client count to which rebalance-clients reduces an overloaded server. The target is
+// halfway between the mean and the limit, as a compromise: each move may lose a message, but some
+// moved clients reconnect to the same server.
 double rebalance_target(const Step& step, double mean);
 
-// Returns how long the servers take to fill the additional replicas.
+// Returns the estimated time for the additional replicas to catch up.
 base::nanoseconds copy_time(const plan::Replication& replication);
 
-// Returns how long a server may need to close its consumers. It waits 10 ms for each one whose state
-// it has to write. On 2.15.1 that is nearly every one, and on 2.10.27 hardly any.
+// Returns the worst-case time for a server to close its consumers at shutdown. The server waits 10
+// ms per consumer with unflushed state, which is nearly every consumer on 2.15.1 and almost none on
+// 2.10.27.
 // Source: nats-server server/filestore.go, waitOnFlusher.
 base::nanoseconds shutdown_time(std::int64_t consumers);
 
-// "2 streams and 1 consumer get three replicas during the run: 20 MiB to copy in about 1s, …"
+// Describes the temporary scale-up: "2 streams and 1 consumer are scaled to R3 during the run: 20
+// MiB to copy in about 1s, …".
 std::string describe_replication(const plan::Replication& replication);
 
 Forecast forecast(const plan::Plan& plan, const Steps& steps, const plan::ClusterView& view);

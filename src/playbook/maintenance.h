@@ -5,39 +5,40 @@
 
 #include <string>
 
-// Maintenance of hosts: --run, --run-local and --reboot. They become steps in the turn of each member of
-// any playbook that restarts servers, and so are journaled. Pure.
+// Host maintenance (--run, --run-local and --reboot). These options are converted to per-server
+// steps, so they are journaled and work with any playbook that restarts servers. No I/O.
 namespace playbook {
 
 inline constexpr const char* kMaintainHost = "maintain-host";
 inline constexpr const char* kRebootHost = "reboot-host";
 
-// Arguments of these steps. The compiler adds the name of the node's host.
+// Argument names for the maintenance steps. The compiler sets kHost to the node's host name.
 inline constexpr const char* kRun = "run";
 inline constexpr const char* kRunLocal = "run_local";
 inline constexpr const char* kIf = "if";
 inline constexpr const char* kHost = "host";
 
-// The playbook with which `natsctl controller` prepares an eviction, and what its run says once the
-// cluster can do without the Pod.
+// The playbook that `natsctl controller` uses to drain a Pod for eviction, and the progress message
+// that signals to the controller that the Pod is safe to evict.
 inline constexpr const char* kEviction = "eviction";
 inline constexpr const char* kReadyForEviction = "waiting for the eviction";
 
 struct MaintenanceOptions {
   enum class Reboot { never, if_required, always };
 
-  std::string run;        // a shell command for each host
-  std::string run_local;  // one for this host
+  std::string run;        // shell command to run on each server's host
+  std::string run_local;  // shell command to run locally for each server
   Reboot reboot = Reboot::never;
 
   bool empty() const { return run.empty() && run_local.empty() && reboot == Reboot::never; }
 };
 
-// The commands come after the clients have moved, and before the release changes. The reboot takes the
-// place of the restart. Returns false if the playbook restarts no server.
+// Adds the maintenance steps to `playbook`. The commands run after the server is drained and before
+// the release is switched, and a reboot replaces the restart. Returns false if the playbook does
+// not restart any servers.
 bool add_maintenance(Playbook& playbook, const MaintenanceOptions& options);
 
-// Return whether a step maintains a host: at all, or for this node.
+// Return whether there is a host maintenance step in the playbook, or for `node`, respectively.
 bool maintains(const Playbook& playbook);
 bool maintains(const Steps& steps, const std::string& node);
 

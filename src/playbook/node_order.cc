@@ -56,9 +56,9 @@ NodeOrder order_nodes(const plan::Plan& plan,
       result.skipped.push_back(
           {node.name, fmt::format("{} already runs {}", node.name, node_view.version)});
     } else if (node_view.config_load == plan::ConfigLoad::none) {
-      result.skipped.push_back({node.name, node.name + " has loaded its config"});
+      result.skipped.push_back({node.name, node.name + " has already loaded its config"});
     } else if (includes_upgraded && view.left_over.restarted.contains(node.name)) {
-      result.skipped.push_back({node.name, node.name + " is already restarted"});
+      result.skipped.push_back({node.name, node.name + " has already been restarted"});
     } else {
       result.nodes.push_back(node.name);
     }

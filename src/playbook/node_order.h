@@ -10,15 +10,14 @@
 
 namespace playbook {
 
-// The members to change, in order, and the skipped ones.
+// The servers to change, in order, and the servers to skip.
 struct NodeOrder {
   std::vector<std::string> nodes;
   std::vector<Skipped> skipped;
 };
 
-// Sorts the members by the words in `order` (see order_words()): the first word that distinguishes
-// two nodes decides, then plan order. Members that already run the plan's release are skipped,
-// unless the playbook changes something else.
+// Sorts the servers by the criteria in `order` (see order_words()), breaking ties by plan order.
+// Servers that already run the target version are skipped unless `release` is ReleaseChange::none.
 NodeOrder order_nodes(const plan::Plan& plan,
                       const std::vector<std::string>& order,
                       const plan::ClusterView& view,

@@ -7,51 +7,57 @@
 #include <set>
 #include <string>
 
-// An operation is a kind of job that an operator asks for: a rolling change, a reload, a repair or a replacement.
-// This is what checks, runs and outputs may know about it. They read a column, and never ask which
-// operation it is. As for actions, the code is elsewhere: upgrade/operations/operation.h. Pure.
+// Static properties of each operation: rolling change, reload, repair and replacement. Checks, the
+// runner and the output code read these properties instead of branching on the kind of operation.
+// The implementations are behind upgrade/operations/operation.h. No I/O.
 namespace playbook {
 
-// When checks run. A row of checks/check_table.cc lists its occasions.
+// The points at which checks can run. Each row in checks/check_table.cc lists the ones that apply.
 enum class Occasion {
-  before_run,          // of a rolling change: `check`, `upgrade`, `restart` and `rehearse`
-  before_path,         // for each further release on the path of an upgrade
-  before_node,         // directly before a node is changed, which may be days later
+  before_run,          // `check`, `upgrade`, `restart` and `rehearse`
+  before_path,         // for each later hop of a multi-hop upgrade
+  before_node,         // just before each node is changed, possibly days into the run
   before_rollback,     // `rollback`
-  before_reload,       // `reload`, if it restarts no server
+  before_reload,       // `reload` without restarts
   before_repair,       // `repair`
   before_replacement,  // `replace`
 };
 
 struct OperationType {
   OperationKind kind = OperationKind::rolling_change;
-  std::string name;          // in the journal
+  std::string name;          // as recorded in the journal
   std::string noun;          // "replacement"
-  std::string heading = {};  // of the progress display; empty: the target version
+  std::string heading = {};  // progress display title; empty: the target version
   Occasion checks = Occasion::before_run;
-  // Each member has a turn, and ends on the plan's release. Otherwise they may run any releases.
-  bool takes_turns = false;
-  // Streams may get back old messages, so their counters at the start do not apply at the end.
+  // Whether servers are processed one at a time and must all end up on the plan's version. If
+  // false, the servers may run any mix of versions.
+  bool is_rolling = false;
+  // Whether the operation may restore old messages, which invalidates the stream counters recorded
+  // at the start of the run.
   bool restores_messages = false;
-  // The failure of a member's change ends the run, after its recovery. The operator has to correct the input.
+  // Whether a failure on one server terminates the run once that server is recovered, because the
+  // operator must correct the input first.
   bool ends_on_failure = false;
-  // Pending edits of the config are intended, and a server restarts only if they require it.
+  // Whether the operation is meant to apply pending config edits. If so, a server is restarted only
+  // when an edit requires it.
   bool applies_config_edits = false;
-  bool is_undone_by_new_run = false;  // otherwise a rollback is a part of the run
+  bool is_undone_by_new_run = false;  // if false, a rollback is part of the original run
 };
 
 const OperationType& operation_of(const Steps& steps);
 
-// Decides by the actions, so that an edited copy of a built-in playbook keeps its kind.
+// Infers the operation from the playbook's actions rather than its name, so that an edited copy of
+// a built-in playbook is classified like the original.
 OperationKind operation_kind_of(const Playbook& playbook);
 
 base::Result<OperationKind> parse_operation(const std::string& name);
 
-// Returns which checks precede the steps. Steps that restart a server get all checks of a restart.
+// Returns which set of preflight checks applies to `steps`. If any step restarts a server, the full
+// set for a rolling change applies.
 Occasion occasion_of(const Steps& steps);
 
-// Returns how far a stopped run has come, from the IDs of its completed steps and its pending undo.
-// Returns nothing if the versions of the servers tell that.
+// Describes the progress of a stopped run, given its completed step IDs and pending undo actions.
+// Returns nullopt if the server versions already show the progress.
 std::optional<std::string> describe_progress(const Steps& steps,
                                              const std::set<std::string>& done,
                                              const std::vector<std::string>& undo);

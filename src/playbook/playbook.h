@@ -10,17 +10,19 @@
 // An upgrade strategy: ordered steps with gates. Read from playbooks/*.yaml (playbook_reader.h).
 namespace playbook {
 
-// The actions that every playbook has: before its first change, and after its last one.
+// Every playbook runs kPreflight before its first change and kVerify after its last change.
 inline constexpr const char* kPreflight = "preflight";
 inline constexpr const char* kVerify = "verify";
 inline constexpr const char* kAnalyzeCanary = "analyze-canary";
 
-// Values of a step's `when`: only in a cluster with JetStream; only for the Pods of a StatefulSet.
+// Values for a step's `when` key that restrict the step to JetStream clusters and to StatefulSet
+// Pods, respectively.
 inline constexpr const char* kWhenJetStream = "jetstream";
 inline constexpr const char* kWhenTemplate = "template";
 
-// Its further values select by plan::ConfigLoad. A step for the whole cluster runs with `restart` if any
-// member restarts. With `together`, all members reload in that step, and none has a turn.
+// `when` values that depend on plan::ConfigLoad. A cluster-wide step with `restart` runs if any
+// server restarts. With `together`, all servers reload in a single step and the per-server steps
+// are omitted.
 inline constexpr const char* kWhenReload = "reload";
 inline constexpr const char* kWhenRestart = "restart";
 inline constexpr const char* kWhenTogether = "together";
@@ -28,16 +30,16 @@ inline constexpr const char* kWhenTogether = "together";
 inline constexpr const char* kWhenWords[] = {
     kWhenJetStream, kWhenTemplate, kWhenReload, kWhenRestart, kWhenTogether};
 
-// Argument of the steps that add and remove a temporary node which takes no clients, and its only
-// value: the node gives natsctl access to the system account.
+// The step argument `only_for: system-account`. It marks a temporary node that serves no clients
+// and only gives natsctl access to the system account.
 inline constexpr const char* kOnlyFor = "only_for";
 inline constexpr const char* kSystemAccount = "system-account";
 
-// Returns whether the step adds or removes a temporary node that takes no clients.
+// Returns whether the step adds or removes a temporary node that serves no clients.
 bool is_access_only(const Step& step);
 void make_access_only(Step& step);
 
-// A word that a playbook may use, and its description for documentation, schema and runbook.
+// A playbook keyword, with its description for the documentation, schema and runbook.
 struct Word {
   std::string name;
   std::string meaning;
@@ -45,22 +47,22 @@ struct Word {
 
 using Words = std::vector<Word>;
 
-// How the plan's release relates to the release of the members. With `none` every member is changed
-// although it already runs the release, for example restarted.
+// How the target version relates to the running version. With `none`, servers are processed (for
+// example, restarted) even though they already run the target version.
 enum class ReleaseChange { any, downgrade, none };
 
 const std::map<std::string, ReleaseChange>& release_change_names();
 std::string release_change_name(ReleaseChange release);  // "any"
 ReleaseChange release_change_of(const Steps& steps);     // as recorded by the compiler
 
-// Returns whether one of the steps has this effect; the steps of a recovery do not count.
+// Returns whether any step has this effect, ignoring recovery steps.
 bool has_effect(const Steps& steps, Effect effect);
 
 struct StepTemplate {
   std::string action;
   std::map<std::string, std::string> args;  // values may contain {node} and {release.version}
   std::string gate;                         // key in Playbook::gates; empty: none
-  std::string when = {};                    // one of the values above; empty: always
+  std::string when = {};                    // one of kWhenWords; empty: always
 
   const ActionType& type() const { return action_type(action); }
 
@@ -78,8 +80,7 @@ struct Phase {
 struct Playbook {
   std::string name;
   std::string summary;
-  // "unhealthy-first", "cluster-by-cluster", "meta-leader-last", "fewest-clients-first",
-  // "plan-order"
+  // Sort criteria for the servers, such as "meta-leader-last". See order_words().
   std::vector<std::string> order;
   ReleaseChange release = ReleaseChange::any;
   std::vector<Phase> phases;

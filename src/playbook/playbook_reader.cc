@@ -118,7 +118,7 @@ class Reader {
     }
   }
 
-  // A gate with the name of a common one keeps what it does not set.
+  // A gate that overrides a common gate inherits the fields that it does not set.
   void read_gates(const base::Yaml& yaml) {
     for (const auto& [name, field] : yaml.fields()) {
       const auto [at, is_new] = playbook_.gates.try_emplace(name, Gate{.name = name});
@@ -246,11 +246,11 @@ const Words& order_words() {
   static const Words words = {
       {"unhealthy-first", "unreachable and unhealthy servers first"},
       {"cluster-by-cluster",
-       "one cluster after the other, in the plan's order, that of the meta leader last"},
+       "one cluster at a time, in plan order, with the meta leader's cluster last"},
       {"meta-leader-last", "the JetStream meta leader last"},
       {"fewest-clients-first",
        "servers with fewer clients first, so that most clients reconnect only once"},
-      {"plan-order", "the order of the plan, which also decides whenever the other words do not"},
+      {"plan-order", "the order in the plan, which is also the final tiebreaker"},
   };
   return words;
 }

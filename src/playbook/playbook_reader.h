@@ -24,23 +24,23 @@ const std::vector<BuiltInPlaybook>& built_in_playbooks();
 // Returns the text of playbooks/common/gates.yaml, whose gates every playbook can use.
 std::string_view common_gates();
 
-// Loads the playbook that a plan's policy names: a built-in one, or a file (an absolute path).
-// Returns nothing if there are errors; `problems` then has all of them.
+// Loads a built-in playbook by name, or a playbook file by absolute path. On failure, returns
+// nullopt and appends all errors to `problems`.
 std::optional<Playbook> load_playbook(const std::string& name_or_file,
                                       const Words& conditions,
                                       base::Problems& problems);
 
-// Parses a playbook and validates actions, arguments, conditions, gates and order.
-// `conditions`: gates::condition_words(). `file` is the name in problems.
+// Parses a playbook and validates its actions, arguments, conditions, gates and order. Pass
+// gates::condition_words() as `conditions`. `file` is only used in error messages.
 std::optional<Playbook> parse_playbook(const std::string& file,
                                        const std::string& text,
                                        const Words& conditions,
                                        base::Problems& problems);
 
-// Returns the words allowed in a playbook's `order`, with their descriptions.
+// Returns the sort criteria allowed in a playbook's `order`, with their descriptions.
 const Words& order_words();
 
-// Returns the JSON Schema of a playbook, for editors. Generated from the same tables.
+// Returns the playbook JSON Schema for use in editors, generated from the parser's tables.
 base::Json playbook_schema(const Words& conditions);
 
 }  // namespace playbook

@@ -55,7 +55,7 @@ Preview make_preview(const plan::Plan& plan,
     return result;
   if (access_only && !all_done) {
     result.steps.temp_node = plan.temp_node->node.name +
-                             " takes no clients; it gives natsctl access to the system account";
+                             " serves no clients; it gives natsctl access to the system account";
     return result;
   }
   if (!may_take_clients) return result;

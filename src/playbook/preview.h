@@ -11,11 +11,11 @@
 
 namespace playbook {
 
-// The output of `natsctl upgrade --dry-run`: the steps, their forecast and, if the use of a temporary node is
-// optional, the forecast of the alternative. Pure.
+// The data shown by `natsctl upgrade --dry-run`: the steps and their forecast. If the temporary
+// node is optional, it includes forecasts both with and without that node.
 struct Preview {
   Steps steps;
-  std::string last;  // why the last member is last; empty: no specific reason
+  std::string last;  // why the final server is ordered last; may be empty
   Forecast chosen;
   std::optional<Forecast> with_temp;
   std::optional<Forecast> without_temp;

@@ -86,10 +86,10 @@ std::vector<std::string> nodes_with_new_config(const Steps& steps,
 std::string describe_stopped_reload(const Steps& steps, const std::set<std::string>& done) {
   constexpr std::size_t kMaxNames = 4;
   const auto nodes = nodes_with_new_config(steps, done);
-  return "The change is complete on " +
-         (nodes.empty() ? "no server" : base::first_few(nodes, kMaxNames)) + "." +
+  return "The change has been applied to " +
+         (nodes.empty() ? "none of the servers" : base::first_few(nodes, kMaxNames)) + "." +
          (file_source_of(steps).empty()
-              ? " Your files stay in place for the next start of each server."
+              ? " Your edited files remain on disk and take effect when each server next starts."
               : "");
 }
 

@@ -7,37 +7,40 @@
 #include <string>
 #include <vector>
 
-// What `natsctl reload` records in its steps, so that checks, actions and a rollback know it. Pure.
+// Stores the inputs of `natsctl reload` in step arguments, where checks, actions and rollbacks can
+// read them. No I/O.
 namespace playbook {
 
-inline constexpr const char* kReload = "reload";  // the playbook
+inline constexpr const char* kReload = "reload";  // playbook name
 inline constexpr const char* kReloadConfig = "reload-config";
 
-// The argument of a step for the whole cluster with the members that it concerns, separated by commas.
+// Argument of a cluster-wide step that lists the affected servers, separated by commas.
 inline constexpr const char* kNodes = "nodes";
 
-// Where the new config files come from. Empty: they are in place already, and natsctl has no old ones.
+// The source of the new config files. If empty, the files were edited in place and natsctl has no
+// copy of the previous versions.
 struct FileSource {
-  std::string path = {};      // of a file or a directory on this host; absolute, may contain {node}
-  std::string restores = {};  // instead of a path: the change whose previous files return
-  std::string change = {};    // identifies the new files, and the copies of those that they replace
+  std::string path = {};      // absolute local file or directory; may contain {node}
+  std::string restores = {};  // alternative to `path`: ID of the change to revert
+  std::string change = {};    // ID of this change; identifies the new files and the backups
 
   bool empty() const { return path.empty() && restores.empty(); }
 };
 
-// Records the source. Without one, it removes the steps that would handle files.
+// Records `source` in the playbook. If `source` is empty, removes the steps that install and
+// restore files.
 void add_file_source(Playbook& playbook, const FileSource& source);
 FileSource file_source_of(const Steps& steps);
 
-// Returns the members that reload their config in this step, or whose files it concerns.
+// Returns the servers whose config this step reloads or whose config files it handles.
 std::vector<std::string> nodes_of_step(const Step& step);
 
-// Returns the members that a step reloads, and so does not restart.
+// Returns the servers that are reloaded rather than restarted.
 std::vector<std::string> reloaded_nodes(const Steps& steps);
 
 bool reloads_together(const Steps& steps);
 
-// Returns the members whose steps are all done.
+// Returns the servers that have loaded the new config, given the IDs of the completed steps.
 std::vector<std::string> nodes_with_new_config(const Steps& steps,
                                                const std::set<std::string>& done);
 

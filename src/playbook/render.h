@@ -8,13 +8,13 @@
 
 #include <string>
 
-// Output formats of the preview: `natsctl upgrade --dry-run`. Pure.
+// Formats the output of `natsctl upgrade --dry-run`. No I/O.
 namespace playbook {
 
-// For a terminal: the steps with gates, durations and expected clients.
+// Returns a text table of the steps with their gates, durations and expected client counts.
 std::string to_text(const plan::Plan& plan, const Preview& preview);
 
-// The steps in their journal format, and the forecast.
+// Returns the steps, in journal format, together with the forecast.
 base::Json to_json(const plan::Plan& plan, const Preview& preview);
 
 }  // namespace playbook

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-// Updates the node order during a run. The JetStream meta leader may change at any time. The
-// clients of a drained server often all choose the same other one, and would move again at once if
-// that were next. So `meta-leader-last` and `fewest-clients-first` are evaluated again. Pure.
+// Re-evaluates `meta-leader-last` and `fewest-clients-first` during a run. The JetStream meta
+// leader can change at any time. Also, drained clients often all reconnect to the same server, and
+// would be moved again immediately if that server were next. No I/O.
 namespace playbook {
 
 struct NewOrder {
@@ -25,8 +25,8 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
                                           const std::set<std::string>& started,
                                           const plan::ClusterView& view);
 
-// Returns the list with the steps of these members in this order; all other steps keep their
-// position. The steps of each member must be contiguous.
+// Returns `list` with the per-server steps rearranged to follow `order`. All other steps keep their
+// position. Each server's steps must be contiguous.
 std::vector<Step> apply_node_order(const std::vector<Step>& list,
                                    const std::vector<std::string>& order);
 

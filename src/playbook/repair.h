@@ -6,20 +6,21 @@
 #include <string>
 #include <vector>
 
-// What the operator says to `natsctl repair`. It becomes arguments of steps, and so is journaled.
+// The options of `natsctl repair`. They are stored as step arguments so that they are journaled.
 namespace playbook {
 
-inline constexpr const char* kRepair = "repair";  // the playbook
+inline constexpr const char* kRepair = "repair";  // playbook name
 
 struct RepairOptions {
-  // "SERVER" for all streams, or "STREAM=SERVER" with a stream as in an acceptance: "APP/ORDERS=n1".
+  // The values of --good: "SERVER" for all streams, or "STREAM=SERVER" for a single stream, as in
+  // "APP/ORDERS=n1".
   std::vector<std::string> good;
-  std::vector<std::string> peers;  // to remove: names or peer IDs
+  std::vector<std::string> peers;  // names or IDs of the peers to remove
 
-  // Returns the server whose replica of the stream is the good one; empty: none was named.
+  // Returns the server specified as holding the stream's good replica, or "" if there is none.
   std::string good_server(const std::string& stream_path) const;
 
-  // Returns whether an entry of `good` is for this stream in particular.
+  // Returns whether `good` has an entry specifically for this stream.
   bool names_stream(const std::string& stream_path) const;
 };
 

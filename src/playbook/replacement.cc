@@ -31,7 +31,7 @@ std::string Replacement::names() const {
   return base::join(all(), ", ");
 }
 
-void name_leaving_servers(Replacement& replacement, const std::string& names) {
+void set_leaving_servers(Replacement& replacement, const std::string& names) {
   auto list = list_of(names);
   // The names of Pods differ only in their numbers.
   std::ranges::sort(
@@ -71,7 +71,7 @@ std::string describe_stopped_replacement(const Steps& steps,
   const auto leaving = replacement_of(steps).names();
   if (done.contains(step_id({}, "retire-server"))) return leaving + " has left the cluster.";
   return base::contains(undo, "reinstate-server")
-             ? leaving + " holds no stream, and may be stopped."
+             ? leaving + " no longer hosts any streams and may have been stopped."
              : "Streams and clients may have moved from " + leaving + " to other servers.";
 }
 

@@ -7,31 +7,31 @@
 #include <string>
 #include <vector>
 
-// What the operator says to `natsctl replace`. It becomes arguments of all steps, and so is journaled.
+// The options of `natsctl replace`. They are stored as step arguments so that they are journaled.
 //
-// The server that leaves is an excluded node of the plan: it is monitored, but holds no lease and takes no
-// clients. Gates expect it as long as it responds. Pure.
+// The plan treats the departing server as an excluded node: it is monitored, but holds no lease and
+// receives no clients. Health gates include it for as long as it responds. No I/O.
 namespace playbook {
 
-inline constexpr const char* kReplace = "replace";  // the playbook
+inline constexpr const char* kReplace = "replace";  // playbook name
 
-inline constexpr const char* kLeaving = "leaving";  // the argument that every step gets
+inline constexpr const char* kLeaving = "leaving";  // argument added to every step
 
 struct Replacement {
-  std::string leaving = {};    // empty: the run is no replacement
+  std::string leaving = {};    // server to remove; empty if the run is not a replacement
   std::string successor = {};  // empty: the remaining servers take over
-  // The higher Pods that go with it, highest first. JetStream would choose them as the destination of moves,
-  // so each leaves the meta group as soon as it is empty.
+  // Higher-numbered Pods that are removed along with `leaving`, highest first. Each is removed from
+  // the meta group as soon as it is empty, so that JetStream does not move streams onto it.
   std::vector<std::string> ahead = {};
 
-  std::vector<std::string> all() const;  // in the order in which they are emptied
+  std::vector<std::string> all() const;  // all departing servers, in drain order
   std::string names() const;             // "nats-4, nats-3"
 
   explicit operator bool() const { return !leaving.empty(); }
 };
 
-// Reads "n1" or "nats-3,nats-4".
-void name_leaving_servers(Replacement& replacement, const std::string& names);
+// Sets the departing servers from a comma-separated list such as "n1" or "nats-3,nats-4".
+void set_leaving_servers(Replacement& replacement, const std::string& names);
 
 void add_arguments(Playbook& playbook, const Replacement& replacement);
 

@@ -26,14 +26,14 @@ namespace {
 using Texts = std::vector<std::string>;
 
 constexpr std::size_t kMaxNamedInRunbook = 9;
-constexpr const char* kGoingBack = "Going back";
+constexpr const char* kRollbackHeading = "Rolling back";
 constexpr const char* kEndpoint = "xendpointx";  // stands for the parameter of `get`
 
 // ---- The first page
 
 std::string describe_purpose(const RunbookInput& input) {
   const auto servers = members_of(input.preview.steps);
-  if (servers.empty()) return "No server needs a change.";
+  if (servers.empty()) return "No servers need to be changed.";
   Texts before;
   for (const auto& server : servers) {
     const auto& version = input.view.nodes.at(server).version;
@@ -44,13 +44,14 @@ std::string describe_purpose(const RunbookInput& input) {
                           : fmt::format("Replace nats-server {} with {}.",
                                         base::first_few(before, kMaxNamedInRunbook),
                                         input.plan.release.version);
-  auto text = fmt::format("{} One server changes at a time, in this order: {}.",
+  auto text = fmt::format("{} Servers are changed one at a time, in this order: {}.",
                           change,
                           base::first_few(servers, kMaxNamedInRunbook));
   if (!input.preview.last.empty()) text += " " + input.preview.last + ".";
   if (!input.later_releases.empty()) {
     text += fmt::format(
-        " Further upgrades follow, to {}. Each gets its runbook when the one before is done.",
+        " Further upgrades follow, to {}. Generate each runbook after completing the previous "
+        "upgrade.",
         base::join(input.later_releases, ", then "));
   }
   Texts skipped;
@@ -68,8 +69,8 @@ std::string describe_duration(const RunbookInput& input) {
   auto text = fmt::format("About {} with `natsctl upgrade`.", about(input.preview.chosen.total));
   if (drains == 0) return text;
   return text + fmt::format(
-                    " By hand, allow up to {} more, because each server takes up to {} to move its "
-                    "clients.",
+                    " For a manual upgrade, allow up to {} more, because each server takes up to "
+                    "{} to drain.",
                     about(drains * input.plan.policy.drain.duration),
                     about(input.plan.policy.drain.duration));
 }
@@ -79,7 +80,7 @@ std::string list_risks(const RunbookInput& input) {
   std::string text;
   const auto& steps = input.preview.steps.list;
   if (std::ranges::any_of(steps, [](const Step& step) { return step.type().stops_server(); }))
-    text = "- Every client is disconnected at least once, and has to reconnect by itself.\n";
+    text = "- Every client is disconnected at least once and must reconnect automatically.\n";
   Texts ids;
   for (const auto& finding : input.findings) {
     if (finding.severity == findings::Severity::note || base::contains(ids, finding.id)) continue;
@@ -102,52 +103,50 @@ std::string list_risks(const RunbookInput& input) {
                     finding.why,
                     finding.remedy);
     if (!subjects.empty())
-      line += " It also concerns " +
+      line += " This also affects " +
               base::markdown_text(base::first_few(subjects, kMaxNamedInRunbook)) + ".";
     std::replace(line.begin(), line.end(), '\n', ' ');
     text += line + "\n";
   }
-  return ids.empty()
-             ? text + "- The checks of natsctl found no risk that is specific to this cluster.\n"
-             : text;
+  return ids.empty() ? text + "- The preflight checks found no risks specific to this cluster.\n"
+                     : text;
 }
 
-std::string describe_way_back(const RunbookInput& input) {
+std::string describe_rollback_procedure(const RunbookInput& input) {
   if (!findings::with_id(input.findings, "no-rollback").empty())
-    return "There is none for a server that has run the new release: see the risk `no-rollback`.";
+    return "A server cannot be rolled back once it has run the new version: see the risk "
+           "`no-rollback`.";
   if (release_change_of(input.preview.steps) == ReleaseChange::none)
-    return "The release does not change. If a server fails, repair it before you change another "
-           "one.";
-  return "Each server keeps its previous release. If a step fails, change no other server, and "
-         "follow "
-         "\"Going back\" at the end for this one. To undo all, follow it for each upgraded server, "
-         "last one first." +
+    return "The version does not change. If a server fails, fix it before you move on to the next "
+           "server.";
+  return "The previous release stays installed on each server. If a step fails, stop and follow "
+         "\"Rolling back\" below for the affected server. To undo the whole upgrade, roll back "
+         "each upgraded server in reverse order." +
          std::string(input.functions.empty()
                          ? ""
-                         : " Then restore the replica counts, and remove a temporary server, as in "
-                           "\"After the last server\".");
+                         : " Then restore the replica counts and remove any temporary node, as "
+                           "described in \"After the last server\".");
 }
 
 std::string first_page(const RunbookInput& input) {
   return fmt::format(
       "# Runbook for {}: nats-server {}\n\n**Purpose.** {}\n\n**Duration.** "
-      "{}\n\n**Risks.**\n\n{}\n"
-      "**The way back.** {}\n\n",
+      "{}\n\n**Risks.**\n\n{}\n**Rollback.** {}\n\n",
       input.plan.cluster.empty() ? "the cluster" : base::markdown_text(input.plan.cluster),
       input.plan.release.version,
       base::markdown_text(describe_purpose(input)),
       describe_duration(input),
       list_risks(input),
-      describe_way_back(input));
+      describe_rollback_procedure(input));
 }
 
 // ---- The commands
 
 constexpr std::string_view kSetup = R"sh(## Set up a shell
 
-Type all commands into one bash on this host, which needs {programs}.{system}
-A command for another host begins with `ssh`. Go on only if a step ends without an error.
-First paste this. The table has what differs between the servers, and `use NAME` selects one.
+Run all commands in a single bash session on this host. You need {programs}.{system}
+Commands for other hosts begin with `ssh`. Stop if any step reports an error.
+Paste this block first. The table holds the per-server values, and `use NAME` selects a server.
 
 ```sh
 SERVERS='
@@ -209,23 +208,23 @@ std::vector<ScriptMerger::Variable> variables_of(const RunbookInput& input) {
 std::string title_of(const Step& step) {
   static const std::map<std::string, std::string> kTitles = {
       {"preflight", "Test the config"},
-      {"stage-release", "Put the new release next to the running one"},
-      {"add-temp-node", "Add a temporary server, which takes clients meanwhile"},
-      {"remove-temp-node", "Remove the temporary server"},
+      {"stage-release", "Stage the new release alongside the current release"},
+      {"add-temp-node", "Add a temporary node to serve clients during the upgrade"},
+      {"remove-temp-node", "Remove the temporary node"},
       {"backup-streams", "Back up the streams"},
-      {"add-replicas", "Add replicas, so that streams stay online"},
-      {"restore-replicas", "Return the streams to their servers and replica counts"},
-      {"lead-work-queues", "Let the upgraded server lead the work queues and interest streams"},
+      {"add-replicas", "Add replicas to keep streams online"},
+      {"restore-replicas", "Restore the original replica counts and stream placement"},
+      {"lead-work-queues", "Move work queue and interest stream leaders to the upgraded server"},
       {"wait", "Wait until all servers are healthy"},
       {"activate-release", "Switch to the new release"},
       {"revert-release", "Switch to the previous release"},
       {"restart-node", "Restart the server through lame duck mode, and wait until it is healthy"},
       {"reload-config", "Reload the config"},
-      {"run-command", "Run the command of the plan"},
+      {"run-command", "Run the custom command from the plan"},
       {"soak", "Watch the cluster for a while"},
       {"verify", "Verify the result"}};
   if (step.type().adds_temp_node() && is_access_only(step))
-    return "Add a temporary server, which gives access to the streams of all accounts";
+    return "Add a temporary node for access to the streams in all accounts";
   const auto title = kTitles.find(step.action);
   return title != kTitles.end() ? title->second : "This step " + step.type().meaning;
 }
@@ -253,8 +252,8 @@ std::string fenced(const std::string& script) {
   return fmt::format("{0}sh\n{1}\n{0}\n", fence, script);
 }
 
-// Only the answer of another server proves a restart, since a running one may be out of reach. A server
-// that has failed may not answer before its restart.
+// Only a response with a new server ID proves a restart, because a running server may just be
+// unreachable. A failed server may not respond before its restart.
 Texts script_of(const Step& step, const RunbookInput& input) {
   const auto& type = step.type();
   if (is_access_only(step) && !input.needs_access) return {};
@@ -312,7 +311,7 @@ std::vector<Part> parts_of(const RunbookInput& input) {
         next != steps.list.end() && next->node != turns.back().first &&
         std::ranges::any_of(turns, [&](const auto& turn) { return turn.first == next->node; });
     if (next == step && (!is_in_pass || had_turn)) {
-      parts.push_back({"Change one server after the other", {{step->node, {}}}});
+      parts.push_back({"Change one server at a time", {{step->node, {}}}});
     } else if (next == step && step->node != turns.back().first) {
       parts.back().turns.emplace_back(step->node, std::vector<Step>());
     } else if (is_in_pass && (next == steps.list.end() || had_turn)) {
@@ -321,7 +320,7 @@ std::vector<Part> parts_of(const RunbookInput& input) {
     parts.back().turns.back().second.push_back(*step);
   }
   if (release_change_of(steps) == ReleaseChange::none) return parts;
-  parts.push_back({kGoingBack});
+  parts.push_back({kRollbackHeading});
   for (const auto& server : members_of(steps)) {
     if (steps.recovery.contains(server))
       parts.back().turns.emplace_back(server, steps.recovery.at(server));
@@ -346,8 +345,8 @@ class Procedure {
       steps += section(part);
     if (!omitted_.empty()) {
       steps += fmt::format(
-          "`natsctl upgrade` checks more conditions than these commands, and it has further steps: "
-          "{}.\n",
+          "`natsctl upgrade` checks more conditions than these commands do, and runs these "
+          "additional steps: {}.\n",
           base::join(omitted_, ", "));
     }
     return setup() + steps;  // the setup has the variables that the steps use
@@ -406,11 +405,11 @@ class Procedure {
       if (!turn.first.empty())
         selections.push_back("`use " + merger_.name_of(index_of(turn.first)) + "`");
     }
-    const auto introduction =
-        selections.empty() ? std::string()
-        : part.heading == kGoingBack
-            ? "Select the server with `use`, and then do these steps.\n\n"
-            : "Do these steps after each of: " + base::join(selections, ", ") + ".\n\n";
+    const auto introduction = selections.empty() ? std::string()
+                              : part.heading == kRollbackHeading
+                                  ? "Select the server with `use`, then follow these steps.\n\n"
+                                  : "Repeat these steps for each server, selecting it first: " +
+                                        base::join(selections, ", ") + ".\n\n";
     return fmt::format("## {}\n\n{}{}", part.heading, introduction, text);
   }
 
@@ -459,7 +458,7 @@ class Procedure {
         fmt::arg("system",
                  request.find("$SYSTEM") == std::string::npos
                      ? ""
-                     : " Set `SYSTEM` to a context of the nats CLI for the system account."),
+                     : " Set `SYSTEM` to a nats CLI context for the system account."),
         fmt::arg("programs", input_.functions.empty() ? "curl and jq" : "curl, jq and natsctl"),
         fmt::arg("functions", base::printable(input_.functions)),
         fmt::arg("table", to_columns(table)),

@@ -13,33 +13,34 @@
 
 namespace playbook {
 
-// All commands are for a shell on the operator's host, and use ssh to reach another one.
+// The inputs to to_runbook(). All commands run in a shell on the operator's machine and use ssh to
+// reach other hosts.
 struct RunbookInput {
   const plan::Plan& plan;
   const Playbook& playbook;
   const plan::ClusterView& view;
   const Preview& preview;
-  const findings::Findings& findings;            // of the checks
-  std::vector<std::string> later_releases = {};  // on the path to the release that was asked for
-  // Returns the commands of a step: `manual_commands` of its row in the action table.
+  const findings::Findings& findings;            // from the preflight checks
+  std::vector<std::string> later_releases = {};  // remaining hops to the target version
+  // Returns the shell commands for a step (`manual_commands` in the action table).
   std::function<std::vector<std::string>(const Step&)> commands;
   // Returns a command that prints a monitoring endpoint of the node, such as "/varz".
   std::function<std::string(const plan::Node&, const std::string& path)> request;
-  // Returns the name of the node's unit, container or Pod; empty: it has none.
+  // Returns the name of the node's systemd unit, container or Pod, or "" if there is none.
   std::function<std::string(const plan::Node&)> service_name = [](const plan::Node&) {
     return std::string();
   };
-  // Further shell functions, which the commands call.
+  // Definitions of additional shell functions that the commands call.
   std::string functions = {};
-  // Whether the commands use a temporary node that only gives access. Otherwise it is left out.
+  // Whether the commands need an access-only temporary node. If false, the runbook omits that node.
   bool needs_access = false;
-  // The command that writes the plan file which other commands name; empty: none is needed.
+  // The command that writes the plan file used by later commands; empty if no file is needed.
   std::string save_plan = {};
 };
 
-// Returns the steps as Markdown, for a change board and for an operator. The first page has purpose,
-// duration, risks and the way back. The commands for a server follow once, with a table of what differs
-// between the servers. Each block of commands can be pasted into bash. Pure.
+// Renders the steps as a Markdown runbook for reviewers and operators. The first page covers
+// purpose, duration, risks and rollback. The per-server commands appear only once, with a table of
+// per-server values. Every command block can be pasted into bash. No I/O.
 std::string to_runbook(const RunbookInput& input);
 
 }  // namespace playbook

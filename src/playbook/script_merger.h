@@ -9,36 +9,37 @@
 
 namespace playbook {
 
-// Writes the shell commands of several servers once. What differs becomes a variable:
+// Merges the shell scripts for several servers into one, replacing the differences with variables:
 //
 //   ssh h1 'cat /etc/a.conf'      ->  ssh $HOST "cat $CONFIG"
 //   ssh h2 'cat /etc/b.conf'
 //
-// With the values of a server, bash executes exactly that server's commands. Servers whose commands
-// differ in more than single words get branches of a `case $NODE`.
+// With the variables set for a server, the merged script runs exactly that server's commands.
+// Scripts that differ by more than individual words become branches of a `case $NODE`.
 class ScriptMerger {
  public:
   struct Variable {
     std::string name;
-    std::vector<std::string> values;  // by server; empty: the server has none
+    std::vector<std::string> values;  // indexed by server; empty if not applicable
     bool is_used = false;
-    bool is_parameter = false;  // of a shell function: also replaces a value that does not differ
+    bool is_parameter = false;  // a function parameter; substituted even if all values match
   };
 
-  // The first variable is NODE, whose values are unique and need no quotes. The others give names to
-  // values that may occur. A difference without a name gets a new variable, VALUE1.
+  // The first variable must be NODE, with unique values that need no quoting. The other variables
+  // name values that may appear in the scripts. Any other difference is assigned a generated
+  // variable, such as VALUE1.
   explicit ScriptMerger(std::vector<Variable> variables) : variables_(std::move(variables)) {}
 
-  // The lines of the servers that matter, by the index of their values. A server may have none.
+  // The scripts to merge, keyed by server index. A script may be empty.
   using Scripts = std::map<std::size_t, std::string>;
 
-  // Returns lines without a final line end.
+  // Returns the merged script, without a trailing newline.
   std::string merge(const Scripts& raw_scripts);
 
   const std::string& name_of(std::size_t server) const { return variables_.front().values[server]; }
 
-  // Returns the names of NODE and of the variables that merge() has used, and then a row of values for
-  // each server.
+  // Returns a header row containing NODE and the variables that merge() used, followed by one row
+  // of values per server.
   std::vector<std::vector<std::string>> table() const;
 
  private:

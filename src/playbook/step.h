@@ -17,15 +17,15 @@ namespace playbook {
 struct Gate {
   std::string name;                                  // "node-healthy"
   std::vector<std::string> conditions = {};          // rows of gates/conditions.h; all must be met
-  static constexpr base::nanoseconds kOfPolicy{-1};  // stable_for of the plan's policy
-  // Min time without interruption; 0: a single sample suffices.
+  static constexpr base::nanoseconds kOfPolicy{-1};  // use stable_for from the plan's policy
+  // How long the conditions must hold continuously. If zero, one passing sample is enough.
   base::nanoseconds stable_for = kOfPolicy;
-  base::nanoseconds timeout{};  // afterwards the step fails
+  base::nanoseconds timeout{};  // the step fails after this long
 
   bool operator==(const Gate&) const = default;
 };
 
-inline constexpr const char* kUndoPrefix = "recover/";  // of a Step::id
+inline constexpr const char* kUndoPrefix = "recover/";  // Step::id prefix for recovery steps
 
 struct Step {
   // Stable for the same plan, playbook and cluster view: "A/move-clients", "cluster/preflight".
@@ -37,7 +37,7 @@ struct Step {
 
   const ActionType& type() const { return action_type(action); }
 
-  // Returns the value of an argument; empty if the step lacks it.
+  // Returns the value of an argument, or "" if it is not set.
   std::string argument(const std::string& name) const {
     const auto at = args.find(name);
     return at == args.end() ? "" : at->second;
@@ -45,13 +45,13 @@ struct Step {
 
   bool is_of_member() const { return !node.empty() && !type().concerns_temp_node(); }
 
-  // Returns whether the step takes back a change of its run.
+  // Returns whether the step undoes an earlier change in the same run.
   bool is_undo() const { return id.starts_with(kUndoPrefix); }
 
   bool operator==(const Step&) const = default;
 };
 
-// A node without steps, and the reason: "B already runs 2.10.29".
+// A skipped node and the reason, such as "B already runs 2.10.29".
 struct Skipped {
   std::string node;
   std::string reason;
@@ -59,31 +59,32 @@ struct Skipped {
   bool operator==(const Skipped&) const = default;
 };
 
-// What the operator has asked for; see operation_type.h.
+// The operation that the operator requested; see operation_type.h.
 enum class OperationKind { rolling_change, reload, repair, replace };
 
-// The result of compile(): input of preview, runbook, rehearsal, run, resume, rollback and report.
+// The result of compile(). Previews, runbooks, rehearsals, runs and reports all work from this.
 struct Steps {
   std::vector<Step> list = {};
   // Recovery steps by node, executed if a step of that node fails.
   std::map<std::string, std::vector<Step>> recovery = {};
   std::vector<Skipped> skipped = {};
-  // The playbook's order; partly evaluated again (reorder_nodes.h).
+  // The playbook's sort criteria. Some are re-evaluated during the run (reorder_nodes.h).
   std::vector<std::string> order = {};
-  // "C is used: ..." or why it is not; empty if the playbook has none
+  // Explains why the temporary node is or is not used. Empty if the playbook has no temporary node.
   std::string temp_node = {};
-  // The run turns JetStream on or off in a cluster without streams. The meta group has no quorum for a
-  // part of such a run, and no data depends on it, so only the final verification checks JetStream.
+  // Whether the run enables or disables JetStream in a cluster that has no streams. The meta group
+  // has no quorum for part of such a run, but no data is at risk, so JetStream is only checked in
+  // the final verification.
   bool toggles_jetstream = false;
   OperationKind operation = OperationKind::rolling_change;
 
   bool operator==(const Steps&) const = default;
 };
 
-// Returns "A/wait", or "cluster/wait" without a node.
+// Returns a step ID such as "A/wait", or "cluster/wait" if `node` is empty.
 std::string step_id(const std::string& node, const std::string& action);
 
-// Returns the members that have steps, in the order of these steps.
+// Returns the cluster members that the steps apply to, in execution order.
 std::vector<std::string> members_of(const Steps& steps);
 
 std::string to_line(const Step& step);  // "A/restart-node      restart-node A  until node-healthy"

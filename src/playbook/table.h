@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-// Text and table cells shared by the output formats of steps.
+// Formatting helpers shared by the dry-run output and the runbook.
 namespace playbook {
 
 using Cells = std::vector<std::string>;
@@ -16,17 +16,17 @@ using Cells = std::vector<std::string>;
 // is the header.
 std::string to_columns(const std::vector<Cells>& rows);
 
-// "demo to 2.10.29: 12 steps, about 1m40s".
+// Returns a one-line summary, such as "demo to 2.10.29: 12 steps, about 1m40s".
 std::string headline(const plan::Plan& plan, const Preview& preview);
 
-// Returns step, gate, duration, and the clients of every server after the step.
+// Returns one row per step: its ID, gate, duration and the resulting client count on each server.
 std::vector<Cells> step_table(const plan::Plan& plan, const Preview& preview);
 
-// Summarizes the forecast in sentences: the clients per server at the end, the number of moved
-// clients, and the same for the alternative.
+// Summarizes the forecast: the final client count per server and the number of reconnects. If the
+// temporary node is optional, covers both alternatives.
 std::vector<std::string> forecast_summary(const plan::Plan& plan, const Preview& preview);
 
-// Rounds to seconds; below one second to milliseconds.
+// Formats a duration rounded to seconds, or to milliseconds if it is less than one second.
 std::string about(base::nanoseconds duration);
 
 }  // namespace playbook

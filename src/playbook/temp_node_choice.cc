@@ -35,7 +35,7 @@ TempNodeChoice choose_by_cluster_size(const plan::Plan& plan) {
   if (members.size() < kMinNodesWithoutTempNode)
     return {true, name + " is used: without it only one server is left while the other is down"};
   return {false,
-          name + " is not used: the members can share the clients, which then lose fewer messages"};
+          name + " is not used: the other servers can absorb the clients with less message loss"};
 }
 
 }  // namespace
@@ -88,12 +88,14 @@ TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView&
   if (plan.has_unmonitored_servers()) {
     return {false, name + " is not used: its routes to excluded servers cannot be verified"};
   }
-  if (plan.temp_node->use == Use::always) return {true, name + " is used: the plan says always"};
-  if (plan.temp_node->use == Use::never) return {false, name + " is not used: the plan says never"};
+  if (plan.temp_node->use == Use::always)
+    return {true, name + " is used: temp_node.use is set to always"};
+  if (plan.temp_node->use == Use::never)
+    return {false, name + " is not used: temp_node.use is set to never"};
   if (has_no_advertising(view)) {
     return {false,
             name +
-                " is not used: the servers do not advertise others (cluster.no_advertise), so "
+                " is not used: the servers do not advertise their peers (cluster.no_advertise), so "
                 "clients would not discover it"};
   }
   return choose_by_cluster_size(plan);

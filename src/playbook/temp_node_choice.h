@@ -16,26 +16,30 @@ struct TempNodeChoice {
   std::string reason;
 };
 
-// Decides as the plan says. With `auto`, the temporary node takes clients only if at most one member
-// would be left during a restart: in larger clusters it causes more lost messages
-// (tests/system/e2e/bench/README.md). It is not used if no server advertises other servers, because
-// clients would not discover it. A temporary node that already runs is kept.
+// Decides whether the temporary node serves clients, based on `temp_node.use`. With `auto`, it does
+// so only if at most one server would otherwise be up during a restart; in larger clusters it
+// increases message loss (docs/benchmarks.md). It is not used if the servers do not
+// advertise their peers, because clients would not discover it. A temporary node that is already
+// running is kept.
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);
 
 // Returns whether the plan has a temporary node that could give access to every account.
 bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether the temporary node is used only for natsctl's access. With `auto`, that is so wherever
-// the access is of use and the node is not to take clients, which the playbook may rule out. natsctl then
-// moves clients and leaders itself. Impossible in operator mode, where users cannot be added to a config.
+// Returns whether the temporary node is used solely to give natsctl account access, which lets
+// natsctl move clients and leaders itself. With `auto`, this is the case when the access is useful
+// and the node is not going to serve clients. Not possible in operator mode, where users cannot be
+// added to a config file.
 bool only_gives_access(const plan::Plan& plan,
                        const plan::ClusterView& view,
                        bool may_take_clients);
 
-// Returns whether a temporary node that takes clients is also natsctl's only means to balance them.
+// Returns whether natsctl depends on a client-serving temporary node for the access it needs to
+// rebalance clients.
 bool is_needed_for_balance(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Decides if no member needs an upgrade: the temporary node is only removed, if it runs.
+// Like choose_temp_node(), for when no server needs an upgrade. The only remaining work is to
+// remove the temporary node if it is still running.
 TempNodeChoice choose_temp_node_without_upgrades(const plan::Plan& plan,
                                                  const plan::ClusterView& view);
 

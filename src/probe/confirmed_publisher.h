@@ -11,12 +11,12 @@ namespace probe {
 // Publishes numbered messages and tracks which of them a server has confirmed; see traffic_probe.h.
 // A message is resent on the next connection only if its connection closed or failed to confirm it.
 //
-// At most kWindow messages are unconfirmed. This bounds the resend to what fits into the time of
-// one confirmation; more messages would give no more information while no server confirms.
+// At most kWindow messages are unconfirmed at a time, so that a resend fits within one confirmation
+// timeout.
 //
-// It prefers its home server. A server that has just started accepts messages before it knows the
-// cluster's subscriptions, so the publisher returns there only after every handover subscriber has
-// received a greeting from it.
+// The publisher prefers its home server. A newly started server accepts messages before it has
+// learned the cluster's subscriptions, so the publisher switches back only after every handover
+// subscriber has received a test message (a greeting) through that server.
 //
 // Not thread-safe.
 class ConfirmedPublisher {
@@ -51,12 +51,12 @@ class ConfirmedPublisher {
   base::Clock& clock_;
   ServerSelector selector_;
   std::optional<ProbeConnection> link_;
-  // Connected; not all subscribers have received the greeting yet.
+  // Pending connection to the home server, held until all subscribers have received the greeting.
   std::optional<ProbeConnection> home_;
   std::string greeting_;  // greeting sent over `home_`
   std::deque<std::int64_t> unconfirmed_;
-  std::size_t attempted_ = 0;  // number of oldest messages that were sent before, on any connection
-  std::size_t sent_here_ = 0;  // number of oldest messages that were sent on this connection
+  std::size_t attempted_ = 0;  // how many of `unconfirmed_` were sent on any connection
+  std::size_t sent_here_ = 0;  // how many of `unconfirmed_` were sent on this connection
   base::Time retry_at_ = {};   // earliest next attempt, after both attempts of a call failed
 };
 

@@ -23,19 +23,18 @@ class HandoverSubscriber {
   // attempt if none is available.
   base::Result<void> start();
 
-  // Replaces lost connections and those to servers in lame duck mode, one server per call, and
-  // returns to the home server. A replaced connection is read for a moment longer, for messages in
-  // flight.
+  // Replaces at most one lost or lame duck connection per call, and reconnects to the home server
+  // when possible. A replaced connection stays open briefly to receive in-flight messages.
   void maintain();
 
  private:
   struct Listener {
     ProbeConnection link;
-    std::shared_ptr<std::atomic<bool>> has_received;  // a message has arrived over it
+    std::shared_ptr<std::atomic<bool>> has_received;  // a message has arrived on this connection
     base::Time retired_at = {};                       // when it was replaced
   };
 
-  // Ignores lost connections and those to be replaced.
+  // Returns whether there is a usable connection to `server`.
   bool is_subscribed_on(std::size_t server) const;
   std::size_t count_usable() const;
   base::Result<void> subscribe_on(ProbeConnection link);

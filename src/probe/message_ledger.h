@@ -23,7 +23,7 @@ struct ReceptionStats {
   std::int64_t lost = 0;            // confirmed to the publisher but not received by a subscriber
   std::int64_t duplicated = 0;      // received again over the same connection
   base::nanoseconds longest_gap{};  // longest time without a message at one subscriber
-  int gap_subscriber = 0;           // that subscriber; 1 is the first of its kind, 0: none
+  int gap_subscriber = 0;           // 1-based index of the subscriber with that gap; 0 if none
   base::nanoseconds gap_start{};    // start of the gap, relative to the first message sent
   base::nanoseconds slowest{};      // maximum latency from the first send to the arrival
 
@@ -34,7 +34,8 @@ struct ProbeResult {
   std::int64_t sent = 0;       // number of messages sent, without resends
   std::int64_t confirmed = 0;  // number of messages confirmed by a server
   std::int64_t resent = 0;     // number of resends after a missing confirmation
-  // Handover subscribers, which connect to the next server first: must not lose messages.
+  // Handover subscribers connect to the next server before leaving the old one, so they must not
+  // lose messages.
   ReceptionStats handover;
   ReceptionStats plain;  // subscribers with library defaults, like ordinary clients
   std::vector<std::int64_t> lost_numbers;  // lost by handover subscribers; the first hundred
@@ -49,7 +50,7 @@ struct ProbeResult {
   bool operator==(const ProbeResult&) const = default;
 };
 
-// The longest time between two messages at one subscriber of each kind.
+// The longest time between two messages at any subscriber, for each kind of subscriber.
 struct Gaps {
   base::milliseconds handover{};
   base::milliseconds plain{};
@@ -64,7 +65,7 @@ class MessageLedger {
   // running.
   static constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
 
-  // Returns its number; it is expected to receive all later messages.
+  // Registers a subscriber that is expected to receive all later messages, and returns its ID.
   int add_subscriber(Kind kind);
   std::int64_t next_number(base::Time now);  // starts at 0
   void resent(std::int64_t count);
@@ -78,12 +79,12 @@ class MessageLedger {
   // Returns whether every subscriber of the kind has received the greeting.
   bool is_greeted_by_all(const std::string& greeting, Kind kind) const;
 
-  // Records a time in which the probe may not have reached the servers. Messages sent then do not
-  // count as lost, and neither does a gap that reaches into it. `from` must not decrease. Returns
-  // false if this only extends the previous outage.
+  // Records a period in which the probe may have been cut off from the servers. Messages sent
+  // during it do not count as lost, and gaps that overlap it are ignored. `from` must not decrease
+  // between calls. Returns false if this only extends the previous outage.
   bool add_outage(base::Time from, base::Time until);
 
-  // With `final`, every missing message counts as lost.
+  // Returns the statistics so far. If `final` is true, messages still in flight count as lost.
   ProbeResult result(base::Time now, bool final) const;
 
   // Returns the longest gaps that have ended since the previous call.

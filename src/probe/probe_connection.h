@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-// Server selection of the probe's handover clients, which connect to the new server before they
-// leave the old one. See traffic_probe.h.
+// Server selection for the probe's handover clients, which connect to a new server before leaving
+// the old one. See traffic_probe.h.
 namespace probe {
 
-// Candidate servers, and facts known about them.
+// The servers that probe clients can use, with the credentials and the probe subject.
 struct ServerList {
   std::vector<std::string> urls;
   plan::Auth auth;
@@ -23,8 +23,8 @@ struct ServerList {
 
 // Connection to one server, without reconnects.
 struct ProbeConnection {
-  std::size_t server = 0;  // index in the list
-  // The server is in lame duck mode, or the connection is lost.
+  std::size_t server = 0;  // index into ServerList::urls
+  // Set when the server enters lame duck mode or the connection is lost.
   std::shared_ptr<std::atomic<bool>> leaving;
   std::unique_ptr<net::NatsConnection> connection;
 
@@ -35,8 +35,8 @@ base::Result<ProbeConnection> open_probe_connection(const ServerList& servers,
                                                     std::size_t server,
                                                     const std::string& name);
 
-// Selects the servers of a client. Each client has a home server and returns there whenever it is
-// available, so that every server has clients of each kind again soon after its start.
+// Chooses the server that a probe client connects to. Each client has a home server and returns to
+// it whenever it is available, so that a restarted server soon carries probe traffic again.
 class ServerSelector {
  public:
   // How often a client on another server checks whether its home server is available.

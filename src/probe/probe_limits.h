@@ -9,11 +9,11 @@
 
 namespace probe {
 
-// Returns why the probe's traffic violates the plan's limits; nothing if it does not. Pure.
+// Returns how the probe result violates the plan's limits, or nullopt if it does not.
 //
-// Lost messages and, at the end, unconfirmed ones count against the plan's max_lost. Traffic
-// without any confirmation is a violation regardless of the limits. max_gap applies to the handover
-// subscribers only: the gaps of plain ones depend on the library.
+// Lost messages count against max_lost, and so do unconfirmed messages if `final` is true. A final
+// result with no confirmed message is always a violation. max_gap applies only to handover
+// subscribers, because the gaps of plain subscribers depend on the client library.
 std::optional<std::string> find_probe_violation(const ProbeResult& result,
                                                 const plan::Probe& limits,
                                                 bool final);

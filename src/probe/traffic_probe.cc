@@ -83,7 +83,7 @@ struct TrafficProbe::State {
                                 is_received,
                                 {.clock = &clock, .stop = base::wait_context().stop}))) {
         return base::Error(base::ErrorCode::timeout,
-                           "not every subscriber receives messages on " + servers.subject);
+                           "some subscribers are not receiving messages on " + servers.subject);
       }
     }
     return {};
@@ -125,7 +125,8 @@ struct TrafficProbe::State {
       const auto interruptions = net::tunnel_status(settings.servers).interruptions;
       if (std::exchange(seen, interruptions) == interruptions) continue;
       if (ledger.add_outage(clock.now() - kTunnelMargin, clock.now() + kTunnelMargin))
-        base::log::warn("a tunnel was interrupted; the traffic probe does not count that time");
+        base::log::warn(
+            "a tunnel was interrupted; the traffic probe ignores losses during the outage");
     }
   }
 

@@ -33,20 +33,21 @@ struct ProbeSettings {
   std::vector<plan::Address> servers;
   plan::Auth auth;
   int rate = 50;        // messages per second, total of all publishers
-  int subscribers = 0;  // also the number of each other kind of client; 0: one per server
+  int subscribers = 0;  // number of clients of each kind; 0: one per server
   std::string subject;  // empty: a unique subject
 };
 
-// Returns the probes for a plan: one for each cluster that has another server available while one
-// is restarted. There are no probes between clusters: such messages depend on a single gateway or
-// leaf node connection, which closes with either of its servers, and prove nothing about an
+// Returns the settings of one probe for each cluster that still has a server available during a
+// restart. Traffic between clusters is not probed: it depends on a single gateway or leaf node
+// connection that closes when either server restarts, so losses would say nothing about the
 // upgrade.
 std::vector<ProbeSettings> probe_settings(const plan::Plan& plan);
 ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster);
 
 class TrafficProbe {
  public:
-  // Returns when the publishers and all subscribers are connected, or with the first error.
+  // Starts the probe. Blocks until all publishers and subscribers are connected, or returns the
+  // first error.
   static base::Result<std::unique_ptr<TrafficProbe>> start(const ProbeSettings& settings,
                                                            base::Clock& clock);
   ~TrafficProbe();

@@ -136,7 +136,7 @@ Json stable(const Json& value, const std::string& name = {}) {
   return map;
 }
 
-// Servers list routes, accounts, streams and consumers in another order in each response.
+// Servers list routes, accounts, streams and consumers in a different order in each response.
 Json with_sorted_lists(const Json& value) {
   if (value.is_array()) {
     std::multimap<std::string, Json> by_text;
@@ -254,7 +254,7 @@ Json to_json(const NodeSnapshot& node) {
 Result<NodeSnapshot> node_from_json(const Json& json) {
   NodeSnapshot node{.name = json["name"].text()};
   const auto text = base::join(json["config"].texts(), "\n");
-  // The config is that of another host, so it gets no variable and no file of this one (I30).
+  // The config comes from another host, so it must not read local variables or files (I30).
   const auto no_variable = [](const std::string&) { return std::optional<std::string>(); };
   const auto no_file = [](const std::filesystem::path& file) -> Result<std::string> {
     return Error(ErrorCode::refused, file.string() + ": not in the snapshot");
@@ -352,8 +352,8 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
   if ((*json)["apiVersion"].text() != kFormat ||
       (writer && *nats::Version::parse(base::kNatsctlVersion) < *writer)) {
     return Error(ErrorCode::invalid,
-                 fmt::format("{}: written by natsctl {}, which is newer than this one ({}); "
-                             "update natsctl, or take the snapshot with this version",
+                 fmt::format("{}: written by natsctl {}, which is newer than this version ({}); "
+                             "update natsctl, or retake the snapshot with this version",
                              file.string(),
                              snapshot.natsctl,
                              base::kNatsctlVersion));

@@ -14,27 +14,27 @@
 #include <string>
 #include <vector>
 
-// What a rehearsal needs to know about a cluster: read from its nodes, or from a file that needs no
-// access to them.
+// The cluster state that a rehearsal is based on. It is read either from the running servers or
+// from a snapshot file, which requires no cluster access.
 namespace rehearsal {
 
 struct NodeSnapshot {
   std::string name = {};
   config::ServerConfig config = {};
-  // The certificates that the config names, as PEM, by path.
+  // PEM certificates referenced by the config, keyed by path.
   std::map<std::string, std::string> certificates = {};
-  // Responses of the monitoring endpoints, by endpoint: "varz", "routez", "jsz".
+  // Monitoring responses, keyed by endpoint: "varz", "routez", "jsz".
   std::map<std::string, base::Json> monitoring = {};
-  // Platform and free disk space of its host; empty if unknown.
+  // Platform and free disk space of the server's host; empty if unknown.
   std::string os = {};
   std::string arch = {};
   std::uint64_t free_bytes = 0;
 
-  std::string version() const;  // of the running server; empty if unknown
+  std::string version() const;  // running server version; empty if unknown
 };
 
 struct ClusterSnapshot {
-  std::string natsctl = {};  // version of natsctl that wrote it
+  std::string natsctl = {};  // natsctl version that wrote the snapshot
   base::WallTime taken = {};
   std::vector<NodeSnapshot> nodes = {};
   std::vector<StreamModel> streams = {};
@@ -42,18 +42,18 @@ struct ClusterSnapshot {
   const NodeSnapshot* find(const std::string& node) const;
 };
 
-// Reads everything from the running cluster. The result contains the secrets of the configs.
+// Takes a snapshot of the running cluster. The result includes any secrets in the server configs.
 // Read-only.
 base::Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                            const cluster::Poller& poller,
                                            const cluster::Snapshot& now,
                                            platform::Executors& executors);
 
-// The file format: JSON in a stable order, for comparison in version control. Contains no secrets,
-// no messages, and no values that change with every request, such as uptimes.
+// Serializes a snapshot as JSON in a stable order, so that it diffs well in version control. Omits
+// secrets, messages and volatile values such as uptimes.
 std::string to_text(const ClusterSnapshot& snapshot);
 
-// Errors name the file, and the remedy if a newer natsctl wrote it.
+// Reads a snapshot file. Fails if the file is invalid or was written by a newer natsctl.
 base::Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file);
 
 // Returns the monitoring data as if every server had just responded.

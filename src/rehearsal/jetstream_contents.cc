@@ -109,7 +109,7 @@ Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
                                          {"offset", offset},
                                          {"limit", kAccountsAPage}});
       auto answer = poller.request(node, cluster::MonitoringEndpoint::jsz, options);
-      if (!answer) return std::move(answer).error().in(node + ": the streams are unknown");
+      if (!answer) return std::move(answer).error().in(node + ": cannot list the streams");
       const auto accounts = static_cast<std::int64_t>((*answer)["account_details"].items().size());
       pages.push_back({.server_name = sample.varz->server_name,
                        .nodes = domain_members(sample, now),

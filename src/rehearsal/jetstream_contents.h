@@ -14,10 +14,9 @@
 namespace rehearsal {
 
 struct StreamModel {
-  // The servers that share the JetStream domain of the stream. Streams of different domains can
-  // have the same name.
+  // The servers in the stream's JetStream domain. Streams in different domains can share a name.
   std::vector<std::string> nodes = {};
-  std::string account = {};  // the name, or in operator mode the public key
+  std::string account = {};  // account name, or public key in operator mode
   base::Json config = {};    // as reported by the server
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
@@ -38,14 +37,15 @@ struct StreamModel {
 base::Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
                                                     const cluster::Snapshot& now);
 
-// The response of one server to /jsz with accounts, streams, consumers and their configs.
+// One server's /jsz response, including accounts, streams, consumers and their configs.
 struct JetStreamPage {
   std::string server_name;
-  std::vector<std::string> nodes;  // of its domain
+  std::vector<std::string> nodes;  // all nodes in the server's JetStream domain
   base::Json jsz;
 };
 
-// Merges the responses. The state of a stream is that of its leader. Pure.
+// Merges /jsz responses into one entry per stream, using the state reported by the stream leader.
+// No I/O.
 std::vector<StreamModel> merge_streams(const std::vector<JetStreamPage>& pages);
 
 }  // namespace rehearsal

@@ -4,8 +4,8 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "base/wait.h"
-#include "cluster/judge.h"
 #include "cluster/raft_groups.h"
+#include "cluster/replica_comparison.h"
 #include "cluster/restart_risks.h"
 #include "gates/gate_waiter.h"
 #include "net/nats_connection.h"
@@ -105,7 +105,7 @@ struct Stream {
   std::map<std::uint64_t, base::WallTime> expiring = {};   // by sequence: when it is gone
   std::map<std::uint64_t, base::WallTime> scheduled = {};  // by number: when it is stored
 
-  Stream(StreamModel its_model, std::size_t its_client, const Readers& readers)
+  Stream(StreamModel its_model, std::size_t its_client, const StreamFilters& readers)
       : model(std::move(its_model)),
         client(its_client),
         ledger(model.config, readers.copied),
@@ -303,9 +303,10 @@ struct JetStreamLoad::State {
     for (std::size_t i = 0; i < clients.size(); ++i) {
       if (clients[i].account == stream.account && clients[i].nodes == stream.nodes) return i;
     }
-    const auto login = settings.logins.find(stream.account);
-    if (login == settings.logins.end())
-      return Error(ErrorCode::refused, "account " + stream.account + ": no login in the sandbox");
+    const auto login = settings.credentials.find(stream.account);
+    if (login == settings.credentials.end())
+      return Error(ErrorCode::refused,
+                   "account " + stream.account + ": no credentials in the sandbox");
     net::ConnectSettings connect;
     for (const auto& node : stream.nodes)
       connect.servers.push_back(net::client_url(sandbox.find(node)->client));
@@ -359,7 +360,7 @@ struct JetStreamLoad::State {
     auto made =
         request(client, "STREAM.CREATE." + name, stream_to_create(stream.model.config), stop);
     if (!made)
-      return std::move(made).error().in("the sandbox rejects stream " + stream.model.title());
+      return std::move(made).error().in("the sandbox rejected stream " + stream.model.title());
     for (const auto& config : stream.model.consumers) {
       const auto consumer = config["durable_name"].text();
       stream.ledger.add_consumer(config);
@@ -372,7 +373,7 @@ struct JetStreamLoad::State {
                      stop);
       if (!made) {
         return std::move(made).error().in(
-            fmt::format("the sandbox rejects consumer {} > {}", stream.model.title(), consumer));
+            fmt::format("the sandbox rejected consumer {} > {}", stream.model.title(), consumer));
       }
     }
     return {};
@@ -464,7 +465,7 @@ struct JetStreamLoad::State {
       if (std::exchange(stored, now) != now) progress = steady_clock::now();
       if (steady_clock::now() - progress > kApiRetryTimeout) {
         return Error(ErrorCode::timeout,
-                     fmt::format("stream {}: accepts no messages in the sandbox: {}",
+                     fmt::format("stream {}: not accepting messages in the sandbox: {}",
                                  open->model.title(),
                                  open->rejected));
       }
@@ -570,7 +571,7 @@ struct JetStreamLoad::State {
         progress = steady_clock::now();
         const auto& content = expected.at(sequence);
         if (!message && content) wrong["confirmed messages are missing"].push_back(sequence);
-        if (message && !content) wrong["expired messages are still there"].push_back(sequence);
+        if (message && !content) wrong["expired messages were not removed"].push_back(sequence);
         if (message && content && stream.content_of(*message) != content)
           wrong["confirmed messages have changed"].push_back(sequence);
       }
@@ -600,7 +601,7 @@ struct JetStreamLoad::State {
     return expected;
   }
 
-  // Returns which scheduled messages the stream lacks, if it has no limit that removes them.
+  // Reports missing scheduled messages, unless a stream limit could have removed them.
   std::vector<std::string> compare_schedules(const Stream& stream, const std::stop_token& stop) {
     const auto scheduled = [&] {
       const std::lock_guard lock(mutex);
@@ -624,7 +625,7 @@ struct JetStreamLoad::State {
         "{} scheduled messages are missing: {}", missing.size(), numbers_text(missing))};
   }
 
-  // A stream that only copies all of another one must have as many messages.
+  // A stream whose only input is one unfiltered source must have the same message count.
   Result<std::vector<std::string>> compare_with_source(const Stream& stream,
                                                        const std::stop_token& stop) {
     const auto& client = clients[stream.client];
@@ -645,7 +646,7 @@ struct JetStreamLoad::State {
       const auto wanted = TRY(count(origin->first));
       violations.clear();
       if (own != wanted)
-        violations.push_back(fmt::format("has {} messages, and its source {}", own, wanted));
+        violations.push_back(fmt::format("has {} messages, but its source has {}", own, wanted));
       return violations.empty();
     };
     TRY(base::wait_until({.timeout = kCatchUpTimeout}, is_complete, {.stop = stop}));
@@ -724,8 +725,7 @@ bool is_same(const nats::StreamDetail& replica,
          own.last_seq == wanted.last_seq;
 }
 
-// Returns the differences between the replicas of each stream, and the mirrors that lack messages
-// of their origin.
+// Returns the differences between each stream's replicas, and the mirrors that are lagging.
 std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
   std::vector<std::string> differences;
   const auto groups = cluster::raft_groups(now);
@@ -748,8 +748,8 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
     }
     const auto& mirror = leader->stream->mirror;
     if (mirror && mirror->lag > 0) {
-      differences.push_back(
-          fmt::format("{}: lacks {} messages of its origin", group.name(), mirror->lag));
+      differences.push_back(fmt::format(
+          "{}: the mirror is {} messages behind its origin", group.name(), mirror->lag));
     }
   }
   return differences;
@@ -824,7 +824,7 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
   for (const auto& model : settings.streams) {
     const auto client = TRY(state->client_for(model, settings));
     state->clients[client].streams[model.name()] = state->streams.size();
-    state->streams.emplace_back(model, client, find_readers(model, settings.streams));
+    state->streams.emplace_back(model, client, find_stream_filters(model, settings.streams));
   }
   for (const auto& client : state->clients)
     TRY(state->subscribe(client, client.inbox + ".>", {}));
@@ -898,13 +898,12 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
 }
 
 std::string DataReport::sentence() const {
-  const auto healthy =
-      early_repeats == 0
-          ? "nothing was lost, changed or repeated"
-          : fmt::format(
-                "nothing was lost or changed; elections repeated {}, as is normal before "
-                "2.10.16",
-                base::count_of(early_repeats, "message"));
+  const auto healthy = early_repeats == 0
+                           ? "nothing was lost, changed or redelivered"
+                           : fmt::format(
+                                 "nothing was lost or changed; leader elections caused redelivery "
+                                 "of {}, which is normal before 2.10.16",
+                                 base::count_of(early_repeats, "message"));
   return fmt::format("{} and {}: {} messages and {} acknowledgments confirmed; {}",
                      base::count_of(streams, "stream"),
                      base::count_of(consumers, "consumer"),

@@ -16,9 +16,9 @@
 namespace rehearsal {
 
 struct LoadSettings {
-  std::vector<StreamModel> streams;          // at least one
-  std::map<std::string, plan::Auth> logins;  // by account
-  std::uint64_t max_bytes = 0;               // limit for all messages, without replicas
+  std::vector<StreamModel> streams;               // must not be empty
+  std::map<std::string, plan::Auth> credentials;  // by account
+  std::uint64_t max_bytes = 0;                    // total message size limit, before replication
 };
 
 struct Period {
@@ -26,31 +26,32 @@ struct Period {
   base::WallTime until;
 };
 
-// What happened to the data of a sandbox.
+// The result of verifying the JetStream data in a sandbox.
 struct DataReport {
   std::size_t streams = 0;
   std::size_t consumers = 0;
-  std::uint64_t messages = 0;           // confirmed by a stream
-  std::uint64_t acknowledgments = 0;    // confirmed by a consumer
-  std::uint64_t publishes = 0;          // after the streams were filled
-  std::uint64_t failed_publishes = 0;   // of these: rejected, or without a response
-  std::uint64_t rejected_writes = 0;    // duplicates and conflicts that were rightly rejected
+  std::uint64_t messages = 0;           // publishes acked by a stream
+  std::uint64_t acknowledgments = 0;    // consumer acks confirmed by the server
+  std::uint64_t publishes = 0;          // publishes after the initial fill
+  std::uint64_t failed_publishes = 0;   // publishes that were rejected or timed out
+  std::uint64_t rejected_writes = 0;    // correctly rejected duplicates and conflicts
   std::uint64_t excused_repeats = 0;    // see JetStreamLoad::finish()
-  std::uint64_t early_repeats = 0;      // likewise
-  std::vector<std::string> violations;  // one sentence each; empty: nothing was lost or changed
+  std::uint64_t early_repeats = 0;      // see JetStreamLoad::finish()
+  std::vector<std::string> violations;  // one sentence each; empty if the data is intact
 
   std::string sentence() const;
 };
 
-// Creates the streams and consumers of another cluster in a sandbox, fills them with generated
-// messages in proportion to the originals, and keeps publishing and acknowledging while the sandbox
-// is upgraded. Mirrors and sources are filled by their origin. load_writes.h describes the messages.
+// Generates JetStream load in a sandbox. Recreates the real cluster's streams and consumers, fills
+// the streams in proportion to their real size, and keeps publishing and acking during the upgrade.
+// Mirrors and sourcing streams are filled through their origin streams. See load_writes.h for the
+// messages.
 //
-// Threads: one that publishes, in addition to libnats's. Use it from one thread.
+// Not thread-safe. Runs one publisher thread in addition to the libnats threads.
 class JetStreamLoad {
  public:
-  // Returns when the streams are filled. The error names a stream or consumer that the servers do
-  // not accept.
+  // Starts the load and blocks until the streams are filled. Fails if the servers reject a stream
+  // or consumer.
   static base::Result<std::unique_ptr<JetStreamLoad>> start(const plan::Plan& sandbox,
                                                             const LoadSettings& settings,
                                                             const std::stop_token& stop);
@@ -58,20 +59,22 @@ class JetStreamLoad {
   JetStreamLoad(const JetStreamLoad&) = delete;
   JetStreamLoad& operator=(const JetStreamLoad&) = delete;
 
-  // Ends the writes that these accepted risks tell applications to stop: duplicates, and conflicts of
-  // compare-and-set. start() calls it with the acceptances of the plan.
+  // Stops sending duplicates and conflicting compare-and-set writes if the accepted `risks` require
+  // applications to avoid them. start() calls this with the risks accepted in the plan.
   void avoid(const findings::Acceptances& risks);
 
-  // For a run that has stopped before it has restored the replica counts.
+  // Tolerates extra replicas in finish(). Use this if the run stopped before restoring the replica
+  // counts.
   void allow_additional_replicas();
 
   // Starts the traffic again after finish(). The next report includes the earlier one.
   void resume();
 
-  // Stops the traffic, waits until all replicas are current, and compares everything that the
-  // servers confirmed with what they have now. Deliveries that were repeated although their
-  // acknowledgment was confirmed in an `unreliable` period are only counted. So are the last ones
-  // before an election, with a release that confirms them early (rules::kAcknowledgmentIsReplicated).
+  // Stops the traffic, waits until all replicas are current, and verifies that the servers still
+  // hold everything they confirmed. Redelivery of an acked message is a violation, with two
+  // exceptions that are only counted: acks confirmed during an `unreliable` period, and the last
+  // acks before an election on versions that confirm before replicating
+  // (rules::kAcknowledgmentIsReplicated).
   base::Result<DataReport> finish(cluster::Poller& poller,
                                   const std::stop_token& stop,
                                   const std::vector<Period>& unreliable = {});

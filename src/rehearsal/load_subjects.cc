@@ -36,8 +36,8 @@ std::vector<std::string> filters_in(const Json& reader) {
 
 }  // namespace
 
-Readers find_readers(const StreamModel& stream, const std::vector<StreamModel>& all) {
-  Readers readers;
+StreamFilters find_stream_filters(const StreamModel& stream, const std::vector<StreamModel>& all) {
+  StreamFilters readers;
   for (const auto& other : all) {
     auto origins = other.config["sources"].items();
     origins.push_back(other.config["mirror"]);

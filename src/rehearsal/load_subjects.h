@@ -8,45 +8,44 @@
 #include <string>
 #include <vector>
 
-// Configs and subjects for the streams of a sandbox. Pure.
+// Configs and subjects for sandbox streams. No I/O.
 namespace rehearsal {
 
-// Returns the config with which a stream or consumer is created again: without the parts that
-// depend on the original's messages or age, such as a first sequence to copy or to deliver.
+// Returns the config for recreating a stream or consumer in the sandbox. Drops settings that depend
+// on the original's messages or age, such as a start sequence.
 base::Json stream_to_create(base::Json config);
 base::Json consumer_to_create(base::Json config);
 
-// What the consumers of a stream ask for, and the streams that mirror or source it.
-struct Readers {
-  std::vector<std::string> filters = {};  // of both kinds, without duplicates
-  std::vector<std::string> copied =
-      {};  // the filters of these streams; ">" for one that copies all
+// The subject filters used by a stream's consumers and by the streams that mirror or source it.
+struct StreamFilters {
+  std::vector<std::string> filters = {};  // all filters, without duplicates
+  std::vector<std::string> copied = {};   // mirror and source filters; ">" if unfiltered
 };
 
-Readers find_readers(const StreamModel& stream, const std::vector<StreamModel>& all);
+StreamFilters find_stream_filters(const StreamModel& stream, const std::vector<StreamModel>& all);
 
-// Subjects for the generated messages of a stream: "orders.*.new" gives "orders.7.new". Every eighth one
-// matches one of the `filters`, so that its reader has something to do.
+// Generates subjects for a stream's messages; for example, "orders.*.new" yields "orders.7.new".
+// Every eighth subject matches one of `filters`, so that filtered consumers receive messages too.
 class LoadSubjects {
  public:
   explicit LoadSubjects(const base::Json& stream_config,
                         const std::vector<std::string>& filters = {});
 
-  // Returns whether nothing can be published: mirrors, streams without subjects, and those that do
-  // not confirm messages.
+  // Returns true if the load cannot publish to the stream, because it is a mirror, has no subjects,
+  // or does not ack messages.
   bool empty() const { return patterns_.empty(); }
 
   std::string subject(std::uint64_t number) const;
 
-  // Returns whether the stream stores no other message under the subject of this one.
+  // Returns whether message `number` is the only one stored under its subject.
   bool is_unique(std::uint64_t number) const;
 
  private:
   const std::string& pattern_of(std::uint64_t number) const;
 
   std::vector<std::string> patterns_;
-  std::vector<std::string> filters_;  // those within a pattern
-  std::uint64_t variety_ = 0;         // number of different words for each wildcard; 0: unlimited
+  std::vector<std::string> filters_;  // filters covered by one of the patterns
+  std::uint64_t variety_ = 0;         // distinct tokens per wildcard; 0 means unlimited
   bool is_transformed_ = false;
 };
 

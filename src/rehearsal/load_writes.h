@@ -10,21 +10,21 @@
 #include <string>
 #include <vector>
 
-// What applications write to a stream, so that every feature in its config is used. Pure.
+// Generates writes that exercise every feature enabled in a stream's config. No I/O.
 //
-// Each message has a Nats-Msg-Id. A key of a bucket is created by compare-and-set. Every fourth write
-// uses a later feature, if the stream allows one. Some schedules are due at once, and others never during the
-// rehearsal, so that they must still be there at its end.
+// Messages carry a Nats-Msg-Id, and KV keys are created with compare-and-set. Every fourth write
+// uses a newer JetStream feature if the stream allows one. Some schedules fire right away; others
+// are due after the rehearsal and must still exist when it ends.
 // Source: ADR-43 (TTL), ADR-49 (counters), ADR-50 (batches), ADR-51 (schedules).
 namespace rehearsal {
 
 struct Write {
   enum class Kind {
-    message,    // is stored
-    increment,  // of a counter, whose new value is stored
-    expiring,   // is stored, and gone after `delay`
-    batch,      // two messages are stored together, with this number and the next one
-    scheduled,  // is stored under the subject of the next number, after `delay`
+    message,    // a regular message
+    increment,  // a counter increment; the stream stores the new value
+    expiring,   // a message that expires after `delay`
+    batch,      // two consecutively numbered messages that are stored together
+    scheduled,  // published after `delay`, on the subject for the next message number
   };
 
   struct Message {
@@ -35,7 +35,7 @@ struct Write {
   };
 
   Kind kind = Kind::message;
-  std::vector<Message> messages = {};  // the last one is acknowledged
+  std::vector<Message> messages = {};  // only the last message is acked
   base::nanoseconds delay{};
 };
 
@@ -46,15 +46,16 @@ class LoadWrites {
 
   const LoadSubjects& subjects() const { return subjects_; }
 
-  // Returns the write with this number. One of a later feature takes the next number, too. `size`: of
-  // each message.
+  // Returns the write for message `number`, with `size` bytes per message. Batches and scheduled
+  // writes also use up `number + 1`.
   Write write(std::uint64_t number, std::size_t size, base::WallTime now) const;
 
-  // The same, but always of the kind `message` or `increment`.
+  // Like write(), but always returns a `message` or an `increment`.
   Write plain_write(std::uint64_t number, std::size_t size) const;
 
-  // These return a write that the stream must reject directly after it has stored plain_write(number):
-  // that message again, and another attempt to create its key. It is empty if the stream need not.
+  // Return a write that the stream must reject right after storing plain_write(number): the same
+  // message again, or a second attempt to create the same key. The result is empty if the stream
+  // config does not guarantee a rejection.
   Write duplicate(std::uint64_t number, std::size_t size) const;
   Write conflict(std::uint64_t number, std::size_t size) const;
 

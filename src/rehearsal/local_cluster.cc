@@ -106,8 +106,8 @@ const plan::Node* find_isolated_node(const LocalCluster& cluster, std::size_t at
   return leaderless.empty() ? nullptr : leaderless[attempt % leaderless.size()];
 }
 
-// Returns a member that lacks a route. If two servers dial each other at the same moment, each may
-// close the connection that the other keeps, and neither dials again.
+// Returns a member that is missing a route. If two servers dial each other at the same moment, each
+// may close the connection that the other keeps, and neither dials again.
 // Source: nats-server PR 8454.
 const plan::Node* find_node_without_route(const plan::Plan& plan,
                                           const std::vector<gates::ConditionResult>& results) {

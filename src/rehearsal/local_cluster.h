@@ -22,21 +22,21 @@ struct LocalCluster {
   base::Clock& clock;
   std::stop_token stop;
   std::function<void(const std::string& sentence)> report_progress;
-  // Releases that up() starts instead of the plan's, by node.
+  // Per-node overrides for the release that up() starts.
   std::map<std::string, plan::Release> releases = {};
 };
 
-// Starts every member that is not running, with the plan's release, and returns when they form one
-// cluster. Running members are not changed, except that a member is restarted if it does not
-// get its routes, or does not join JetStream's meta group. If a member fails to start, the error contains its last output; the
-// others keep running.
+// Starts every stopped node with the plan's release and waits until the servers form a cluster. A
+// running server is only restarted if it fails to establish its routes or to join the JetStream
+// meta group. If a server fails to start, the error includes its last output, and the other servers
+// keep running.
 base::Result<void> up(LocalCluster& cluster);
 
 // Stops all members and the temporary node, and removes natsctl's files for them.
 base::Result<void> down(LocalCluster& cluster);
 
-// The two commands: they read the plan, call up() or down() under the state lock, print the progress,
-// and return the exit code.
+// Entry points for `natsctl up` and `natsctl down`. They read the plan, call up() or down() under
+// the state lock, print progress, and return the exit code.
 int start_local_cluster(const upgrade::Settings& settings, const std::string& plan_file);
 int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file);
 

@@ -49,8 +49,8 @@ base::Result<std::vector<PortBlock>> PortBlock::reserve(std::size_t count) {
   if (blocks.size() == count) return blocks;
   return base::Error(
       base::ErrorCode::refused,
-      fmt::format("ports {} to {}: free ports for only {} of the sandbox's {} servers; stop the "
-                  "processes that use them, or rehearse in a container",
+      fmt::format("ports {} to {}: only enough free ports for {} of the {} sandbox servers; stop "
+                  "the processes using these ports, or rehearse in a container",
                   kFirstPort,
                   kLastPort,
                   blocks.size(),

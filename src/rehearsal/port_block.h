@@ -8,14 +8,14 @@
 
 namespace rehearsal {
 
-// Consecutive free ports for one server of a sandbox, the client port first. No other sandbox on
-// this host gets them, even while the server is down. The destructor removes the server's node
-// lease, which a killed natsctl leaves behind.
+// A range of consecutive ports reserved for one sandbox server, starting with the client port. No
+// other sandbox on this host can take them, even while the server is down. The destructor removes
+// the server's lease, in case a killed natsctl left it behind.
 class PortBlock {
  public:
   static constexpr int kSize = 7;
 
-  // ErrorCode::refused if fewer than `count` are free. Thread-safe.
+  // Reserves `count` blocks. Returns ErrorCode::refused if not enough are free. Thread-safe.
   static base::Result<std::vector<PortBlock>> reserve(std::size_t count);
 
   PortBlock(PortBlock&&) = default;

@@ -27,35 +27,34 @@ const findings::Kind kSandboxFailed(
     {.id = "sandbox-failed",
      .severity = findings::Severity::error,
      .why = "Nothing was rehearsed.",
-     .explanation = "A rehearsal starts a copy of the cluster on this host. It needs binaries of "
-                    "both releases that run here, and enough memory, ports and disk space. The "
-                    "real cluster is not affected."});
+     .explanation = "A rehearsal starts a copy of the cluster on this host. That requires binaries "
+                    "of both versions that can run here, and enough memory, ports and disk space. "
+                    "The real cluster is not affected."});
 
 const findings::Kind kSandboxDataDamaged(
     {.id = "sandbox-data-damaged",
      .severity = findings::Severity::error,
-     .why = "The same could happen to the streams of the real cluster.",
-     .explanation = "Clients publish to the streams of the sandbox and consume from them during "
-                    "the upgrade. Afterwards a confirmed message was missing or changed, an "
-                    "acknowledged one was delivered again, or the data could not be read."});
+     .why = "The same could happen to the streams in the real cluster.",
+     .explanation = "Test clients publish to and consume from the sandbox streams during the "
+                    "upgrade. Afterwards, a stored message was missing or changed, an acked "
+                    "message was redelivered, or the data could not be read."});
 
 const findings::Kind kPartNotRehearsed(
     {.id = "part-not-rehearsed",
      .severity = findings::Severity::note,
-     .why = "The rehearsal says nothing about this part.",
+     .why = "Problems in this area would not show up in the rehearsal.",
      .explanation =
-         "Only natsctl's own clients use the sandbox, and they speak only the NATS "
-         "protocol over TCP. The sandbox also leaves out what would reach beyond this "
-         "host, such as hooks, leaf nodes that are not in the plan, and config keys that "
-         "use other files or services or that natsctl does not know. `natsctl drill` "
-         "tests whether your applications reconnect."});
+         "Only natsctl's own clients connect to the sandbox, and they only use the NATS protocol "
+         "over TCP. The sandbox also omits anything that would reach beyond this host: hooks, leaf "
+         "nodes that are not in the plan, config keys that refer to other files or services, and "
+         "unknown config keys. Use `natsctl drill` to test whether your applications reconnect."});
 
 const findings::Kind kConfigNotRehearsed(
     {.id = "config-not-rehearsed",
      .severity = findings::Severity::error,
-     .why = "The change of the config is the purpose of this playbook.",
-     .explanation = "The servers of the sandbox start with the config files as they are on disk. "
-                    "They have already loaded the change, so their reload tests nothing."});
+     .why = "Applying the config change is the whole purpose of this playbook.",
+     .explanation = "The sandbox servers start from the config files currently on disk, which "
+                    "already contain the change. Reloading them therefore tests nothing."});
 
 upgrade::NewRun make_run(const plan::Plan& after,
                          const playbook::Playbook& playbook,
@@ -65,7 +64,7 @@ upgrade::NewRun make_run(const plan::Plan& after,
           .forecast = preview.chosen,
           .playbook = playbook.name,
           .command = "rehearse",
-          .verified = fmt::format("every server of the sandbox runs {}", after.release.version),
+          .verified = fmt::format("every sandbox server is running {}", after.release.version),
           .findings = std::move(omissions)};
 }
 
@@ -86,7 +85,7 @@ struct Verdict {
   std::vector<std::string> omitted = {};  // see omitted_parts()
 };
 
-// Who shows the steps of the sandbox.
+// How the sandbox run reports its progress.
 enum class Progress { live_view, few_lines };
 
 // Writes the reports that a CI system shows, and returns the exit code.
@@ -180,7 +179,7 @@ std::vector<std::string> omitted_parts(const Model& model, const Sandbox& sandbo
 
 void report_untested_reload(Verdict& verdict) {
   verdict.findings.push_back(kConfigNotRehearsed.at(
-      {}, "The sandbox started with the config that is on disk, so its change was not rehearsed."));
+      {}, "The sandbox started with the edited config, so the config change was not rehearsed."));
   if (verdict.run.reason == run::Reason::succeeded) verdict.run.reason = run::Reason::not_rehearsed;
 }
 
@@ -299,7 +298,7 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
 Input read_recorded_cluster(const upgrade::Settings& settings, const Options& options) {
   Input input{.failed = run::kUsageError};
   if (!options.source.is_file()) {
-    output::print_error("--snapshot needs the plan file with which it was taken");
+    output::print_error("--snapshot requires the plan file that the snapshot was taken with");
     return input;
   }
   auto plan = upgrade::load_plan(settings, options.source, upgrade::NamedFiles::unchecked).plan;
@@ -393,31 +392,30 @@ std::string first_line_of(const std::string& text) {
 }
 
 upgrade::RehearsalResult not_rehearsed(const std::string& cause) {
-  return {.text = fmt::format("Not rehearsed, which says nothing about the upgrade.\nCause: {}\n"
-                              "`natsctl rehearse` shows every step. It takes --from-binary, and "
-                              "needs a private TMPDIR.",
-                              first_line_of(cause))};
+  return {.text = fmt::format(
+              "The rehearsal could not run, so the upgrade is untested.\nCause: {}\nRun `natsctl "
+              "rehearse` for details. It accepts --from-binary and needs a private TMPDIR.",
+              first_line_of(cause))};
 }
 
 upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review& review) {
   const auto state = run::fold(verdict.run.events);
   if (verdict.run.reason == run::Reason::succeeded) {
-    return {
-        .reason = run::Reason::succeeded,
-        .text = fmt::format("The rehearsal has passed: the copy runs {}.\n{}\nNot exercised: {}.",
-                            base::join(upgrade::versions_of(review.path), ", then "),
-                            verdict.verified.empty()
-                                ? "No message was lost."
-                                : "No confirmed message of its streams was lost or changed.",
-                            base::first_few(verdict.omitted, 2))};
+    return {.reason = run::Reason::succeeded,
+            .text = fmt::format(
+                "The rehearsal passed: the copy was upgraded to {}.\n{}\nNot exercised: {}.",
+                base::join(upgrade::versions_of(review.path), ", then "),
+                verdict.verified.empty() ? "No messages were lost."
+                                         : "No acked stream messages were lost or changed.",
+                base::first_few(verdict.omitted, 2))};
   }
   const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;
   if (verdict.run.exit_code() <= run::kPaused || verdict.run.reason == run::Reason::not_rehearsed)
-    return not_rehearsed(cause.empty() ? "the upgrade of the copy did not begin" : cause);
+    return not_rehearsed(cause.empty() ? "the sandbox upgrade did not start" : cause);
   return {
       .reason = run::Reason::rehearsal_failed,
-      .text = fmt::format("The rehearsal has FAILED on the way to {}.\nCause: {}\n"
-                          "The cluster could suffer the same. `natsctl rehearse` shows every step.",
+      .text = fmt::format("The rehearsal FAILED while upgrading to {}.\nCause: {}\nThe real "
+                          "upgrade could fail the same way. Run `natsctl rehearse` for details.",
                           state.release,
                           first_line_of(cause))};
 }

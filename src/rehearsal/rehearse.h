@@ -8,36 +8,37 @@
 #include <cstdint>
 #include <string>
 
-// `natsctl rehearse` upgrades a copy of the cluster on this host:
+// `natsctl rehearse` upgrades a local copy of the cluster:
 //
-// 1. It checks the plan against the running cluster, or against a snapshot file.
-// 2. It starts a sandbox with the releases, configs and streams of the cluster.
-// 3. It runs the steps of the upgrade there, under the traffic probe and JetStream clients. It
-//    does so for each release on the path.
-// 4. It compares the streams with what they have confirmed, and names what it could not test (I22).
+// 1. Check the plan against the running cluster or a snapshot file.
+// 2. Start a sandbox with the cluster's versions, configs and streams.
+// 3. Upgrade the sandbox to each version on the path, under core NATS and JetStream load.
+// 4. Verify that the streams hold every acked message, and list what was not tested (I22).
 //
-// It fails on harm, and not because this host is slow.
+// A rehearsal fails on disruption or data loss, but not because the local host is slow.
 namespace rehearsal {
 
-// Empty strings stand for options that were not given.
+// Command-line options. An empty string means that the option was not given.
 struct Options {
   upgrade::PlanSource source;
-  std::string from_binary;  // of the running release
-  std::string snapshot;     // a file that replaces the access to the cluster
+  std::string from_binary;  // binary of the currently running version
+  std::string snapshot;     // snapshot file to use instead of the live cluster
   std::uint64_t data_limit = kDefaultDataLimit;
   std::string deadline;  // a duration
 
-  // The files for the reports.
+  // Output paths for the reports.
   std::string junit;
   std::string summary;
   std::string html;
 };
 
-// Prints progress and the result, and returns the exit code. Only reads from the real cluster.
+// Runs a rehearsal, prints its progress and result, and returns the exit code. Never modifies the
+// real cluster.
 int rehearse(const upgrade::Settings& settings, const Options& options);
 
-// The upgrade::Rehearse of `natsctl upgrade`. The sandbox takes the risks of the review as accepted. The
-// binaries that run on this host need the operator's own acceptances.
+// Runs the rehearsal offered at the `natsctl upgrade` prompt (see upgrade::Rehearse). The risks in
+// `review` count as accepted inside the sandbox, but the operator must still explicitly accept
+// running untrusted binaries on this host.
 upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
                                          const playbook::Playbook& playbook,
                                          const upgrade::Review& review);

@@ -29,11 +29,12 @@ using base::Result;
 const findings::Kind kForeignBinary(
     {.id = "foreign-binary",
      .severity = findings::Severity::risk,
-     .why = "Whoever controls that server could use your files and keys.",
+     .why = "Anyone who controls that server could access your files and keys.",
      .explanation =
-         "A rehearsal runs the cluster's release on this host, with your rights. It takes the "
-         "official binary. If it cannot download that, it can copy the binary of a server. Another "
-         "host, a container or another user decides what that file contains."});
+         "A rehearsal runs the cluster's current version on this host, with your privileges. "
+         "natsctl normally uses the official binary, but if the download fails, it can copy the "
+         "binary from one of the servers. That file is controlled by another host, container or "
+         "user, so it could contain anything."});
 
 // Returns the name that releases have for an architecture; empty for others.
 std::string architecture_name(std::uint16_t machine) {
@@ -70,7 +71,7 @@ Result<void> check_architecture(const fs::path& binary) {
                            own));
 }
 
-// Returns whether the server already has the rights of this user on this host.
+// Returns whether the server already runs on this host as the current user.
 bool is_own_server(platform::Executor& executor, const plan::Node& node) {
   if (platform::traits_of(node.executor).has_foreign_paths) return false;
   const auto facts = executor.facts();
@@ -144,12 +145,12 @@ Result<plan::Release> find_release(const plan::Plan& plan,
         !is_own_server(executor, *node)) {
       ways.push_back(kForeignBinary.at(
           node->name,
-          fmt::format("The download of {} failed, so this server's binary would run here.",
+          fmt::format("Downloading {} failed, so this server's binary would be run locally.",
                       version),
-          "Name a binary that you trust with --from-binary, or a mirror with release.mirror."));
+          "Pass a trusted binary with --from-binary, or set release.mirror."));
     } else if (auto release = use(copy_binary(executor, *node, sources.directory))) {
       if (const auto& report = sources.download.on_progress)
-        report(fmt::format("the download has failed, so the rehearsal uses the binary of {}",
+        report(fmt::format("the download failed, so the rehearsal is using the binary from {}",
                            node->name));
       return release;
     }
@@ -159,12 +160,12 @@ Result<plan::Release> find_release(const plan::Plan& plan,
     risks.push_back(ways.front());
     return plan::Release();
   }
-  return Error(
-      ErrorCode::not_found,
-      fmt::format("no binary of nats-server {}, which {} runs: {}; specify one with --from-binary",
-                  version,
-                  nodes.front()->name,
-                  base::join(causes, "; ")));
+  return Error(ErrorCode::not_found,
+               fmt::format("no binary found for nats-server {}, which {} is running: {}; specify "
+                           "one with --from-binary",
+                           version,
+                           nodes.front()->name,
+                           base::join(causes, "; ")));
 }
 
 }  // namespace
@@ -177,7 +178,8 @@ Result<Releases> find_releases(const plan::Plan& plan,
   for (const auto& node : plan.nodes) {
     const auto* snapshot = cluster.find(node.name);
     const auto version = snapshot ? snapshot->version() : std::string();
-    if (version.empty()) return Error(ErrorCode::not_found, node.name + ": its release is unknown");
+    if (version.empty())
+      return Error(ErrorCode::not_found, node.name + ": the running version is unknown");
     nodes[version].push_back(&node);
   }
   if (!sources.given.empty()) {
@@ -185,7 +187,7 @@ Result<Releases> find_releases(const plan::Plan& plan,
     const auto given = TRY(release::version_of(fs::absolute(sources.given)));
     if (!nodes.contains(given)) {
       return Error(ErrorCode::invalid,
-                   fmt::format("{} has version {}, but the nodes run {}",
+                   fmt::format("{} has version {}, but the servers are running {}",
                                sources.given.string(),
                                given,
                                nodes.begin()->first));

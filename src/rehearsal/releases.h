@@ -11,27 +11,27 @@
 #include <string>
 #include <vector>
 
-// Finds the binaries of a rehearsal, which must run on this host.
+// Finds nats-server binaries that a rehearsal can run on the local host.
 namespace rehearsal {
 
 struct Releases {
-  std::map<std::string, plan::Release> before;  // of each node, by name
-  std::vector<plan::Release> path;              // that the sandbox runs afterwards, in this order
-  findings::Findings risks = {};  // that are not accepted, so that binaries are missing
+  std::map<std::string, plan::Release> before;  // starting release, by node name
+  std::vector<plan::Release> path;              // releases to upgrade to, in order
+  findings::Findings risks = {};                // unaccepted risks that block the use of a binary
 };
 
-// Where the binary of a running release comes from: the given file, the official release, or else a
-// copy from a node. A copy needs an acceptance, unless this user runs that server on this host.
+// Sources for the binary of a running version, in order of preference: the given file, the official
+// release, or a copy from a server. Using a copy is a risk that must be accepted, unless the server
+// is local and runs as the current user.
 struct BinarySources {
-  std::filesystem::path given;           // used if it has the version
-  const platform::Executors& executors;  // copies the binary of a node; empty without access
-  release::DownloadOptions download;     // for the official binary of the version
-  std::filesystem::path directory;       // for copies
+  std::filesystem::path given;           // used if its version matches
+  const platform::Executors& executors;  // for copying binaries; empty without cluster access
+  release::DownloadOptions download;     // for downloading the official release
+  std::filesystem::path directory;       // destination for copied binaries
 };
 
-// Returns the releases that the nodes run according to `cluster`, and those of `path`, which
-// are downloaded if they name no binary. The error names the version, why there is no binary, and
-// the remedy.
+// Finds binaries for the versions running in `cluster` and for the releases in `path`, downloading
+// them where necessary. The error states which version is unavailable, why, and how to fix it.
 base::Result<Releases> find_releases(const plan::Plan& plan,
                                      const std::vector<plan::Release>& path,
                                      const ClusterSnapshot& cluster,

@@ -43,8 +43,9 @@ base::Result<std::unique_ptr<RunningSandbox>> start_sandbox(const SandboxSource&
   const auto& sandbox = running->sandbox;
   TRY(start_servers(sandbox, options));
   if (source.cluster.streams.empty()) return running;
-  const LoadSettings load{
-      .streams = source.cluster.streams, .logins = sandbox.logins, .max_bytes = options.data_limit};
+  const LoadSettings load{.streams = source.cluster.streams,
+                          .credentials = sandbox.credentials,
+                          .max_bytes = options.data_limit};
   running->load = TRY(JetStreamLoad::start(sandbox.plan, load, options.stop));
   return running;
 }

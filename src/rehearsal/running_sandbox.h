@@ -16,7 +16,8 @@ namespace rehearsal {
 
 inline constexpr std::uint64_t kDefaultDataLimit = 200'000'000;
 
-// A sandbox whose servers run the old releases. Its destruction stops them and removes their files.
+// A started sandbox, initially running the old versions. The destructor stops the servers and
+// removes their files.
 struct RunningSandbox {
   std::unique_ptr<SandboxDirectory> directory;
   Sandbox sandbox;
@@ -24,13 +25,14 @@ struct RunningSandbox {
 };
 
 struct SandboxOptions {
-  // The limit for the generated JetStream messages, in bytes and without replicas.
+  // Size limit for the generated JetStream messages, in bytes before replication.
   std::uint64_t data_limit = kDefaultDataLimit;
   std::stop_token stop = {};
   std::function<void(const std::string& sentence)> report_progress = [](const std::string&) {};
 };
 
-// Returns when the servers form a cluster and its streams are filled. Thread-safe.
+// Starts a sandbox and blocks until its servers form a cluster and its streams are filled.
+// Thread-safe.
 base::Result<std::unique_ptr<RunningSandbox>> start_sandbox(const SandboxSource& source,
                                                             const SandboxOptions& options);
 

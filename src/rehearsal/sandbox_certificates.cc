@@ -52,7 +52,7 @@ Result<void> replace_in(SandboxServer& server, Replacements& replacements) {
   }
   config::ConfigEditor editor(server.original_config);
   editor.replace_certificates(pairs);
-  editor.replace_authorities(replacements.authority_file().string());
+  editor.replace_ca_files(replacements.authority_file().string());
   return {};
 }
 

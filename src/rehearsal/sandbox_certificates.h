@@ -10,13 +10,13 @@
 
 namespace rehearsal {
 
-// Replaces the certificates in the original configs, and those of natsctl's logins in the plan, by
-// ones from an authority of the sandbox. They have the subject and the names of the originals, so
-// that users are found by them, and are also valid for 127.0.0.1. The keys of the originals are not
-// read. Pinned certificates are removed.
+// Replaces the server certificates in the configs, and natsctl's client certificates in the plan,
+// with certificates issued by a sandbox CA. The replacements keep the original subject and SANs, so
+// that user mapping still works, and are also valid for 127.0.0.1. The original private keys are
+// never read. Pinned certificates are removed.
 //
-// A certificate that is missing in SandboxServer::certificates gets the name of its node. Returns
-// the TLS options for further logins; empty if clients use no TLS.
+// A certificate missing from SandboxServer::certificates is issued for the node name. Returns the
+// TLS options for additional clients, which are empty if clients do not use TLS.
 base::Result<plan::Auth> replace_certificates(std::vector<SandboxServer>& servers,
                                               plan::Plan& plan,
                                               const std::filesystem::path& directory);

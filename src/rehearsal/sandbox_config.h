@@ -9,30 +9,30 @@
 #include <string>
 #include <vector>
 
-// Creates the configs of sandbox servers from those of the nodes that they stand for. Pure.
+// Derives sandbox server configs from the real servers' configs. No I/O.
 //
-// Replaced: listen addresses, the URLs of routes, gateways and leaf node remotes, directories of
-// JetStream and of accounts, the duration of lame duck mode.
+// Replaced: listen addresses; route, gateway and leaf node URLs; the JetStream and account
+// directories; the lame duck duration.
 //
 // Removed: advertised addresses, log and PID files, syslog, and links to servers outside the plan.
 //
-// Of the rest, a server gets only the known keys that keep it inside the sandbox (I30, see
-// config/known_keys.h). These are all that a usual config has, so the new release starts with what
-// it will find in production.
+// Other keys are kept only if they are known not to reach outside the sandbox (I30, see
+// config/known_keys.h). That covers every key in a typical config, so the new version is tested
+// with production settings.
 namespace rehearsal {
 
 inline constexpr const char* kSandboxHost = "127.0.0.1";
 
-// One server of the sandbox.
+// A server in the sandbox.
 struct SandboxServer {
-  // Name, cluster, and the addresses in the sandbox. `executor.dir` is its directory.
+  // The server's name, cluster and sandbox addresses. `executor.dir` is its directory.
   plan::Node node = {};
-  plan::Node original = {};  // the node that it stands for
+  plan::Node original = {};  // the real node that this server mimics
   std::string cluster = {};  // plan::Plan::cluster_of()
   config::ServerConfig original_config = {};
-  std::map<std::string, std::string> certificates = {};  // of the original, as PEM, by path
-  // The limits of the running server. A config without limits gets these, because the default
-  // depends on the host.
+  std::map<std::string, std::string> certificates = {};  // original PEM certificates, by path
+  // The real server's storage limits. Used if the config sets none, because the defaults depend on
+  // the host.
   config::StorageLimits jetstream_limits = {};
   // Ports for the listeners that a plan does not describe.
   int gateway_port = 0;
@@ -46,7 +46,7 @@ struct SandboxServer {
 std::vector<config::ServerConfig> make_sandbox_configs(const std::vector<SandboxServer>& servers,
                                                        std::vector<std::string>& left_out);
 
-// Directory of a server's JetStream data.
+// Returns the server's JetStream store directory.
 std::filesystem::path store_directory(const plan::Node& node);
 
 }  // namespace rehearsal

@@ -10,8 +10,8 @@
 
 namespace rehearsal {
 
-// A new directory below $TMPDIR. The destructor kills the servers that were started from it and
-// removes it.
+// A temporary directory under $TMPDIR. The destructor kills any servers started from the directory,
+// then removes it.
 class SandboxDirectory {
  public:
   static base::Result<std::unique_ptr<SandboxDirectory>> create();

@@ -36,7 +36,7 @@ Result<std::string> sign(Json claims, const NkeyPair& signer) {
 
 Result<Json> claims_in(const std::string& jwt) {
   const auto parts = base::split(jwt, '.');
-  if (parts.size() != 3) return Error(ErrorCode::invalid, "is no JWT");
+  if (parts.size() != 3) return Error(ErrorCode::invalid, "not a valid JWT");
   return Json::parse(TRY(base::from_base64(parts[1])));
 }
 
@@ -62,7 +62,7 @@ Json operator_claims(const config::ServerConfig& config) {
   return own;
 }
 
-Result<std::string> credentials(const std::string& account, const NkeyPair& signing_key) {
+Result<std::string> make_creds_text(const std::string& account, const NkeyPair& signing_key) {
   const auto user = nats::make_nkey(NkeyKind::user);
   const auto jwt = TRY(sign(Json::object({{"name", "natsctl"},
                                           {"sub", user.public_key},
@@ -88,7 +88,7 @@ Result<std::string> credentials(const std::string& account, const NkeyPair& sign
 Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxServer>& servers,
                                                            const std::set<std::string>& accounts,
                                                            const std::filesystem::path& directory) {
-  std::map<std::string, plan::Auth> logins;
+  std::map<std::string, plan::Auth> credentials;
   const auto own_operator = nats::make_nkey(NkeyKind::root);
   const auto signing_key = nats::make_nkey(NkeyKind::account);
   const auto operator_jwt =
@@ -113,16 +113,16 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
   for (const auto& account : accounts) {
     if (!adopted.contains(account)) {
       return Error(ErrorCode::not_found,
-                   fmt::format("account {}: its JWT is not in the resolver of {}",
+                   fmt::format("account {}: JWT not found in the resolver on {}",
                                account,
                                servers.front().node.name));
     }
     const auto file = directory / (base::url_encode(account) + ".creds");
-    const auto content = TRY(credentials(account, signing_key));
+    const auto content = TRY(make_creds_text(account, signing_key));
     TRY(base::write_file(file, content, base::FileMode::secret));
-    logins[account] = {.creds = file};
+    credentials[account] = {.creds = file};
   }
-  return logins;
+  return credentials;
 }
 
 }  // namespace rehearsal

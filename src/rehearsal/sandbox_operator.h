@@ -13,12 +13,12 @@
 
 namespace rehearsal {
 
-// For configs in operator mode: replaces the operator by one of the sandbox, which signs the claims
-// of all accounts again. The accounts keep their public keys, so that their users, their
-// exports and imports remain valid, and get a signing key for users of the sandbox.
+// Replaces the operator in operator-mode configs with a sandbox operator and re-signs all account
+// JWTs. Accounts keep their public keys, so their users, exports and imports stay valid. Each
+// account gains a signing key for sandbox users.
 //
-// Returns a login for each of the accounts, with its credentials file in `directory`. An account
-// that no config preloads is an error.
+// Returns credentials for each of `accounts`, with the creds files in `directory`. Fails if an
+// account is not preloaded in any config.
 base::Result<std::map<std::string, plan::Auth>> replace_operator(
     std::vector<SandboxServer>& servers,
     const std::set<std::string>& accounts,

@@ -7,8 +7,8 @@
 #include "base/wait.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
-#include "rehearsal/sandbox_logins.h"
 #include "rehearsal/sandbox_operator.h"
+#include "rehearsal/sandbox_users.h"
 
 #include <csignal>
 #include <set>
@@ -25,11 +25,11 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-// A server has chosen its own name, which becomes that of files in the sandbox.
+// Server names are untrusted, and are used as file names in the sandbox.
 Result<void> check_file_name(const std::string& name) {
   if (name != "." && name != ".." && name.find('/') == std::string::npos) return {};
   return Error(ErrorCode::invalid,
-               fmt::format("node {}: its name is no valid file name", base::quoted(name)));
+               fmt::format("node {}: the name is not a valid file name", base::quoted(name)));
 }
 
 // Gives a server its addresses and its directory.
@@ -84,7 +84,7 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
     const auto* original = source.cluster.find(node.name);
     if (!original) {
       return Error(ErrorCode::not_found,
-                   node.name + ": not in the snapshot; take it again with this plan");
+                   node.name + ": not in the snapshot; take a new snapshot with this plan");
     }
     server.original_config = original->config;
     server.certificates = original->certificates;
@@ -96,11 +96,11 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
   return servers;
 }
 
-// Prepares the logins of natsctl's clients and of the accounts.
-Result<void> log_in(const SandboxSource& source,
-                    std::vector<SandboxServer>& servers,
-                    Sandbox& sandbox,
-                    const fs::path& directory) {
+// Sets up credentials for natsctl's clients and for each account.
+Result<void> set_up_credentials(const SandboxSource& source,
+                                std::vector<SandboxServer>& servers,
+                                Sandbox& sandbox,
+                                const fs::path& directory) {
   auto& plan = sandbox.plan;
   if (source.without_secrets) {
     plan.auth = {};
@@ -120,12 +120,12 @@ Result<void> log_in(const SandboxSource& source,
   if (needs_login) accounts.insert(client_account);
   if (needs_system_login) accounts.insert(system_account);
   const auto tls = TRY(replace_certificates(servers, plan, directory));
-  sandbox.logins = TRY(has_operator ? replace_operator(servers, accounts, directory)
-                                    : add_users(servers, accounts, directory));
-  for (auto& [account, auth] : sandbox.logins)
+  sandbox.credentials = TRY(has_operator ? replace_operator(servers, accounts, directory)
+                                         : add_users(servers, accounts, directory));
+  for (auto& [account, auth] : sandbox.credentials)
     std::tie(auth.ca, auth.cert, auth.key) = std::tie(tls.ca, tls.cert, tls.key);
-  if (needs_login) plan.auth = sandbox.logins.at(client_account);
-  if (needs_system_login) plan.system_auth = sandbox.logins.at(system_account);
+  if (needs_login) plan.auth = sandbox.credentials.at(client_account);
+  if (needs_system_login) plan.system_auth = sandbox.credentials.at(system_account);
   return {};
 }
 
@@ -174,7 +174,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
     TRY(check_file_name(plan.temp_node->node.name));
     plan.temp_node->node = place(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
   }
-  TRY(log_in(source, servers, sandbox, directory));
+  TRY(set_up_credentials(source, servers, sandbox, directory));
   const auto configs = make_sandbox_configs(servers, sandbox.left_out);
   for (std::size_t i = 0; i < servers.size(); ++i) {
     TRY(base::write_file(servers[i].node.config, configs[i].text(), base::FileMode::secret));

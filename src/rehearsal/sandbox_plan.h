@@ -14,34 +14,34 @@
 
 namespace rehearsal {
 
-// The sandbox: servers on free ports of this host that stand for the nodes of a plan, with their
-// names and configs (sandbox_config.h), and shorter gate and soak times.
+// A local copy of a cluster. Its servers use the real names and configs (see sandbox_config.h), but
+// listen on free local ports. Gate and soak times are shortened.
 struct Sandbox {
   plan::Plan plan;                              // the plan to rehearse
-  std::map<std::string, plan::Release> before;  // the releases that the nodes start with, by name
+  std::map<std::string, plan::Release> before;  // starting release, by node name
   std::vector<PortBlock> ports;
-  // Logins for the accounts that have streams, by account. An empty login is that of a server
-  // that requires none.
-  std::map<std::string, plan::Auth> logins;
-  // Parts of the configs that the sandbox does not have: "the gateways to cluster 'WEST'".
+  // Credentials for each account that has streams. An entry is empty if the servers do not require
+  // authentication.
+  std::map<std::string, plan::Auth> credentials;
+  // Config features omitted from the sandbox, such as "the gateways to cluster 'WEST'".
   std::vector<std::string> left_out;
 };
 
-// What the sandbox is made from.
+// Inputs for make_sandbox().
 struct SandboxSource {
   const plan::Plan& plan;
   const ClusterSnapshot& cluster;
   const Releases& releases;
-  // The secrets of the cluster are not known, so natsctl uses logins of the sandbox only.
+  // True if the cluster's secrets are unavailable, so natsctl must use sandbox credentials only.
   bool without_secrets = false;
 };
 
-// Writes the configs below `directory`. Fails if the config of a node cannot be read.
+// Prepares a sandbox and writes its configs under `directory`. Fails if a node's config cannot be
+// read.
 base::Result<Sandbox> make_sandbox(const SandboxSource& source,
                                    const std::filesystem::path& directory);
 
-// Kills the servers of a sandbox, which are the processes whose binary is below `directory`, and
-// removes the directory.
+// Kills all processes whose binary is under `directory`, then removes the directory.
 void remove_sandbox(const std::filesystem::path& directory);
 
 }  // namespace rehearsal

@@ -16,9 +16,9 @@ namespace {
 const findings::Kind kNotInSnapshot(
     {.id = "not-in-snapshot",
      .severity = findings::Severity::error,
-     .why = "A rehearsal needs the release and the config of every node.",
-     .explanation = "The plan has a node that the snapshot lacks. The snapshot was probably taken "
-                    "with another plan, or before the node was added."});
+     .why = "A rehearsal needs the version and config of every node.",
+     .explanation = "A node in the plan is missing from the snapshot. The snapshot was probably "
+                    "taken with a different plan, or before the node was added."});
 
 }  // namespace
 
@@ -37,8 +37,9 @@ findings::Findings check_snapshot(const plan::Plan& plan,
       host.free_bytes = recorded->free_bytes;
       if (!recorded->os.empty()) hosts.emplace(node.name, std::move(host));
     } else {
-      found.push_back(kNotInSnapshot.at(
-          node.name, "The snapshot does not have this node.", "Take it again with this plan."));
+      found.push_back(kNotInSnapshot.at(node.name,
+                                        "This node is missing from the snapshot.",
+                                        "Take a new snapshot with this plan."));
     }
   }
   if (!found.empty()) return found;
@@ -58,7 +59,7 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                               .poller = nullptr});
   found.push_back(findings::kNotChecked.at(
       "",
-      fmt::format("The checks saw only the snapshot of {}.", base::format_time(snapshot.taken)),
+      fmt::format("Only the snapshot taken at {} was checked.", base::format_time(snapshot.taken)),
       "Run natsctl check before the upgrade."));
   return found;
 }

@@ -8,13 +8,13 @@
 
 namespace rehearsal {
 
-// Runs the preflight checks that need no access to the cluster on a snapshot. The last finding is a
-// note that names the checks that were not performed.
+// Runs preflight checks against a snapshot, skipping those that need cluster access. The last
+// finding is a note that the checks were incomplete.
 findings::Findings check_snapshot(const plan::Plan& plan,
                                   const ClusterSnapshot& snapshot,
                                   const playbook::Playbook& playbook);
 
-// Returns the path that an upgrade of the recorded cluster would take.
+// Returns the upgrade path for the cluster recorded in `snapshot`.
 upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
                                       const ClusterSnapshot& snapshot,
                                       const playbook::Playbook& playbook);

@@ -188,8 +188,7 @@ std::vector<std::string> StreamLedger::consumer_violations(
   for (const auto& [name, consumer] : consumers_) {
     if (!consumer.repeated.empty()) {
       violations.push_back(
-          fmt::format("consumer {}: {} deliveries repeated after the server "
-                      "confirmed their acknowledgment: {}",
+          fmt::format("consumer {}: {} messages were redelivered after a confirmed ack: {}",
                       name,
                       consumer.repeated.size(),
                       numbers_text(consumer.repeated)));
@@ -203,7 +202,7 @@ std::vector<std::string> StreamLedger::consumer_violations(
         static_cast<std::uint64_t>(info->second["ack_floor"]["stream_seq"].integer());
     if (consumer.acknowledges() && floor < consumer.floor()) {
       violations.push_back(
-          fmt::format("consumer {}: its position is {}, although everything up to {} was confirmed",
+          fmt::format("consumer {}: the ack floor is {}, but acks were confirmed up to {}",
                       name,
                       floor,
                       consumer.floor()));

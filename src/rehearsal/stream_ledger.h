@@ -14,55 +14,57 @@
 
 namespace rehearsal {
 
-// A generated message: its number, its size and text that both determine, so that a changed message
-// is recognized. `size` is at least 32.
+// Generates a payload that is fully determined by `number` and `size`, so that corruption can be
+// detected. `size` must be at least 32.
 std::string make_message(std::uint64_t number, std::size_t size);
 
-// Returns the number of a generated message; nothing if it was changed.
+// Returns the number of a generated message, or nullopt if the payload is corrupted.
 std::optional<std::uint64_t> number_of(std::string_view message);
 
-// "17, 18, 20, …"
+// Formats the first few numbers, as in "17, 18, 20, …".
 std::string numbers_text(const std::vector<std::uint64_t>& all);
 
-// What a server confirmed about one stream and its consumers. Pure and not thread-safe.
+// Records the publishes and acks that the servers confirmed for one stream and its consumers. No
+// I/O. Not thread-safe.
 class StreamLedger {
  public:
   // `copied`: the filters of the streams that mirror or source this one.
   explicit StreamLedger(base::Json config, std::vector<std::string> copied = {})
       : config_(std::move(config)), copied_(std::move(copied)) {}
 
-  // The server confirmed that a message is stored.
+  // Records a publish ack.
   void stored(std::uint64_t sequence, std::uint64_t number, const std::string& subject);
 
-  // A mirror has the messages of its origin, with the same sequences.
+  // For a mirror: expects the same messages and sequence numbers as in `origin`.
   void copy_messages(const StreamLedger& origin) { messages_ = origin.messages_; }
 
-  // Must precede the functions below for that consumer.
+  // Registers a consumer. Call this before recording its deliveries or acks.
   void add_consumer(const base::Json& config);
   void delivered(const std::string& consumer, std::uint64_t sequence);
-  void acknowledged(const std::string& consumer, std::uint64_t sequence);  // acknowledgment sent
+  void acknowledged(const std::string& consumer, std::uint64_t sequence);  // the ack was sent
   void confirmed(const std::string& consumer, std::uint64_t sequence, base::WallTime time);
 
-  // Forgets the repeated deliveries whose acknowledgment was confirmed in this period, and returns
-  // their number.
+  // Discards redeliveries of messages whose ack was confirmed in the given period, and returns how
+  // many were discarded.
   std::size_t forget_repeats(base::WallTime from, base::WallTime until);
 
-  // Forgets each unbroken series of repeated deliveries whose acknowledgments were all confirmed within
-  // a second, and returns their number. A leader that confirms before it replicates loses such a series.
+  // Discards each contiguous range of redeliveries whose acks were all confirmed within one second,
+  // and returns how many redeliveries were discarded. Such a range is expected when a leader
+  // confirms acks before replicating them.
   std::size_t forget_last_acknowledgments();
 
   std::uint64_t stored_count() const { return messages_.size(); }
 
   std::uint64_t confirmed_count() const;
 
-  // Returns the stored messages that the stream must still contain, by sequence: not those that its
-  // limits or its retention policy removed. `state` is the stream's state, as reported by the
-  // server; `age` the time since the first message.
+  // Returns the messages that the stream must still contain, keyed by sequence. Excludes messages
+  // removed by limits or the retention policy. `state` is the stream state reported by the server,
+  // and `age` is the time since the first message.
   std::map<std::uint64_t, std::uint64_t> expected(const base::Json& state,
                                                   std::chrono::nanoseconds age) const;
 
-  // Returns one sentence for each kind of violation: repeated deliveries, and a position behind
-  // what was confirmed. `infos`: responses of the server to CONSUMER.INFO, by consumer.
+  // Describes consumer violations, one sentence each: redeliveries of acked messages, or an ack
+  // floor behind the confirmed acks. `infos` holds the CONSUMER.INFO responses by consumer name.
   std::vector<std::string> consumer_violations(
       const std::map<std::string, base::Json>& infos) const;
 
@@ -78,13 +80,13 @@ class StreamLedger {
     base::Json config;
     std::map<std::uint64_t, Delivery> deliveries = {};  // by stream sequence
     std::map<std::uint64_t, base::WallTime> first_confirmed = {};
-    std::vector<std::uint64_t> repeated = {};  // after their confirmation
+    std::vector<std::uint64_t> repeated = {};  // redelivered after a confirmed ack
 
     bool acknowledges() const { return config["ack_policy"].text() != "none"; }
 
     bool is_filtered() const;
     bool has_finished(std::uint64_t sequence) const;
-    // Everything up to this sequence was delivered and confirmed.
+    // Returns the sequence up to which every delivery has a confirmed ack.
     std::uint64_t floor() const;
   };
 

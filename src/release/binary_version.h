@@ -10,14 +10,15 @@
 // Determines the version of a nats-server binary by running it on this host.
 namespace release {
 
-// "nats-server: v2.10.27" -> "2.10.27". Returns an error if the binary does not run or prints
-// something else. Never pass it a file that another host has supplied without an acceptance (I30).
-// If `sha256` is given and the file has another one, it is not run: ErrorCode::refused.
+// Runs `binary -v` and returns the version, such as "2.10.27". Fails if the binary cannot run or
+// prints unexpected output. If `sha256` is set and does not match, fails with ErrorCode::refused
+// without running the binary. Never pass a file supplied by a remote host unless the operator has
+// accepted that risk (I30).
 base::Result<std::string> version_of(const std::filesystem::path& binary,
                                      const std::string& sha256 = {});
 
-// Returns the release of the temporary node: that of the binary configured for it, or else the
-// one that complete_releases() has chosen.
+// Returns the release that the temporary node runs: `temp_node.binary` if set, otherwise the
+// release chosen by complete_releases().
 base::Result<plan::Release> release_of_temp(const plan::Plan& plan);
 
 }  // namespace release

@@ -21,19 +21,21 @@ const findings::Kind kReleaseUnavailable(
     {.id = "release-unavailable",
      .severity = findings::Severity::error,
      .why = "natsctl has no binary or image to upgrade to.",
-     .explanation = "If the plan has no release.binary and apt does not offer the version, natsctl "
-                    "downloads the official binary for each host's platform. release.mirror names "
-                    "another place to download it from. If the plan has no release.image, natsctl "
-                    "replaces the version in the name of the running image."});
+     .explanation =
+         "If the plan does not set release.binary and the version is not available from apt, "
+         "natsctl downloads the official binary for each host's platform. Set release.mirror to "
+         "download from a different location. If the plan does not set release.image, natsctl "
+         "derives the image by replacing the version in the current image tag."});
 
 const findings::Kind kMirrorUnencrypted(
     {.id = "mirror-unencrypted",
      .severity = findings::Severity::risk,
-     .why = "Others on the network could replace the binary that runs here and on the servers.",
-     .explanation = "The checksums of a mirror come over the same connection as its binaries, so "
-                    "they do not protect plain HTTP. natsctl downloads no binary from there until "
-                    "you accept this risk. release.sha256 avoids it for the target release, but "
-                    "not for other releases on the path."});
+     .why = "An attacker on the network could replace the binary that runs locally and on the "
+            "servers.",
+     .explanation = "A mirror's checksums are downloaded over the same connection as its binaries, "
+                    "so they offer no protection over plain HTTP. natsctl will not download "
+                    "binaries from this mirror until you accept the risk. Setting release.sha256 "
+                    "removes the risk for the target version, but not for intermediate versions."});
 
 namespace {
 
@@ -74,8 +76,10 @@ void complete_image(plan::Node& node,
   if (release.image.empty()) {
     found.push_back(kReleaseUnavailable.at(
         node.name,
-        fmt::format("The name {} does not show which image has {}.", running, release.version),
-        "Name the image of the new release with --image or release.image."));
+        fmt::format("Cannot derive the image for {1} from the current image {0}.",
+                    running,
+                    release.version),
+        "Specify the new image with --image or release.image."));
     return;
   }
   node.release = std::move(release);
@@ -88,7 +92,7 @@ Result<std::string> remote_version(platform::Executor& executor,
                                    const cluster::Sample* sample) {
   if (sample && sample->varz) return sample->varz->version;
   const auto result = TRY(executor.run({{server.binary.string(), "-v"}, std::chrono::seconds(10)}));
-  auto version = platform::version_in(result.output);
+  auto version = platform::parse_version_output(result.output);
   if (version.empty()) return Error(ErrorCode::protocol, "the image does not report its version");
   return version;
 }
@@ -141,8 +145,8 @@ bool is_staged(const platform::Facts& facts, const std::string& version) {
   return std::find(facts.releases.begin(), facts.releases.end(), version) != facts.releases.end();
 }
 
-// Returns whether the temporary node can do with the binary of the member on its host. A node that runs
-// already needs one only if it ends.
+// Returns whether the temporary node can use the binary of the server on the same host. A node that
+// is already running only needs a binary if it exits.
 bool can_borrow_binary(const plan::Plan& plan,
                        const plan::Node& temp,
                        const cluster::Snapshot& now) {

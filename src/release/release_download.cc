@@ -115,7 +115,7 @@ Result<std::string> base_url_of(const DownloadOptions& options) {
   while (url.ends_with('/'))
     url.pop_back();
   if (url.substr(0, url.find('/', url.find("://") + 3)).find('@') != std::string::npos)
-    return Error(ErrorCode::invalid, "the URL of a mirror must not contain a password");
+    return Error(ErrorCode::invalid, "the mirror URL must not contain a password");
   return url;
 }
 
@@ -161,9 +161,9 @@ class Fetch {
  private:
   Error download_error(ErrorCode code, const std::string& reason) const {
     return {code,
-            fmt::format("nats-server {} for {}: {}; alternatives: its binary (--binary, "
-                        "release.binary), a mirror ($NATSCTL_RELEASE_MIRROR, release.mirror), or "
-                        "{} and {} in {}",
+            fmt::format("nats-server {} for {}: {}; alternatively, supply the binary (--binary, "
+                        "release.binary), use a mirror ($NATSCTL_RELEASE_MIRROR, release.mirror), "
+                        "or put {} and {} in {}",
                         version_,
                         platform_.text(),
                         reason,
@@ -272,7 +272,7 @@ class Fetch {
     if (stored) return {};
     return Error(
         ErrorCode::io,
-        stored.error().what + "; free disk space, or set $XDG_CACHE_HOME to another directory");
+        stored.error().what + "; free disk space, or set $XDG_CACHE_HOME to a different directory");
   }
 
   Result<ReleaseBinary> unpack(const std::string& archive) const {
@@ -305,7 +305,7 @@ class Fetch {
   Result<void> check_version(const fs::path& file) const {
     if (platform_ != this_platform()) return {};
     const auto result = TRY(base::run_command({{file.string(), "-v"}, std::chrono::seconds(10)}));
-    if (platform::version_in(result.output) == version_) return {};
+    if (platform::parse_version_output(result.output) == version_) return {};
     return download_error(
         ErrorCode::invalid,
         fmt::format("{} -v reports '{}'", file.string(), base::trim(result.output).substr(0, 100)));
@@ -335,7 +335,7 @@ Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options)
   if (!list) {
     const bool is_canceled = list.error().code == ErrorCode::canceled;
     return Error(is_canceled ? ErrorCode::canceled : ErrorCode::io,
-                 "the list of releases cannot be downloaded: " + list.error().what);
+                 "cannot download the list of releases: " + list.error().what);
   }
   auto versions = list->status == 200 ? tags_in(list->body) : std::vector<nats::Version>();
   if (versions.empty())
@@ -349,7 +349,8 @@ Result<std::string> resolve_version(const std::string& name, const DownloadOptio
   if (!series && name != "latest") {
     return Error(
         ErrorCode::invalid,
-        fmt::format("'{}' is not a version; expected one like 2.14.7, 2.14 or latest", name));
+        fmt::format("'{}' is not a version; expected a value such as 2.14.7, 2.14 or latest",
+                    name));
   }
   const auto available = TRY(list_releases(options));
   const auto last = std::find_if(available.rbegin(), available.rend(), [&](const auto& version) {

@@ -16,8 +16,8 @@
 //   ~/.cache/natsctl/releases/v2.14.7/nats-server-v2.14.7-linux-amd64.tar.gz
 //   ~/.cache/natsctl/releases/v2.14.7/nats-server-v2.14.7-linux-amd64/nats-server
 //
-// The two files of the project can also be placed there by hand. Each mirror has a directory of its
-// own below releases/mirrors. Several natsctl processes can use the cache at the same time.
+// The archive and SHA256SUMS can also be placed there manually. Each mirror has its own directory
+// under releases/mirrors. Several natsctl processes can use the cache at the same time.
 //
 // Source: nats-server's .goreleaser.yml.
 namespace release {
@@ -25,7 +25,7 @@ namespace release {
 constexpr const char* kOfficialReleases =
     "https://github.com/nats-io/nats-server/releases/download";
 
-// An operating system and an architecture, as in Facts and in the names of release archives.
+// An operating system and architecture, spelled as in platform::Facts and release archive names.
 struct Platform {
   std::string os = {};    // "linux"
   std::string arch = {};  // "amd64", "arm64", "arm7"
@@ -39,13 +39,13 @@ struct Platform {
 Platform this_platform();
 
 struct DownloadOptions {
-  // Base URL of a mirror with the layout of kOfficialReleases. Empty: $NATSCTL_RELEASE_MIRROR, else
-  // kOfficialReleases.
+  // Base URL of a mirror with the same layout as kOfficialReleases. Defaults to
+  // $NATSCTL_RELEASE_MIRROR, then to kOfficialReleases.
   std::string mirror = {};
   // Receives a message before a download and every few seconds during it.
   std::function<void(const std::string&)> on_progress = nullptr;
-  std::string sha256 = {};         // of the binary; empty: not pinned
-  bool allows_plain_http = false;  // outside the loopback, although the binary is not pinned
+  std::string sha256 = {};         // expected checksum of the binary; empty: not pinned
+  bool allows_plain_http = false;  // allow non-loopback HTTP without a pinned checksum
 };
 
 struct ReleaseBinary {
@@ -53,37 +53,39 @@ struct ReleaseBinary {
   std::string sha256;          // lower-case hex
 };
 
-// Returns the nats-server binary of a version ("2.14.7") for a platform. Downloads it if it is not
-// in the cache or is damaged there. The archive is verified with the SHA256SUMS of the release, and
-// the binary with DownloadOptions::sha256. Only then is it stored, and asked for its version if it is
-// for this host. See net::download() for redirects, certificates and proxies.
+// Returns the nats-server binary for a version ("2.14.7") and platform, downloading it if the
+// cached copy is missing or corrupt. The archive is verified against the release's SHA256SUMS, and
+// the binary against DownloadOptions::sha256. Only then is the binary stored and, if it is built
+// for this platform, run to confirm its version. See net::download() for redirects, certificates
+// and proxies.
 //
-// Errors contain the URL and a remedy, and leave nothing in the cache: not_found if the release or
-// its archive for the platform does not exist, invalid for a wrong checksum or version, canceled
-// through the WaitContext, refused for plain HTTP that is not allowed, io for everything else.
+// A failure leaves nothing in the cache, and the error includes the URL and a remedy. Error codes:
+// not_found if the release or archive does not exist, invalid for a checksum or version mismatch,
+// canceled if the WaitContext is canceled, refused for disallowed plain HTTP, and io otherwise.
 //
-// Thread-safe. Concurrent calls wait for each other.
+// Thread-safe. Concurrent calls are serialized.
 base::Result<ReleaseBinary> fetch_release(const std::string& version,
                                           const Platform& platform,
                                           const DownloadOptions& options = {});
 
-// Returns the final releases that the mirror offers, oldest first. A mirror must list them at its
-// base URL, in any text format that has names like v2.14.7, as the index of a directory does.
-// ErrorCode::io if there is no such list.
+// Returns the stable releases available from the mirror, oldest first. The mirror's base URL must
+// serve text containing names like v2.14.7, such as a directory index. Fails with ErrorCode::io
+// otherwise.
 base::Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options = {});
 
-// Returns the version that `name` stands for: the newest release for "latest", the last patch release
-// for "2.12", and the version itself for "2.12.15", which needs no list. ErrorCode::invalid for another
-// name, ErrorCode::not_found for a series without releases.
+// Resolves "latest" to the newest version, and a series such as "2.12" to its latest patch version.
+// A full version is returned as is, without network access. Fails with ErrorCode::invalid for any
+// other input, and with ErrorCode::not_found for a series that has no releases.
 base::Result<std::string> resolve_version(const std::string& name,
                                           const DownloadOptions& options = {});
 
-// Returns the directory of a version in the cache.
+// Returns the cache directory for a version.
 base::Result<std::filesystem::path> cache_directory_of(const std::string& version,
                                                        const DownloadOptions& options);
 
-// Returns where the cache keeps the binary from the image with this ID. An engine can report any ID,
-// so each host has its own entries. `host` is the ssh destination, and empty for this host.
+// Returns the cache path for the binary extracted from an image. Entries are kept per host, because
+// a container engine could report a false image ID. `host` is the ssh destination, or empty for the
+// local host.
 std::filesystem::path cached_binary_of_image(const std::string& host, const std::string& image_id);
 
 }  // namespace release

@@ -10,20 +10,20 @@
 
 namespace rules {
 
-// What the catalog knows about the release that a cluster runs.
+// The catalog's assessment of the version that a cluster is running.
 struct Advice {
   nats::Version running;
-  const Series* series = nullptr;                // nullptr: unknown
-  std::string defects = {};                      // sentences; empty: none concerns this cluster
+  const Series* series = nullptr;                // nullptr if not in the catalog
+  std::string defects = {};                      // known bugs that affect this cluster, if any
   std::vector<const Advisory*> advisories = {};  // the most severe first
-  // The last release of the running series if that is supported, or else of the oldest one that is.
-  // One whose defect this cluster is exposed to is passed over if a later series is free of it.
-  // Nothing: the catalog knows no better release.
+  // The latest patch of the running series if it is still supported, otherwise of the oldest
+  // supported series. A version with a bug that affects this cluster is skipped if a later series
+  // is unaffected. nullopt if the catalog has no better version.
   std::optional<nats::Version> recommended = {};
 };
 
-// Judges the oldest running release. Returns nothing if no server responds. The result refers to the
-// rules. Pure.
+// Assesses the oldest running version. Returns nullopt if no server is responding. The result
+// points into `rules`, which must outlive it.
 std::optional<Advice> advise(const Rules& rules, const Facts& facts);
 
 }  // namespace rules

@@ -212,18 +212,20 @@ const std::vector<Condition>& conditions() {
       {"conf_test", "refused: the release's own -t rejects a server's config", config_test},
       {"api_level", "too-new: an asset requires more than the release offers", requires_newer_api},
       {"stream", "a stream has this setting, or matches this pattern", stream_matches},
-      {"no_stream", "all streams are known, and none of them does", no_stream_matches},
+      {"no_stream",
+       "all streams are known, and none matches this setting or pattern",
+       no_stream_matches},
       {"consumer",
-       "a consumer does; the key `stream` has a pattern for its stream",
+       "a consumer matches this setting or pattern; the key `stream` matches its stream",
        consumer_matches},
       {"store_index",
        "newer: the store's index has a later version; older: an earlier one",
        store_index},
       {"series",
-       "skipped: another series lies between the releases; unknown: "
-       "the catalog lacks that of the target",
+       "skipped: another series lies between the versions; unknown: the target series is not in "
+       "the catalog",
        series},
-      {"releases", "three: the running releases and the target are more than two", three_releases},
+      {"releases", "three: there are more than two versions, counting the target", three_releases},
       {"suffix", "prerelease: the release is a prerelease", is_prerelease},
   };
   return table;

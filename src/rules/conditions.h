@@ -17,16 +17,16 @@ struct Matches {
   enum class Status { no, yes, unknown };
 
   Status status = Status::no;
-  std::vector<std::string> names = {};  // if the status is unknown: those known so far
+  std::vector<std::string> names = {};  // may be incomplete if the status is unknown
 };
 
-// The input of a condition.
+// The data that a condition is evaluated against.
 struct ConditionInput {
   const Rules& rules;
   const Facts& facts;
   nats::Version from;
   nats::Version to;
-  const base::Json& argument;  // that of the condition in the rule
+  const base::Json& argument;  // the condition's argument in rules.yaml
 };
 
 struct Condition {

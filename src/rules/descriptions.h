@@ -7,8 +7,8 @@
 
 namespace rules {
 
-// Returns every kind of finding that the built-in rules can raise. They are data, so
-// findings::all_kinds() does not contain them.
+// Returns every kind of finding that the built-in rules can raise. These are defined in rules.yaml,
+// so findings::all_kinds() does not include them.
 std::vector<findings::Description> descriptions();
 
 }  // namespace rules

@@ -89,7 +89,7 @@ std::optional<std::string> find_matches(const Rules& rules,
     if (!result.names.empty())
       matches = std::move(result.names);  // the last condition is the most specific
   }
-  if (!known) return "unknown, since /jsz did not answer";
+  if (!known) return "unknown, because /jsz did not respond";
   return base::first_few(matches, kMaxMatches);
 }
 

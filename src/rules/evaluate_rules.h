@@ -9,18 +9,19 @@
 
 namespace rules {
 
-// An unresponsive server has no release, and a finding of another check.
+// Returns the distinct versions that the servers are running. Skips unresponsive servers.
 std::set<nats::Version> running_releases(const Facts& facts);
 
-// Compares each running release with the target, and returns at most one finding for each ID. Its
-// texts have a sentence for each rule that applies. Notes about a rollback are left to its own checks. Pure.
+// Evaluates the rules for the change from each running version to the target. Returns at most one
+// finding per ID, with one sentence per matching rule. Notes that apply only to a rollback are
+// omitted, because the rollback's own checks report them.
 //
-// Some errors and risks are reported under another ID, because they weigh less in their situation:
+// Depending on context, some errors and risks are reported under a different ID:
 //
-//   mixed-releases          a mix that exists already, since continuing the upgrade ends it
-//   config-blocks-rollback  a config that only the running release rejects
-//   no-rollback             whatever else would affect only a rollback
-//   no-automatic-rollback   such an error, if the plan asks for a rollback after a failure
+//   mixed-releases          the versions are already mixed, so continuing resolves the problem
+//   config-blocks-rollback  only the running version rejects the config
+//   no-rollback             any other problem that would affect only a rollback
+//   no-automatic-rollback   a rollback error when the plan has `on_failure: rollback`
 findings::Findings evaluate_rules(const Rules& rules, const Facts& facts);
 
 }  // namespace rules

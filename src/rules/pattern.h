@@ -4,25 +4,26 @@
 #include "base/json.h"
 #include "nats/config_value.h"
 
-// The patterns with which rules.yaml describes a config, a stream or a consumer. Pure.
+// The pattern language that rules.yaml uses to match configs, streams and consumers.
 //
 //   { retention: workqueue, num_replicas: ">1" }   every key must match
-//   [interest, workqueue]                          one of them must match
-//   { accounts.*.jetstream: set }                  a path of keys, in which * is any key
+//   [interest, workqueue]                          any alternative may match
+//   { accounts.*.jetstream: set }                  a key path, where * matches any key
 //
 //   set     the key exists
-//   >1      a greater number, or a list with more items
-//   ^$JS.   a text or number that begins like this
-//   !set    the opposite of what follows
-//   s2      anything else: this text, number or truth value
+//   >1      a number greater than 1, or a list with more than 1 item
+//   ^$JS.   a string or number with this prefix
+//   !set    negates the rest of the pattern
+//   s2      anything else matches a string, number or boolean exactly
 //
-// A list in the settings matches if one of its items does.
+// A list value matches if any of its items does.
 namespace rules {
 
-// Every scalar of `pattern` is a text. A key that does not exist is null in `value`.
+// Returns whether `value` matches `pattern`. All scalars in `pattern` must be strings. A key
+// missing from `value` is treated as null.
 bool matches_pattern(const base::Json& value, const base::Json& pattern);
 
-// Returns a config in the form that patterns apply to. Its keys are in lower case.
+// Converts a config to JSON for pattern matching, with keys in lowercase.
 base::Json settings_of(const nats::ConfigValue& config);
 
 }  // namespace rules

@@ -17,7 +17,7 @@ namespace {
 
 using nats::Version;
 
-// A downgrade takes no path by itself, but should not skip a series either.
+// Downgrades are not split into hops automatically, but should not skip a series either.
 Hops hops_of_downgrade(const Rules& rules, const Version& from, const Version& to) {
   Hops hops;
   for (const auto& series : rules.series) {

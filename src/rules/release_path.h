@@ -9,37 +9,37 @@
 #include <string>
 #include <vector>
 
-// Chooses the releases that a cluster runs on its way to the target. Pure.
+// Chooses the intermediate versions (hops) of an upgrade. No I/O.
 //
-// Servers with different releases first reach the newest of them (I15). With JetStream in a cluster,
-// the path then has the last patch release of the running series, and of every series before that of
-// the target. These are the pairs that docs/compatibility.md verifies. No hop is left out merely
-// because no rule speaks against that.
+// A mixed-version cluster is first brought to its newest running version (I15). With clustered
+// JetStream, the path then visits the latest patch of the running series and of every later series
+// below the target. These are the version pairs verified in docs/reference/compatibility.md. A hop is never
+// skipped just because no rule forbids skipping it.
 namespace rules {
 
-// The releases between the running ones and the target, oldest first. Empty: a direct upgrade.
+// The intermediate versions of an upgrade, oldest first. Empty for a direct upgrade.
 using Hops = std::vector<nats::Version>;
 
 bool has_clustered_jetstream(const Facts& facts);
 
-// Returns whether the release itself has a defect that this cluster is exposed to.
+// Returns whether `release` has a known bug that affects this cluster.
 bool is_exposed(const Rules& rules, const Facts& facts, const nats::Version& release);
 
-// Returns the hops among these releases. Defective ones are never chosen. One whose defect this cluster
-// is exposed to is chosen only if its series has no other.
+// Chooses the hops from `available`. Versions listed as defective are never chosen. A version with
+// a bug that affects this cluster is chosen only if its series offers no alternative.
 Hops hops_among(const Rules& rules,
                 const Facts& facts,
                 const std::vector<nats::Version>& available);
 
-// Returns the hops among the last releases that the catalog knows.
+// Chooses the hops from the latest patch of each series in the catalog.
 Hops recommended_hops(const Rules& rules, const Facts& facts);
 
-// Returns how long clustered JetStream servers must run the release `hop`, which has followed `previous`,
-// before the path goes on.
+// Returns how long a JetStream cluster must run version `hop`, after upgrading from `previous`,
+// before the next hop can start.
 //
-// The Raft log of a stream may still have writes that an old leader has replicated and then rejected. A
-// release that is two series later would store them when it replays the log. A server compacts its logs
-// within three minutes of its start, whereas the compaction at its shutdown can fail.
+// A stream's Raft log may still contain writes that an old leader replicated and then rejected. A
+// version two series newer would store them on replay. A server compacts its logs within three
+// minutes of startup, whereas compaction at shutdown can fail.
 // Source: nats-server server/jetstream_cluster.go, monitorStream; seen from 2.10.18 to 2.12.15.
 std::chrono::seconds time_to_settle(const std::string& previous, const std::string& hop);
 

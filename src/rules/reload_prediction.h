@@ -16,22 +16,23 @@ struct ChangedKey {
   Edit edit = Edit::changed;
 };
 
-// One server. The patterns of the catalog can match `key` and `edit` of a change, and the last four fields.
+// Describes a pending reload on one server. Catalog patterns can match each change's `key` and
+// `edit`, as well as `has_jetstream`, `conf`, `file` and `clients`.
 struct ReloadFacts {
   nats::Version version;
   std::vector<ChangedKey> changes = {};
   bool has_jetstream = false;             // before the reload
   base::Json conf = {};                   // the new config, including command-line flags
   base::Json file = {};                   // the new config without the flags
-  std::vector<std::string> clients = {};  // the languages of the connected clients
+  std::vector<std::string> clients = {};  // the library languages of connected clients
 };
 
 struct ReloadPrediction {
-  std::vector<std::string> restart_reasons;  // keys and bugs; empty if a reload is enough
-  std::vector<std::string> caveats;          // what a reload will not do, or will do in addition
+  std::vector<std::string> restart_reasons;  // keys and bugs that force a restart, if any
+  std::vector<std::string> caveats;          // limitations and side effects of the reload
 };
 
-// Predicts from the catalog whether the server can reload these changes. Pure.
+// Uses the catalog to predict whether the server can apply these changes without a restart.
 ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts);
 
 }  // namespace rules

@@ -13,8 +13,9 @@
 // The catalog of releases and their known incompatibilities, as parsed from rules.yaml.
 namespace rules {
 
-// A set of releases: in ">=2.10 <2.14.7" every part must match; in "<2.11.2 or >=2.12 <2.12.3" one
-// side must match; "" matches every release. Omitted numbers are 0.
+// A version range. Space-separated constraints must all match (">=2.10 <2.14.7"), and "or"
+// separates alternatives ("<2.11.2 or >=2.12 <2.12.3"). An empty range matches every version.
+// Omitted components default to 0.
 //
 // Suffixes are ignored: 2.15.0-RC.1 is treated as 2.15.0, and a packager's 2.11.1-binary as 2.11.1.
 class Range {
@@ -35,19 +36,19 @@ class Range {
 };
 
 enum class Kind {
-  upgrade,           // from an older release to a newer one
-  restart,           // any restart of a release, with the same release or another one
-  downgrade,         // from a newer release to an older one, also as the way back after a failure
-  chosen_downgrade,  // only one that the operator asks for
-  mixed_mesh,        // both releases in one cluster, in either direction
-  bad_release,       // the release itself, also if it runs already
-  start,             // the release itself whenever it starts, also in a restart or a rollback
-  new_release,       // the release itself, unless every server runs it already
-  config_key,        // a config that one of the two releases rejects
+  upgrade,           // from an older version to a newer one
+  restart,           // any restart, with or without a version change
+  downgrade,         // from a newer version to an older one, including a rollback
+  chosen_downgrade,  // only a downgrade that the operator requests
+  mixed_mesh,        // both versions in one cluster, in either direction
+  bad_release,       // the target version, even if it is already running
+  start,             // any start of a version, including restarts and rollbacks
+  new_release,       // the target version, unless every server already runs it
+  config_key,        // a config that one of the two versions rejects
 };
 
-// "jetstream: clustered" is the condition `jetstream` with the argument `clustered`; conditions.h
-// has the table. All conditions of a rule must hold.
+// One condition of a rule. For example, "jetstream: clustered" is the condition `jetstream` with
+// the argument `clustered` (see conditions.h). A rule applies only if all of its conditions hold.
 struct When {
   std::string condition;
   base::Json argument;  // a word, or a pattern (pattern.h)
@@ -55,11 +56,11 @@ struct When {
 
 struct Rule {
   Kind kind = Kind::upgrade;
-  Range from;  // mixed_mesh: one of the releases
-  Range to;    // mixed_mesh: the other release; the last four kinds: the release itself
+  Range from;  // the version before the change; for mixed_mesh, either version
+  Range to;    // the version after the change; for mixed_mesh, the other version
   std::vector<When> when;
-  std::string what;    // {from} and {to}: releases; {matches}: affected servers or assets
-  std::string remedy;  // empty: that of its incompatibility
+  std::string what;    // message template; may use {from}, {to} and {matches}
+  std::string remedy;  // if empty, Incompatibility::remedy is used
 };
 
 // A kind of finding, and the rules that raise it.
@@ -67,14 +68,15 @@ struct Incompatibility {
   findings::Description description;
   std::string remedy;
   std::vector<Rule> rules;
-  // An upgraded server cannot rejoin its groups until the others are upgraded, too. If the risk is
-  // accepted, a run goes on without it (run/harm.h).
+  // True if an upgraded server cannot rejoin its Raft groups until its peers are upgraded too. If
+  // the risk is accepted, the run continues without waiting for that server (run/impact.h).
   bool ends_with_upgrade = false;
-  // Few streams meet its conditions, so those of a silent server are not assumed to meet them.
+  // True if the rules apply only to streams known to match. Used for rare conditions, so that an
+  // unresponsive server's streams are not assumed to match.
   bool only_if_seen = false;
 };
 
-// Format and API versions of the releases from `since` up to the next milestone.
+// The store format and API level used from version `since` until the next milestone.
 struct Milestone {
   nats::Version since;
   int index = 0;      // version of index.db, the store's index; 0: none
@@ -90,22 +92,22 @@ struct Advisory {
   std::string id;
   std::string severity;  // "critical", "high", "medium" or "unrated"
   Range affects;
-  std::string what;  // a phrase
+  std::string what;  // a short description of the vulnerability
 };
 
-// What a reload does with certain keys, or with a certain config. See reload_prediction.h.
+// Describes how a reload handles particular keys or configs. See reload_prediction.h.
 struct ReloadRule {
   enum class Effect { reload, restart };
 
-  std::vector<std::string> keys;  // each includes the keys below it; empty: any change
+  std::vector<std::string> keys;  // includes nested keys; empty matches any change
   Range versions;
-  base::Json when;  // a pattern (pattern.h); null: always
+  base::Json when;  // a pattern (pattern.h); null always matches
   Effect effect = Effect::reload;
-  std::string what;  // a phrase for the operator, in which {key} is the changed key; may be empty
+  std::string what;  // optional message for the operator; {key} expands to the changed key
 };
 
 struct Rules {
-  std::string reviewed;              // the date up to which the catalog reaches: "2026-12-27"
+  std::string reviewed;              // the date of the last review: "2026-12-27"
   std::vector<Series> series;        // oldest first
   std::vector<Advisory> advisories;  // oldest first
   std::vector<Incompatibility> incompatibilities;
@@ -116,8 +118,8 @@ struct Rules {
   const Incompatibility* find(std::string_view id) const;
   Rules only(Kind kind) const;  // a copy without the rules of other kinds
   Milestone milestone_at(const nats::Version& version) const;
-  const Series* series_of(const nats::Version& version) const;  // nullptr: it is unknown
-  bool is_defective(const nats::Version& version) const;        // for any cluster
+  const Series* series_of(const nats::Version& version) const;  // nullptr if unknown
+  bool is_defective(const nats::Version& version) const;        // regardless of the cluster
 };
 
 inline constexpr std::string_view kDefectiveRelease = "defective-release";

@@ -24,7 +24,7 @@ std::string first_lines(std::vector<std::string> news) {
   constexpr std::size_t kMaxLines = 3;
   if (const auto count = news.size(); count > kMaxLines) {
     news.resize(kMaxLines - 1);
-    news.push_back("and " + base::count_of(count - news.size(), "more such change"));
+    news.push_back("and " + base::count_of(count - news.size(), "more similar change"));
   }
   return base::join(news, "\n");
 }

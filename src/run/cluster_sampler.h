@@ -11,14 +11,15 @@
 
 namespace run {
 
-// Writes samples of the cluster to the journal during its lifetime, on a thread of its own, so
-// that outputs stay current while a step blocks. It also shows each sample to the FlowWatch.
+// Periodically writes cluster samples to the journal and feeds them to the FlowWatch. Runs on its
+// own thread until destroyed, so that outputs stay current while a step blocks.
 //
-// It writes one every two seconds, and when a server changes its state or its release, or a flow stalls. Above 20
-// servers the interval grows with the cluster, which limits the samples to about 3 MB per hour.
+// A sample is written every two seconds, and whenever a server's state or version changes or a
+// message flow stalls. Above 20 servers, the interval grows with the cluster size, which limits the
+// samples to about 3 MB per hour.
 class ClusterSampler {
  public:
-  // The referenced objects must outlive the sampler. The functions must not send requests.
+  // The referenced objects must outlive the sampler. The callbacks must not send network requests.
   ClusterSampler(Journal& journal,
                  base::Clock& clock,
                  cluster::FlowWatch& flows,

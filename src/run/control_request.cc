@@ -5,7 +5,7 @@
 #include "playbook/reload.h"
 #include "run/journal.h"
 #include "run/next_steps.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <array>
 #include <utility>
@@ -55,9 +55,10 @@ std::string describe_idle_run(const RunState& state) {
 
 std::optional<std::string> reject_rollback(const RunState& state, bool is_active) {
   if (playbook::operation_of(state.steps).is_undone_by_new_run)
-    return "cannot roll back while the run is live; first pause it with: " +
+    return "cannot roll back while the run is in progress; pause it first with: " +
            command_line(state.state_dir, {"pause", state.run});
-  if (keeps_release(state.steps)) return "cannot roll back: this run changed no release";
+  if (keeps_release(state.steps))
+    return "cannot roll back: this run did not change any server's version";
   if (state.reason == Reason::superseded)
     return fmt::format("run {} has already finished: {}", state.run, state.message);
   if (is_active || !nodes_to_roll_back(state).empty() || !state.undo.empty()) return std::nullopt;
@@ -93,7 +94,7 @@ std::optional<std::string> rejection_reason(ControlRequest request,
     return fmt::format("run {} has already finished: {}", state.run, state.message);
   if (request != ControlRequest::abort && !is_active) return describe_idle_run(state);
   if (request == ControlRequest::approve && !state.question)
-    return fmt::format("run {} does not wait for an approval", state.run);
+    return fmt::format("run {} is not waiting for approval", state.run);
   return std::nullopt;
 }
 
@@ -107,7 +108,7 @@ base::Result<void> send_request(const RunStore& store,
     return base::Error(base::ErrorCode::refused, *rejection);
   if (!is_active) {
     return base::Error(base::ErrorCode::refused,
-                       fmt::format("no natsctl executes run {}; use: {}",
+                       fmt::format("no natsctl process is executing run {}; use: {}",
                                    run,
                                    command_line(state.state_dir, {name_of(request), run})));
   }

@@ -20,17 +20,18 @@ std::optional<ControlRequest> parse_control_request(std::string_view name);
 std::string name_of(Approve approve);
 std::optional<Approve> parse_approve(std::string_view name);
 
-// Returns why the request is not applicable to a run in this state, with a hint; nothing if it is.
-// `is_active`: a natsctl process is executing the run.
+// Returns why the request does not apply to a run in this state, with a hint, or nullopt if it does
+// apply. `is_active` is true if a natsctl process is executing the run.
 std::optional<std::string> rejection_reason(ControlRequest request,
                                             const RunState& state,
                                             bool is_active);
 
-// Sends a request to the natsctl process that executes the run, which may be this one. The journal
-// will name `by` as its sender. An approval answers only the question that is open now.
+// Sends a request to the natsctl process that is executing the run, which may be the current
+// process. The journal records `by` as the sender. An approval applies only to the pending approval
+// request.
 //
-// Errors: ErrorCode::refused with a sentence for the user if no process executes the run, or if the
-// request is not applicable. Thread-safe.
+// Fails with ErrorCode::refused and a user-facing message if no process is executing the run or the
+// request does not apply. Thread-safe.
 base::Result<void> send_request(const RunStore& store,
                                 const std::string& run,
                                 ControlRequest request,

@@ -33,7 +33,7 @@ std::optional<std::string> find_drift(const plan::Plan& plan,
     const auto mismatch = find_node_drift(plan, state, node, *sample->varz);
     if (mismatch.empty()) continue;
     return fmt::format(
-        "cluster drift: {}: {}; it was changed outside this run", node.name, mismatch);
+        "cluster drift: {}: {}; the server was changed outside this run", node.name, mismatch);
   }
   return std::nullopt;
 }

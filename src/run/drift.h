@@ -7,12 +7,12 @@
 #include <optional>
 #include <string>
 
-// Drift detection: compares the cluster with the journal. Pure.
+// Drift detection: compares the cluster with the journal. No I/O.
 namespace run {
 
-// Returns why the run cannot go on with a node: it responds as another server or as part of another
-// cluster, runs a third release, or has lost its upgrade. Nothing: no drift. Nodes that do not respond
-// are ignored; the gates check their health.
+// Describes the first node that was changed outside the run, or returns nullopt if there is none. A
+// node has drifted if it identifies as a different server or cluster, runs an unexpected version,
+// or is no longer upgraded. Unresponsive nodes are ignored, because the health gates cover them.
 std::optional<std::string> find_drift(const plan::Plan& plan,
                                       const RunState& state,
                                       const cluster::Snapshot& now);

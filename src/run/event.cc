@@ -146,7 +146,7 @@ void map_fields(ApplicationCount& data, auto&& field) {
   field("instances_back", data.instances_back);
 }
 
-void map_fields(ReaderReport& data, auto&& field) {
+void map_fields(ConsumerReport& data, auto&& field) {
   field("paused_consumer", data.paused_consumer);
   field("longest_pause", data.longest_pause);
   field("disconnected", data.disconnected);
@@ -162,7 +162,7 @@ void map_fields(Ending& data, auto&& field) {
   field("applications", data.applications);
   field("risks", data.risks);
   field("left", data.left);
-  field("harm", data.harm);
+  field("harm", data.impact);
   field("readers", data.readers);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);

@@ -21,106 +21,109 @@
 #include <variant>
 #include <vector>
 
-// The events of a run. The journal holds them, and they are all that anybody knows about the run:
-// its state (run_state.h) and every output are folds over them.
+// The events of a run. They are stored in the journal and are the single source of truth: the run
+// state (run_state.h) and all outputs are derived by replaying them.
 //
-// A new kind of event is a struct here, an alternative of EventData, and a map_fields() in event.cc.
+// To add an event type, define a struct here, add it to EventData, and add a map_fields() overload
+// in event.cc.
 namespace run {
 
-// After which nodes a run waits for a yes.
+// When a run waits for operator approval: never, after the first node, or after each node.
 enum class Approve { never, first_node, each_node };
 
-// How people and their tools oversee a run. It stays in force until `natsctl resume` changes it.
+// The approval, hold and notification settings of a run. They stay in effect until `natsctl resume`
+// overrides them.
 struct Oversight {
   Approve approve = Approve::never;
   std::string hold_while = {};      // a shell command; empty: none
-  std::string hold_directory = {};  // in which that command runs
-  std::string notify_file = {};     // absolute path of the file with the webhook's URL; empty: none
-  // On a path of releases, the node that the run before this one has changed last.
+  std::string hold_directory = {};  // working directory of hold_while
+  std::string notify_file = {};     // absolute path of the webhook URL file, if any
+  // In a multi-hop upgrade, the last node that the previous run changed.
   std::string previous_node = {};
 };
 
-// The first event.
+// The first event of every run.
 struct RunStarted {
   static constexpr std::string_view kName = "run_started";
-  std::string natsctl = {};  // its version
+  std::string natsctl = {};  // natsctl version
   std::string command = {};  // "upgrade"
-  // Of natsctl, without --state-dir. They repeat the command. No option takes a secret.
+  // The natsctl arguments without --state-dir, used to repeat the command. They never contain
+  // secrets.
   std::vector<std::string> arguments = {};
-  std::string state_dir = {};  // empty: the default one
+  std::string state_dir = {};  // empty for the default directory
   std::string host = {};
-  std::string user = {};  // who started it: "alice@laptop"
+  std::string user = {};  // who started the run: "alice@laptop"
   std::string cluster = {};
   std::string release = {};
   std::string playbook = {};
   std::string plan_file = {};  // the path as given; the text is stored next to the journal
   std::string plan_sha256 = {};
-  std::vector<std::string> servers = {};  // the members, in the order of the plan
+  std::vector<std::string> servers = {};  // cluster members, in plan order
   std::string temp_node = {};
-  std::string verified = {};  // the result if all steps succeed: "prod runs 2.10.29 (was 2.10.27)"
-  std::vector<std::string> changes = {};  // of a config, without secrets: "ping_max: 2 → 3"
-  std::map<std::string, base::milliseconds> forecast = {};  // by step
+  std::string verified = {};              // success message: "prod runs 2.10.29 (was 2.10.27)"
+  std::vector<std::string> changes = {};  // redacted config changes: "ping_max: 2 → 3"
+  std::map<std::string, base::milliseconds> forecast = {};  // estimated duration by step ID
   playbook::Steps steps = {};
   Oversight oversight = {};
-  std::optional<RunRecord> predecessor = {};  // the unfinished run that this one takes over
-  std::optional<RunRecord> paused_run = {};   // the one that it leaves paused
+  std::optional<RunRecord> predecessor = {};  // unfinished run that this run takes over
+  std::optional<RunRecord> paused_run = {};   // run that stays paused during this run
 };
 
-// The cluster has got the record of this run, or is about to lose it. In between, a missing record
-// means that another run has taken over.
+// The run record was written to the cluster, or is about to be removed. If the record goes missing
+// between these two events, another run has taken over.
 struct RecordChanged {
   static constexpr std::string_view kName = "record_changed";
   bool exists = false;
 };
 
-// What the checks found before the run, or what a step has noticed. Each event adds to the others.
+// Findings from the preflight checks or from a step. Findings accumulate across events.
 struct FindingsRecorded {
   static constexpr std::string_view kName = "findings_recorded";
   findings::Findings findings = {};
-  bool before_run = false;  // the operator has seen them before the confirmation
+  bool before_run = false;  // true if shown at the confirmation prompt
 };
 
 struct RisksAccepted {
   static constexpr std::string_view kName = "risks_accepted";
-  std::vector<std::string> entries = {};  // in addition to those of earlier events
+  std::vector<std::string> entries = {};  // added to the previously accepted risks
 };
 
-// The state of nodes before their change.
+// The state of nodes before they are changed.
 struct BaselineRecorded {
   static constexpr std::string_view kName = "baseline_recorded";
   cluster::Baseline baseline = {};
 };
 
-// For outputs only. No decision depends on it. Event::text has a line for each stall that has begun or
-// ended since the previous sample (cluster/flow_watch.h).
+// A periodic cluster sample, used only for display. Event::text has one line for each stall that
+// began or ended since the previous sample (cluster/flow_watch.h).
 struct ClusterSampled {
   static constexpr std::string_view kName = "cluster_sampled";
   cluster::ServerStatuses servers = {};
-  std::optional<probe::Gaps> gaps = {};  // since the previous sample; nothing without the probe
+  std::optional<probe::Gaps> gaps = {};  // delivery gaps since the last sample, if probing
 };
 
 struct OrderChanged {
   static constexpr std::string_view kName = "order_changed";
-  std::vector<std::string> order = {};  // of the remaining nodes
+  std::vector<std::string> order = {};  // new order of the remaining nodes
 };
 
 struct ReplicasRecorded {
   static constexpr std::string_view kName = "replicas_recorded";
-  actions::ScaledGroups scaled = {};  // all that the run has yet to restore
+  actions::ScaledGroups scaled = {};  // groups whose replica count must still be restored
 };
 
 struct LossRecorded {
   static constexpr std::string_view kName = "loss_recorded";
-  std::int64_t lost = 0;  // the messages that the traffic probe of this process has lost so far
+  std::int64_t lost = 0;  // probe messages lost since this process started
 };
 
-// The intent, which is on disk before the effect.
+// Records the intent to run a step. Synced to disk before the step changes anything.
 struct StepStarted {
   static constexpr std::string_view kName = "step_started";
   bool changes = false;
 };
 
-// The effect of the step was already present. Its gate still has to pass.
+// The step's change was already applied. Its health gate still has to pass.
 struct StepSkipped {
   static constexpr std::string_view kName = "step_skipped";
 };
@@ -136,12 +139,12 @@ struct GateCondition {
 
 struct StepWaiting {
   static constexpr std::string_view kName = "step_waiting";
-  std::vector<GateCondition> conditions = {};  // empty unless it waits at a gate
+  std::vector<GateCondition> conditions = {};  // empty unless waiting at a health gate
 };
 
 struct StepFinished {
   static constexpr std::string_view kName = "step_finished";
-  std::optional<actions::ReconnectVerdict> verdict = {};  // of a step of a drill
+  std::optional<actions::ReconnectVerdict> verdict = {};  // set only for drill steps
 };
 
 struct StepFailed {
@@ -156,34 +159,35 @@ struct RecoveryStarted {
 struct RecoveryFinished {
   static constexpr std::string_view kName = "recovery_finished";
   bool recovered = false;
-  bool restarted = true;  // false: its server has never stopped
+  bool restarted = true;  // false if the server was never stopped
 };
 
-// Requests of the operator to a started run.
+// Requests that an operator can send to an existing run.
 enum class ControlRequest { pause, abort, rollback, approve };
 
 // An abort or a rollback begins, or the run is about to pause on request.
 struct RequestReceived {
   static constexpr std::string_view kName = "request_received";
   ControlRequest request = ControlRequest::abort;
-  bool from_elsewhere = false;  // another terminal sent it to the process that executed the run
+  bool from_elsewhere = false;  // sent to the executing process from another terminal
   std::string by = {};          // "alice@laptop", "the web page (127.0.0.1)"
 };
 
-// The run waits between two nodes for a yes. Event::node is the node that is done, and Event::text
-// is the question. Event::step comes next. The wait ends with ApprovalGiven, a request, or the end of the process.
+// The run is waiting for approval between two nodes. Event::node is the completed node, Event::text
+// is the prompt, and Event::step is the next step. The wait ends with ApprovalGiven, a control
+// request, or process exit.
 struct ApprovalRequested {
   static constexpr std::string_view kName = "approval_requested";
 };
 
-// Event::node is that of the question.
+// The operator approved the run. Event::node matches the ApprovalRequested event.
 struct ApprovalGiven {
   static constexpr std::string_view kName = "approval_given";
   std::string by = {};
 };
 
-// The command of --hold-while holds the run before Event::node. Event::text says why. The event is
-// repeated when the reason changes.
+// The --hold-while command put the run on hold before Event::node. Event::text gives the reason,
+// and the event is repeated whenever the reason changes.
 struct HoldStarted {
   static constexpr std::string_view kName = "hold_started";
 };
@@ -192,39 +196,37 @@ struct HoldEnded {
   static constexpr std::string_view kName = "hold_ended";
 };
 
-// The applications that had a connection to a server that the run has restarted.
+// Counts the applications that were connected to a restarted server, and how many have reconnected.
 struct ApplicationCount {
   std::int64_t expected = 0;
   std::int64_t back = 0;
-  std::int64_t instances = 0;  // of these applications at the start of the run
+  std::int64_t instances = 0;  // application instances at the start of the run
   std::int64_t instances_back = 0;
 };
 
-// What the readers of streams have noticed, as far as natsctl has seen it.
-struct ReaderReport {
-  std::string paused_consumer = {};  // "APP/ORDERS/DUR"; empty: none has paused
+// The impact on JetStream consumers that natsctl observed during the run.
+struct ConsumerReport {
+  std::string paused_consumer = {};  // "APP/ORDERS/DUR"; empty if no consumer paused
   base::milliseconds longest_pause{};
-  std::vector<std::string> disconnected =
-      {};  // the client of each stall that natsctl has tried to end
-  std::vector<std::string> stalled =
-      {};  // the active consumers that have a backlog and make no progress
+  std::vector<std::string> disconnected = {};  // clients disconnected to clear a stall
+  std::vector<std::string> stalled = {};       // active consumers with a backlog and no progress
 };
 
 // Why a natsctl process stopped executing the run, and what it had measured by then.
 struct Ending {
   Reason reason = Reason::internal_error;
   std::optional<probe::ProbeResult> traffic = {};
-  cluster::Baseline jetstream = {};  // has only cluster::kWholeCluster; empty without JetStream
+  cluster::Baseline jetstream = {};  // only cluster::kWholeCluster; empty without JetStream
   ApplicationCount applications = {};
-  std::vector<std::string> risks = {};  // accepting these entries lets the run continue
-  std::vector<std::string> left = {};   // what the run leaves to the operator, one sentence each
-  std::vector<std::string> harm = {};   // see describe_harm()
-  ReaderReport readers = {};
+  std::vector<std::string> risks = {};   // accepting these entries lets the run continue
+  std::vector<std::string> left = {};    // manual follow-up tasks, one sentence each
+  std::vector<std::string> impact = {};  // see describe_impact()
+  ConsumerReport readers = {};
   bool is_rollback_blocked = false;
-  std::vector<std::string> rollback_risks = {};  // entries that a rollback would have to accept
+  std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
 };
 
-// `natsctl resume` continues the run.
+// The run is paused, and can be continued with `natsctl resume`.
 struct RunPaused {
   static constexpr std::string_view kName = "run_paused";
   Ending ending = {};
@@ -233,10 +235,10 @@ struct RunPaused {
 struct RunResumed {
   static constexpr std::string_view kName = "run_resumed";
   std::string by = {};
-  Oversight oversight = {};  // from now on
+  Oversight oversight = {};  // settings in effect from now on
 };
 
-// Only a rollback can follow.
+// The run has finished. It can be rolled back, but not resumed.
 struct RunFinished {
   static constexpr std::string_view kName = "run_finished";
   Ending ending = {};
@@ -271,9 +273,9 @@ struct Event {
   std::uint64_t seq = 0;  // starts at 1, without gaps
   base::WallTime time = {};
   std::string run = {};   // run ID
-  std::string step = {};  // step ID; empty: the run as a whole
+  std::string step = {};  // step ID; empty for run-level events
   std::string node = {};
-  std::string text = {};  // for the user: an error, a cause, or what the step waits for
+  std::string text = {};  // user-facing error, cause or wait reason
   EventData data = {};
 
   template <class Data>
@@ -281,13 +283,13 @@ struct Event {
     return std::holds_alternative<Data>(data);
   }
 
-  // Returns nullptr if the event is of another kind.
+  // Returns the event data, or nullptr if the event has a different type.
   template <class Data>
   const Data* as() const {
     return std::get_if<Data>(&data);
   }
 
-  // Returns nullptr unless the run is paused or finished by this event.
+  // Returns how the run stopped, or nullptr unless this is a RunPaused or RunFinished event.
   const Ending* ending() const;
 
   std::string_view name() const;  // "step_started"

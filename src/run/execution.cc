@@ -10,12 +10,12 @@
 #include "cluster/snapshot_summary.h"
 #include "gates/conditions.h"
 #include "net/dialer.h"
+#include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
-#include "platform/one_look.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
+#include "run/consumer_recovery.h"
 #include "run/next_steps.h"
-#include "run/reader_help.h"
 #include "run/rollback_checks.h"
 
 #include <algorithm>
@@ -74,8 +74,9 @@ std::string describe_missing(const findings::Findings& missing) {
     if (!finding.subject.empty()) names.push_back(finding.subject);
   }
   if (names.empty())
-    return ", but it is unknown whether all clients are back: " + missing.front().what;
-  return ", but disconnected clients have not returned: " + base::first_few(names, kMaxNames) +
+    return ", but natsctl cannot tell whether all clients have reconnected: " +
+           missing.front().what;
+  return ", but some clients have not reconnected: " + base::first_few(names, kMaxNames) +
          "; check their logs and restart them";
 }
 
@@ -124,19 +125,19 @@ Result<std::vector<std::string>> Execution::release_lease(bool is_over) {
   return leases.release(record ? record : state().paused_run);
 }
 
-// A host whose copy cannot be written, for example because its disk is full, keeps the run from
-// beginning something. It must not keep it from completing or undoing something.
+// If the lease cannot be written on one host, for example because its disk is full, the run must
+// not start a new change. It must still be able to complete or undo a change.
 Result<void> Execution::guard_effect(const Step& step) {
   if (step.type().effect == playbook::Effect::none || !leases.is_held()) {
     const auto conflict = leases.conflict();
     return conflict ? Error(ErrorCode::refused, conflict->text) : Result<void>();
   }
   auto held = hold_lease();
-  const bool must_go_on = step.is_undo() || state().phase_of(step.node) >= NodePhase::restarting;
-  return !held && held.error().code == ErrorCode::io && must_go_on ? Result<void>() : held;
+  const bool must_continue = step.is_undo() || state().phase_of(step.node) >= NodePhase::restarting;
+  return !held && held.error().code == ErrorCode::io && must_continue ? Result<void>() : held;
 }
 
-// Returns why natsctl reaches the host of no member; empty: it reaches one.
+// Returns the error if no member's host is reachable, or an empty string otherwise.
 std::string Execution::find_outage() {
   const auto status = leases.read();
   const bool is_offline = !status && (status.error().code == ErrorCode::timeout ||
@@ -144,7 +145,7 @@ std::string Execution::find_outage() {
   return is_offline ? status.error().what : "";
 }
 
-// Returns the step that adds the temporary node, if `step` may need that node and it has ended.
+// Returns the step that adds the temporary node, if `step` may need that node and it has exited.
 const Step* Execution::find_lost_temp_node(const Step& step) {
   const auto& list = state().steps.list;
   const auto add =
@@ -156,7 +157,7 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
   const auto now = context.poller.latest();
   if (const auto* sample = now.find(add->node); sample != nullptr && sample->varz) return nullptr;
   const base::ProgressScope silent([](const std::string&) {});
-  platform::look_again();
+  platform::invalidate_cached_facts();
   const auto facts = context.executors.at(add->node)->facts();
   return facts && !facts->running ? &*add : nullptr;
 }
@@ -202,14 +203,14 @@ Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop
   return streams.empty() ? Result<void>() : steps.resume_copies(step, streams, stop);
 }
 
-Result<void> Execution::wait_for_readers(const Step& step, const std::stop_token& stop) {
+Result<void> Execution::wait_for_consumers(const Step& step, const std::stop_token& stop) {
   if (context.readers == nullptr) return {};
   const base::ProgressScope scope([&](const auto& text) { steps.report_progress(step, text); });
   auto surroundings = base::wait_context();
   surroundings.stop = stop;
   // The limit matters only if leaders keep changing.
   TRY(base::wait_until(
-      {"waiting for the readers of consumers with a new leader", std::chrono::seconds(10)},
+      {"waiting for consumers to resume after a leader change", std::chrono::seconds(10)},
       [&] { return context.readers->is_settled(); },
       surroundings));
   return {};
@@ -247,7 +248,7 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
     const auto outage = find_outage();
     if (outage.empty()) return true;
     was_offline = true;
-    base::report_progress("waiting for the network; the servers do not depend on natsctl: " +
+    base::report_progress("waiting for the network (the servers keep running without natsctl): " +
                           outage);
     if (is_stop_requested()) return Error(ErrorCode::canceled, outage);
     return false;
@@ -265,7 +266,9 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
   return was_offline || (tunnels.failure.empty() && tunnels.interruptions != interruptions);
 }
 
-Result<void> Execution::persist(const Step& step, const std::stop_token& stop, const Work& work) {
+Result<void> Execution::run_with_retries(const Step& step,
+                                         const std::stop_token& stop,
+                                         const Work& work) {
   for (int attempt = 1;; ++attempt) {
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
     // A restart that may be under way neither waits for the temporary node nor fails with it.
@@ -293,17 +296,17 @@ Result<void> Execution::persist(const Step& step, const std::stop_token& stop, c
         (has_reconnected && attempt < kMaxDisturbances) ||
         (may_repeat && (source.stop_requested() || find_lost_temp_node(step) != nullptr));
     if (!was_disturbed) return done;
-    platform::look_again();
+    platform::invalidate_cached_facts();
   }
 }
 
 Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
   if (context.readers != nullptr) context.readers->begin_step();
-  return persist(step, stop, [&](const std::stop_token& token) -> Result<void> {
+  return run_with_retries(step, stop, [&](const std::stop_token& token) -> Result<void> {
     if (!leases.is_held() && (step.type().needs_leases() || state().predecessor)) TRY(hold_lease());
-    // Their help needs the access that the temporary node gives.
+    // Clearing consumer stalls requires the access that the temporary node provides.
     if (step.type().removes_temp_node() || step.action == playbook::kVerify)
-      TRY(wait_for_readers(step, token));
+      TRY(wait_for_consumers(step, token));
     if (step.type().effect == playbook::Effect::none || step.type().changes_only_files())
       return steps.execute(step, token);
     context.flows->begin_step(step.id);
@@ -352,13 +355,13 @@ bool Execution::is_rollback_blocked() const {
 }
 
 findings::Findings Execution::find_rollback_obstacles() const {
-  if (keeps_release(state().steps) || !silent_members().empty()) return {};
+  if (keeps_release(state().steps) || !unresponsive_members().empty()) return {};
   return findings::blocking(
       check_rollback(context.plan, state(), {context.executors, context.poller}),
       context.plan.policy.accept);
 }
 
-std::vector<std::string> Execution::silent_members() const {
+std::vector<std::string> Execution::unresponsive_members() const {
   std::vector<std::string> names;
   const auto now = context.poller.latest();
   for (const auto& node : context.plan.nodes) {
@@ -406,7 +409,8 @@ Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
                                         const std::vector<std::string>& nodes,
                                         const std::string& version) {
   // The JetStream state is recorded per node before its change, and once for the cluster, from the
-  // first complete snapshot. It is judged now, because it may be stale when slow hosts have responded.
+  // first complete snapshot. Check the snapshot now, because it may be stale by the time slow hosts
+  // respond.
   const bool is_first =
       !state().before.contains(cluster::kWholeCluster) && check_complete(snapshot);
   const auto pids = find_server_pids(context, nodes);
@@ -451,7 +455,8 @@ Result<void> Execution::remove_temp_node_files() {
                                                   : "";
   if (state().has_temp_node() || !context.executors.contains(node)) return {};
   auto removed = context.executors.at(node)->forget();
-  if (!removed) return std::move(removed).error().in("The files of " + node + " remain");
+  if (!removed)
+    return std::move(removed).error().in("The files of " + node + " could not be removed");
   return {};
 }
 

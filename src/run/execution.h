@@ -17,15 +17,16 @@
 
 namespace run {
 
-// The command whose result applies to the whole cluster. The others execute single steps.
+// The only command whose result applies to the whole cluster. Other commands execute individual
+// steps.
 inline constexpr std::string_view kUpgrade = "upgrade";
 
-// How a run ends or pauses; also the content of its last event.
+// Describes why a run finished or paused. Recorded in the run's last event.
 struct Outcome {
   Reason reason = Reason::succeeded;
   std::string text;                     // message for the user
   bool is_final = false;                // false: the run can be resumed
-  bool is_recorded = true;              // false if a finished run keeps its result
+  bool is_recorded = true;              // false if an earlier result stands
   std::vector<std::string> risks = {};  // see Ending
 
   static Outcome paused(Reason why, std::string message) {
@@ -42,10 +43,11 @@ struct Outcome {
   }
 };
 
-// The outcome of a run that ends before its last step; nothing if it continues.
+// The outcome of a run that stops before its last step, or nullopt if the run continues.
 using EarlyOutcome = std::optional<Outcome>;
 
-// What the parts of the runner share: the journal, the leases and the execution of single steps.
+// State and operations shared by the runner's components: the journal, the leases and step
+// execution.
 struct Execution {
   // All arguments must outlive this object.
   Execution(RunnerContext& context, RunnerOptions options, Journal& journal);
@@ -54,63 +56,68 @@ struct Execution {
 
   using Work = std::function<base::Result<void>(const std::stop_token&)>;
 
-  // Does `work` for the step, and repeats it after a disturbance that says nothing about the members:
-  // - The network or a tunnel was away. natsctl waits for the network without a time limit.
-  // - The temporary node has ended. It is started again.
-  // - A consumer has stalled since its leader was moved, while the step only waits. The
-  //   leader is moved back.
-  // - A mirror or source has lost its consumer, likewise. Its stream gets another leader.
-  // The work is canceled as soon as that is noticed, and also if the run has lost its lease.
-  base::Result<void> persist(const playbook::Step& step,
-                             const std::stop_token& stop,
-                             const Work& work);
+  // Runs `work` for the step, and retries it after a disruption that is unrelated to the health of
+  // the cluster members:
+  // - The network or a tunnel was down. natsctl waits for the network indefinitely.
+  // - The temporary node exited. It is restarted.
+  // - A consumer stalled after a leader move, during a read-only step. The leader is moved back.
+  // - A mirror or source lost its consumer during a read-only step. The stream leader is moved.
+  // The work is canceled as soon as a disruption is detected or the run loses its lease.
+  base::Result<void> run_with_retries(const playbook::Step& step,
+                                      const std::stop_token& stop,
+                                      const Work& work);
 
-  // Executes the step in this way.
+  // Executes the step, with the retries described above.
   base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
 
-  // Waits a few seconds for the readers that the last steps have disturbed.
-  base::Result<void> wait_for_readers(const playbook::Step& step, const std::stop_token& stop);
+  // Waits a few seconds for consumers disrupted by recent steps to resume.
+  base::Result<void> wait_for_consumers(const playbook::Step& step, const std::stop_token& stop);
 
-  // Gets or renews the lease, and updates the record at the cluster. Errors: see Leases::hold().
+  // Acquires or renews the lease, and updates the run record in the cluster. See Leases::hold() for
+  // errors.
   base::Result<void> hold_lease();
 
-  // Tells the platforms that the run stops, and gives up the lease. A run that `is_over` leaves a
-  // record only if it has something to undo. Returns the nodes that keep an outdated copy.
+  // Notifies the platforms that the run is stopping, and releases the lease. If `is_over`, the run
+  // record is kept only if changes remain to be undone. Returns the nodes whose copy of the record
+  // could not be updated.
   base::Result<std::vector<std::string>> release_lease(bool is_over);
 
   base::Result<void> record_failure(const playbook::Step& step, const base::Error& failure);
 
-  // Records the acceptances of the plan that the journal lacks.
+  // Journals the plan's accepted risks that are not yet in the journal.
   base::Result<void> record_acceptances();
 
   base::Result<void> record_approval(const std::string& node, const std::string& by);
 
-  // Returns whether a signal, the deadline or a control request tells the run to stop.
+  // Returns whether the run should stop because of a signal, the deadline or a control request.
   bool is_stop_requested() const;
 
-  // Returns whether the releases and the stores rule out a rollback, by the latest poll.
+  // Returns whether a version or storage incompatibility rules out a rollback, based on the latest
+  // poll.
   bool is_rollback_blocked() const;
-  // Asks the hosts why `natsctl rollback` would be refused. Returns nothing while a member is silent.
+  // Runs the rollback checks on the hosts, and returns the findings that would block `natsctl
+  // rollback`. Returns no findings while a cluster member is unresponsive.
   findings::Findings find_rollback_obstacles() const;
 
-  std::vector<std::string> silent_members() const;  // by the latest poll
+  std::vector<std::string> unresponsive_members() const;  // as of the latest poll
 
   // Fails unless the snapshot shows every stream and consumer with its leader.
   base::Result<void> check_complete(const cluster::Snapshot& snapshot) const;
   base::Result<cluster::Snapshot> wait_for_complete_snapshot(const playbook::Step& step,
                                                              const std::stop_token& stop);
 
-  // Records the state of the nodes, with which gates compare the state after a change.
-  // `version`: recorded instead of the current one, unless empty.
+  // Records the nodes' current state as the baseline that health gates compare against after a
+  // change. A non-empty `version` is recorded instead of the running version.
   base::Result<void> record_baseline(const cluster::Snapshot& snapshot,
                                      const std::vector<std::string>& nodes,
                                      const std::string& version = {});
 
-  // Returns the outcome of a run whose steps are done: the given one, unless an application that the
-  // run has disconnected is gone.
+  // Returns the outcome of a run whose steps are done: `reason` and `text`, or
+  // Reason::clients_missing if a disconnected application has not reconnected.
   base::Result<Outcome> finish_unless_clients_missing(Reason reason, const std::string& text);
 
-  // Removes the files of the temporary node, unless it is present or not of this run.
+  // Removes the temporary node's files, unless the node is still running or does not belong to this
+  // run.
   base::Result<void> remove_temp_node_files();
 
   RunnerContext& context;
@@ -134,9 +141,9 @@ struct Execution {
   canary::Observer canary_{context.plan, context.poller, *context.flows};
   bool has_begun_change_ = false;  // see platform::Deployment
   std::mutex watch_mutex_;
-  std::stop_source disturbance_{std::nostopstate};  // of the current work
+  std::stop_source disturbance_{std::nostopstate};  // cancels the current work
   base::Time watched_at_{};
-  std::set<std::pair<std::string, std::string>> undone_stalls_;  // key and step
+  std::set<std::pair<std::string, std::string>> undone_stalls_;  // (group key, step ID)
   actions::GroupKeys resumed_copies_;                            // since the last restart
   bool has_restarted_ = false;
 };

@@ -6,8 +6,9 @@
 #include <optional>
 #include <string_view>
 
-// How a command ends. The exit code tells a script what to do next, and the reason tells exactly
-// what happened. Scripts depend on the numbers and on the IDs, so neither ever changes.
+// Exit codes and exit reasons. The exit code tells a script what to do next, and the reason
+// identifies exactly what happened. Scripts depend on both the numbers and the IDs, so they never
+// change.
 namespace run {
 
 inline constexpr int kSuccess = 0;
@@ -16,7 +17,7 @@ inline constexpr int kUsageError = 2;
 inline constexpr int kRefused = 3;
 inline constexpr int kPaused = 4;
 inline constexpr int kFailed = 5;
-inline constexpr int kHarmOrUnverified = 6;
+inline constexpr int kImpactOrUnverified = 6;
 inline constexpr int kManualIntervention = 7;
 
 // Indexed by exit code.
@@ -24,11 +25,11 @@ inline constexpr std::array<std::string_view, 8> kExitCodeMeanings = {
     "The command succeeded.",
     "natsctl itself failed.",
     "The input is invalid.",
-    "natsctl refused, or stopped before it restarted a server.",
+    "natsctl refused to start, or stopped before restarting any server.",
     "The run is paused and can be resumed.",
-    "The run failed, but the cluster serves its clients.",
-    "The run did harm, or its result is not verified.",
-    "An operator has to intervene."};
+    "The run failed, but the cluster is still serving clients.",
+    "The run affected clients or data, or its result is unverified.",
+    "Manual intervention is required."};
 
 enum class Reason {
   succeeded,
@@ -70,11 +71,11 @@ struct ReasonDescription {
 
 // In the order of the enumerators.
 inline constexpr auto kReasons = std::to_array<ReasonDescription>({
-    {Reason::succeeded, "succeeded", kSuccess, "The command did what it was asked to do."},
+    {Reason::succeeded, "succeeded", kSuccess, "The command completed successfully."},
     {Reason::aborted,
      "aborted",
      kSuccess,
-     "The run was aborted as requested, and healthy nodes keep their release."},
+     "The run was aborted as requested, and healthy nodes stay on their current version."},
     {Reason::rolled_back, "rolled-back", kSuccess, "The run was rolled back as requested."},
     {Reason::internal_error,
      "internal-error",
@@ -87,40 +88,36 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::findings,
      "findings",
      kRefused,
-     "The checks found an error, or a risk that is not accepted."},
+     "The checks found an error, or a risk that has not been accepted."},
     {Reason::not_ready,
      "not-ready",
      kRefused,
-     "A step failed before the run had changed a server, or the sandbox of --rehearse did not "
-     "start."},
-    {Reason::locked,
-     "locked",
-     kRefused,
-     "Another run holds the state lock or the lease of a node."},
+     "A step failed before any server was changed, or the --rehearse sandbox did not start."},
+    {Reason::locked, "locked", kRefused, "Another run holds the state lock or a node's lease."},
     {Reason::declined, "declined", kRefused, "The operator did not confirm."},
     {Reason::rehearsal_failed,
      "rehearsal-failed",
      kRefused,
-     "The rehearsal of --rehearse has failed, so nothing was changed."},
+     "The rehearsal (--rehearse) failed, so nothing was changed."},
     {Reason::paused, "paused", kPaused, "The run was paused on request."},
     {Reason::deadline_exceeded,
      "deadline-exceeded",
      kPaused,
-     "The run was paused because its deadline has passed."},
+     "The run was paused because it exceeded its deadline."},
     {Reason::interrupted, "interrupted", kPaused, "A signal such as Ctrl-C stopped the command."},
     {Reason::connection_lost,
      "connection-lost",
      kPaused,
-     "The run was paused because a host or its tunnel cannot be reached."},
+     "The run was paused because a host or its tunnel is unreachable."},
     {Reason::step_failed,
      "step-failed",
      kFailed,
-     "A step or its gate failed, and the nodes may run different releases."},
+     "A step or its health gate failed, and the nodes may be running different versions."},
     {Reason::failed_and_rolled_back,
      "failed-and-rolled-back",
      kFailed,
-     "A step failed, and all nodes were rolled back: the plan demands it, or the first upgraded "
-     "server did harm."},
+     "A step failed and all nodes were rolled back, either because the plan requires it or because "
+     "the first upgraded server caused a regression."},
     {Reason::aborted_elsewhere,
      "aborted-elsewhere",
      kFailed,
@@ -129,37 +126,40 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
      "rolled-back-elsewhere",
      kFailed,
      "An operator rolled the run back while it was running."},
-    {Reason::superseded, "superseded", kFailed, "Another run has taken over this unfinished one."},
+    {Reason::superseded,
+     "superseded",
+     kFailed,
+     "This run was unfinished, and another run took it over."},
     {Reason::drift, "drift", kFailed, "A server was changed outside this run."},
     {Reason::lease_lost,
      "lease-lost",
      kFailed,
-     "The run had begun its changes, but another process has taken its lease."},
+     "Another process took the lease after the run had started making changes."},
     {Reason::outdated_servers,
      "outdated-servers",
      kFailed,
-     "All steps are done, but a server of the cluster still runs another release."},
+     "All steps are done, but a server in the cluster is still running a different version."},
     {Reason::drill_failed, "drill-failed", kFailed, "An application did not pass the drill."},
     {Reason::messages_lost,
      "messages-lost",
-     kHarmOrUnverified,
+     kImpactOrUnverified,
      "Messages were lost, late or never confirmed."},
     {Reason::clients_missing,
      "clients-missing",
-     kHarmOrUnverified,
-     "Clients that natsctl has disconnected have not come back."},
+     kImpactOrUnverified,
+     "Clients that natsctl disconnected have not reconnected."},
     {Reason::not_rehearsed,
      "not-rehearsed",
-     kHarmOrUnverified,
-     "The sandbox of a rehearsal did not start, or ran without the plan's change of the config."},
+     kImpactOrUnverified,
+     "The rehearsal sandbox did not start, or ran without the plan's config change."},
     {Reason::recovery_failed,
      "recovery-failed",
      kManualIntervention,
-     "A node could not be returned to its previous release."},
+     "A node could not be restored to its previous version."},
     {Reason::journal_failed,
      "journal-failed",
      kManualIntervention,
-     "The journal is damaged, or could not be written while a node was being changed."},
+     "The journal is corrupt, or could not be written while a node was being changed."},
 });
 
 constexpr const ReasonDescription& description_of(Reason reason) {

@@ -71,16 +71,15 @@ std::string hold_reason(const Execution& run, const std::string& node) {
                                         oversight.hold_while},
                                .timeout = kHoldTimeout,
                                .environment = {{"NATSCTL_NODE", node}},
-                               .logged_as = "the command of --hold-while"});
+                               .logged_as = "the --hold-while command"});
   if (!result && result.error().code == base::ErrorCode::timeout) {
-    return "the command of --hold-while did not finish within " +
-           base::format_duration(kHoldTimeout);
+    return "the --hold-while command did not finish within " + base::format_duration(kHoldTimeout);
   }
-  if (!result) return "the command of --hold-while did not run: " + result.error().what;
+  if (!result) return "the --hold-while command could not be run: " + result.error().what;
   if (result->status == 1) return {};
   if (result->ok())
-    return "the command of --hold-while says to hold" + quote_output(result->output);
-  return fmt::format("the command of --hold-while failed with exit code {}{}",
+    return "the --hold-while command requested a hold" + quote_output(result->output);
+  return fmt::format("the --hold-while command failed with exit code {}{}",
                      result->status,
                      quote_output(result->output));
 }
@@ -121,7 +120,7 @@ Result<GoAhead> wait_while_held(Execution& run, const Step& next) {
     if (reason.empty()) {
       if (has_waited)
         TRY(run.recorder.record(
-            {.node = next.node, .text = "the hold has ended", .data = HoldEnded{}}));
+            {.node = next.node, .text = "the hold was released", .data = HoldEnded{}}));
       return true;
     }
     has_waited = true;

@@ -7,16 +7,17 @@ namespace run {
 
 enum class GoAhead {
   at_once,
-  after_waiting,  // what was known about the cluster is outdated
+  after_waiting,  // the known cluster state is now stale
   stop_requested,
 };
 
-// Waits for an approval (--approve), and then while a command holds the run (--hold-while). It waits
-// only before the first change of a member, so no server is kept down (I7). Recovery and rollback do
-// not call it. The leases are renewed meanwhile. A signal, the deadline or a request ends the wait.
+// Waits for operator approval (--approve), and then for any hold to be released (--hold-while).
+// Waits only before a member's first change, so that no server is kept down (I7), and is never
+// called during recovery or rollback. Leases are renewed while waiting. A signal, the deadline or a
+// control request ends the wait.
 //
-// After a wait, the member's steps begin again, so its gates are evaluated afresh (I1).
-// Errors are those of the journal.
+// After a wait, the member's steps start over, so its health gates are evaluated again (I1). Fails
+// only if the journal cannot be written.
 base::Result<GoAhead> wait_for_go_ahead(Execution& run, const playbook::Step& next);
 
 }  // namespace run

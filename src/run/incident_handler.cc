@@ -33,7 +33,7 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   if (run_.leases.conflict()) return failure;
   if (failure.code == ErrorCode::canceled) return interrupt();
   const auto& state = run_.state();
-  // What natsctl cannot see is no evidence of harm (I23). The step stays incomplete, as after Ctrl-C.
+  // Losing visibility is not evidence of impact (I23). The step stays incomplete, as after Ctrl-C.
   if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
       tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(state) &&
       !step.type().maintains_host) {
@@ -49,8 +49,8 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
     const auto reason = failure.code == ErrorCode::refused ? Reason::findings : Reason::step_failed;
     return Outcome::finished(reason, failure.what).unless_accepted(failure.risks);
   }
-  // Help that has failed is no harm, so it is no reason for a recovery or a rollback (I29).
-  if (type.is_help() && !failure.risks.empty() && changed_the_cluster(state))
+  // A failed best-effort step has no impact, so it does not justify a recovery or a rollback (I29).
+  if (type.is_best_effort() && !failure.risks.empty() && changed_the_cluster(state))
     return Outcome::paused(Reason::step_failed, failure.what).unless_accepted(failure.risks);
   // A reload that is still in progress may yet succeed (I34).
   if (step.action == playbook::kMaintainHost || failure.code == ErrorCode::inconclusive)
@@ -84,7 +84,7 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure) {
       return Outcome::finished(Reason::locked, status->obstacle);
     return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
   }
-  if (const auto change = find_foreign_change()) {
+  if (const auto change = find_external_change()) {
     return Outcome::paused(
         Reason::drift, cause.find(*change) == std::string::npos ? cause + "\n" + *change : cause);
   }
@@ -92,17 +92,17 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure) {
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == clients::kMissingClients.id)
     return Outcome::paused(Reason::clients_missing, cause).unless_accepted(failure.risks);
-  const bool goes_back = run_.context.plan.policy.on_failure == plan::OnFailure::rollback ||
-                         (run_.steps.lag().is_stuck() && can_return_first_server()) ||
-                         (canary::is_regression(risk) && can_undo_regression());
-  if (!goes_back || keeps_release(state.steps) || risk == clients::kAuthCallout.id) {
+  const bool rolls_back = run_.context.plan.policy.on_failure == plan::OnFailure::rollback ||
+                          (run_.steps.lag().is_stuck() && can_roll_back_first_server()) ||
+                          (canary::is_regression(risk) && can_undo_regression());
+  if (!rolls_back || keeps_release(state.steps) || risk == clients::kAuthCallout.id) {
     return Outcome::paused(Reason::step_failed, cause).unless_accepted(failure.risks);
   }
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
 }
 
-// A rollback restores the release, and so cannot end what an edited config has caused.
+// A rollback restores only the version, so it cannot fix a problem caused by a config edit.
 bool IncidentHandler::can_undo_regression() const {
   const auto& state = run_.state();
   run_.context.poller.poll_now();
@@ -112,16 +112,17 @@ bool IncidentHandler::can_undo_regression() const {
   };
   return !keeps_release(state.steps) && !state.predecessor &&
          !actions::may_apply_config_edits(state.steps, state.findings) &&
-         run_.silent_members().empty() && !run_.is_rollback_blocked() &&
+         run_.unresponsive_members().empty() && !run_.is_rollback_blocked() &&
          std::ranges::all_of(run_.find_rollback_obstacles(), is_known_defect);
 }
 
-// If another server has the new release, that is not what sets this one apart.
-bool IncidentHandler::can_return_first_server() const {
+// If another server already runs the new version, the version is not what is wrong with this
+// server.
+bool IncidentHandler::can_roll_back_first_server() const {
   const auto& state = run_.state();
   const auto now = run_.context.poller.poll_now();
   const auto nodes = nodes_to_roll_back(state, now);
-  if (nodes.size() != 1 || !run_.silent_members().empty()) return false;
+  if (nodes.size() != 1 || !run_.unresponsive_members().empty()) return false;
   const auto is_upgraded_too = [&](const plan::Node& other) {
     return other.name != nodes.front() && state.version_before(other.name) == state.release;
   };
@@ -149,7 +150,7 @@ Result<EarlyOutcome> IncidentHandler::resume() {
     if (auto early = stop_on_drift(run_.context.poller.poll_now())) return early;
   }
   if (state.request) return EarlyOutcome(TRY(execute_request(*state.request)));
-  // A failure is still open only if natsctl was killed while it handled it.
+  // A failure is still unhandled only if natsctl was killed while handling it.
   if (!state.failed) return settle_nodes(Intent::resume, "the run was resumed");
   auto early = TRY(settle_nodes(Intent::abort, cause));
   if (!state.failed || (early && early->reason != Reason::step_failed)) return early;
@@ -190,7 +191,7 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
   const auto request = received.request;
   const auto& context = run_.context;
   if (auto early = take_lease()) return *std::move(early);
-  // An abort changes no node whose turn has not come, so it is the way out of drift, too.
+  // An abort leaves pending nodes untouched, so it is allowed even after drift.
   if (request == ControlRequest::rollback) {
     auto requested = run_.state();
     requested.request = request;
@@ -233,7 +234,7 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
   if (auto early = TRY(roll_back_nodes("rollback requested"))) return *std::move(early);
   if (const auto* found = run_.state().find_action("wait-for-reconnects")) {
     const Step wait{.id = "recover/cluster/" + found->action, .action = found->action, .node = {}};
-    // A client that stays away shows in the outcome.
+    // Clients that do not reconnect are reported in the outcome.
     static_cast<void>(run_.execute(wait, run_.options.immediate));
   }
   return run_.finish_unless_clients_missing(
@@ -241,11 +242,11 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
       "the run was rolled back");
 }
 
-// What remains does no harm, so the run ends anyway. Its last lines name it.
+// Leftovers are harmless, so the run ends even if an undo step fails. The summary lists them.
 Result<void> IncidentHandler::undo_effects() {
   for (const auto& step : undo_steps(run_.state())) {
     if (step.type().removes_temp_node() && plan::is_watched_through_temp_node(run_.context.plan))
-      continue;  // see upgrade/lookout.h
+      continue;  // see upgrade/monitoring_proxy.h
     auto done = run_.execute(step, run_.options.immediate);
     if (!done && done.error().code == ErrorCode::canceled) return done;
     if (!done) TRY(run_.record_failure(step, done.error()));
@@ -253,7 +254,8 @@ Result<void> IncidentHandler::undo_effects() {
   return {};
 }
 
-// A rollback has the same help as the upgrade, also if the run had already taken that back.
+// A rollback uses the same best-effort steps as the upgrade, even if the run has already undone
+// them.
 Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
   const auto& state = run_.state();
   for (const auto& step : std::vector(state.steps.list)) {
@@ -277,14 +279,14 @@ Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
 Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) {
   const auto& state = run_.state();
   auto nodes = nodes_to_roll_back(state, run_.context.poller.poll_now());
-  for (bool has_help = false; !nodes.empty();) {
+  for (bool has_redone_effects = false; !nodes.empty();) {
     sort_for_rollback(nodes, state, run_.context.poller.poll_now());
     const auto node = nodes.front();
     std::erase(nodes, node);
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;
     }
-    if (is_changed(state.phase_of(node)) && !std::exchange(has_help, true)) {
+    if (is_changed(state.phase_of(node)) && !std::exchange(has_redone_effects, true)) {
       if (auto early = TRY(redo_effects(cause))) return early;
     }
     if (auto early = TRY(settle_node(run_, node, Intent::roll_back, cause))) return early;
@@ -306,15 +308,15 @@ Result<EarlyOutcome> IncidentHandler::pause_if_requested() {
   return EarlyOutcome(Outcome::paused(Reason::paused, "rollback paused on request"));
 }
 
-std::optional<std::string> IncidentHandler::find_foreign_change() const {
+std::optional<std::string> IncidentHandler::find_external_change() const {
   for (const auto& [node, executor] : run_.context.executors) {
-    if (auto change = executor->find_foreign_change(); !change.empty()) return change;
+    if (auto change = executor->find_external_change(); !change.empty()) return change;
   }
   return std::nullopt;
 }
 
 EarlyOutcome IncidentHandler::stop_on_drift(const cluster::Snapshot& now) const {
-  auto drift = find_foreign_change();
+  auto drift = find_external_change();
   if (!drift && !run_.state().before.empty())
     drift = find_drift(run_.context.plan, run_.state(), now);
   return drift ? Outcome::paused(Reason::drift, *drift) : EarlyOutcome();

@@ -31,14 +31,14 @@ namespace run {
 
 namespace fs = std::filesystem;
 
-// The end of the lines that have been read or written so far.
+// The position just after the last journal line that was read or written.
 struct JournalPosition {
-  std::uint64_t seq = 0;  // of the last line
-  std::string hash = {};  // of the last line
+  std::uint64_t seq = 0;  // sequence number of the last line
+  std::string hash = {};  // hash of the last line
   std::size_t bytes = 0;
   std::size_t longest_line = 0;
 
-  void advance(std::string_view line);  // without its line feed
+  void advance(std::string_view line);  // `line` excludes the newline
 };
 
 // Reads a journal while another thread or process may be writing it. It never delays the writer.
@@ -58,26 +58,28 @@ class JournalReader {
 
 base::Result<std::vector<Event>> load_journal(const fs::path& file);
 
-// Writes a journal. Any thread may call append_sample(). All other functions belong to one thread.
+// Writes a journal. Any thread may call append_sample(). All other methods must be called from a
+// single thread.
 class Journal {
  public:
-  // Creates a journal; ErrorCode::refused if the file exists.
+  // Creates a journal. Fails with ErrorCode::refused if the file exists.
   static base::Result<Journal> create(const fs::path& file,
                                       std::string run,
                                       const base::Clock& clock);
 
-  // Opens an existing journal, reads its events and removes an incomplete end.
+  // Opens an existing journal, reads its events, and truncates any incomplete tail.
   static base::Result<Journal> reopen(const fs::path& file, const base::Clock& clock);
 
-  // Sets the event's number, time and run, writes it and returns it as written. Refuses StepWaiting
-  // if only the reserved disk space is left.
+  // Assigns the sequence number, time and run ID, writes the event, and returns it as written.
+  // Rejects StepWaiting events if only the reserved disk space is left.
   base::Result<Event> append(Event event);
 
-  // Writes the sample if this process is executing the run, which it is from its first event until
-  // one that ends the run. Never uses the reserved disk space. Returns whether it was written.
+  // Writes a cluster sample, and returns whether it was written. Samples are accepted from this
+  // process's first event until the event that stops the run, and never use the reserved disk
+  // space.
   bool append_sample(ClusterSampled sample, std::string text = {});
 
-  // Reserves the disk space that the events of one node's change need, in case the disk fills up.
+  // Reserves enough disk space to journal one node's change, in case the disk fills up.
   base::Result<void> reserve();
 
   // Returns the events read from the file and those appended since, without the samples.

@@ -36,9 +36,9 @@ Result<Json> parse_document(const std::string& text) {
   if (text.empty()) return Json();
   auto json = TRY(Json::parse(text));
   if (json["format"].integer() != kRecordFormat)
-    return Error(ErrorCode::invalid, "another release of natsctl has written it");
+    return Error(ErrorCode::invalid, "it was written by a different version of natsctl");
   if (json["generation"].integer() > kMaxGeneration)
-    return Error(ErrorCode::invalid, "its generation is too high");
+    return Error(ErrorCode::invalid, "its generation number is too high");
   if (!json["record"].is_null()) TRY(record_from_json(json["record"]));
   return json;
 }
@@ -105,7 +105,7 @@ std::string Leases::find_obstacle(const Copy& copy) const {
   const bool takes_over = options_.take_over && !renewed_;
   if (!copy.document) {
     if (takes_over) return {};
-    return fmt::format("the record of a run at {} is invalid: {}; --take-over discards it",
+    return fmt::format("the run record at {} is invalid: {}; --take-over discards it",
                        copy.store->name(),
                        copy.document.error().what);
   }
@@ -113,12 +113,12 @@ std::string Leases::find_obstacle(const Copy& copy) const {
   const auto expires = base::parse_time(lease["expires"].text());
   if (!expires || *expires <= clock_.wall() || is_lease_of(options_.self, lease)) return {};
   auto text = fmt::format(
-      "run {} of {} is changing these servers", lease["run"].text(), lease["user"].text());
+      "run {} by {} is changing these servers", lease["run"].text(), lease["user"].text());
   if (lease["host"].text() == options_.self.host)
     return options_.is_alive(lease["process"].text()) ? text : "";
   if (takes_over) return {};
   return fmt::format(
-      "{}; if that natsctl is gone, wait {} or pass --take-over",
+      "{}; if that process is no longer running, wait {} or pass --take-over",
       text,
       base::format_duration(std::chrono::ceil<std::chrono::seconds>(*expires - clock_.wall())));
 }
@@ -127,22 +127,23 @@ std::optional<Conflict> Leases::find_conflict(const Status& status) const {
   const auto& found = status.record;
   const bool is_foreign = claim_.record && (!found || found->run != claim_.record->run);
   if (is_foreign && found && found->keeps_paused(claim_.record->run)) {
-    return Conflict{
-        Reason::locked,
-        fmt::format("the {} of {} has to end first (run {}); if it has stopped, repeat its command",
-                    found->playbook,
-                    found->user,
-                    found->run)};
+    return Conflict{Reason::locked,
+                    fmt::format("the {} started by {} must finish first (run {}); if it has "
+                                "stopped, repeat its command",
+                                found->playbook,
+                                found->user,
+                                found->run)};
   }
   if (is_foreign && claim_.is_recorded) {
     return Conflict{Reason::superseded,
                     found ? "taken over by " + describe_run(*found)
-                          : "taken over by another run, which has ended"};
+                          : "taken over by another run, which has since ended"};
   }
   if (!status.obstacle.empty())
     return Conflict{renewed_ ? Reason::lease_lost : Reason::locked, status.obstacle};
   if (!is_foreign || !found || json_of(found) == json_of(claim_.predecessor)) return std::nullopt;
-  return Conflict{Reason::locked, describe_run(*found) + " has changed these servers meanwhile"};
+  return Conflict{Reason::locked,
+                  describe_run(*found) + " has changed these servers in the meantime"};
 }
 
 // Returns false if another process has written a copy since it was read.
@@ -173,7 +174,8 @@ Result<void> Leases::renew() {
     if (!status) return Error(ErrorCode::timeout, status.error().what);
     if (attempt == 1 && (!renewed_ || !claim_.record)) found_ = status->record;
     conflict_ = attempt > kMaxSwapAttempts
-                    ? Conflict{Reason::locked, "another natsctl is taking the leases, too"}
+                    ? Conflict{Reason::locked,
+                               "another natsctl process is also trying to acquire the leases"}
                     : find_conflict(*status);
     const auto now = clock_.wall();
     auto lease = Json::object({{"run", self.run},
@@ -189,7 +191,8 @@ Result<void> Leases::renew() {
     if (are_copies_current_) return {};
     return Error(
         ErrorCode::io,
-        fmt::format("cannot write the lease of {}: {}", failed->node->name, failed->failure->what));
+        fmt::format(
+            "cannot write the lease for {}: {}", failed->node->name, failed->failure->what));
   }
   return Error(ErrorCode::refused, conflict_->text);
 }

@@ -13,15 +13,15 @@
 #include <string>
 #include <vector>
 
-// Of several natsctl processes, only one changes a cluster (I18), and any of them can finish the run of
-// another (I28). For this, the RecordStore of each member has a copy of one document:
+// Ensures that only one natsctl process changes a cluster at a time (I18), and lets any process
+// finish another's run (I28). Each member's RecordStore holds a copy of this document:
 //
 //   {"format": 1, "generation": 7, "lease": {...}, "record": {...}}
 //
-// The lease names the process that makes changes now. The record (run_record.h) outlives it, until the
-// run has nothing left to do. Each write is a compare-and-swap and increases the generation. If copies
-// differ, the one with the highest generation counts. A process writes before each change, so it learns
-// of a take-over before it can do harm.
+// The lease identifies the process that is currently making changes. The run record (run_record.h)
+// outlives the lease until the run has nothing left to do. Each write is a compare-and-swap that
+// increments the generation, and the highest generation wins if copies differ. A process writes
+// before each change, so it detects a takeover before it can interfere.
 namespace run {
 
 struct LeaseOwner {
@@ -33,16 +33,16 @@ struct LeaseOwner {
 
 struct LeaseOptions {
   LeaseOwner self = {};
-  // Returns whether this LeaseOwner::process runs on this host.
+  // Returns whether the given LeaseOwner::process is still running on this host.
   std::function<bool(const std::string& process)> is_alive = {};
-  bool take_over = false;  // the operator confirms that the owner of a fresh lease is gone
+  bool take_over = false;  // the operator confirmed that the lease holder is dead
 };
 
-// What a run wants the cluster to know, and what it expects there.
+// The run record that a run wants to store in the cluster, and the record it expects to find there.
 struct Claim {
-  std::optional<RunRecord> record = {};  // nothing: a single step, which leaves the record alone
-  bool is_recorded = false;              // the run has written its record before
-  std::optional<RunRecord> predecessor = {};  // the record that its review has found
+  std::optional<RunRecord> record = {};       // nullopt leaves the stored record unchanged
+  bool is_recorded = false;                   // the run has written its record before
+  std::optional<RunRecord> predecessor = {};  // the record found during preflight
 };
 
 // Why this process must not change the cluster.
@@ -51,12 +51,12 @@ struct Conflict {
   std::string text = {};
 };
 
-// Thread-safe.
+// Acquires, renews and releases the lease on all cluster members. Thread-safe.
 class Leases {
  public:
   static constexpr auto kDuration = std::chrono::minutes(2);
   static constexpr auto kRenewInterval = std::chrono::seconds(30);
-  static constexpr auto kMaxAgeAtChange = std::chrono::seconds(5);  // of the last write
+  static constexpr auto kMaxAgeAtChange = std::chrono::seconds(5);  // since the last renewal
 
   // The plan, its executors and the clock must outlive this object.
   Leases(const plan::Plan& plan,
@@ -66,23 +66,24 @@ class Leases {
 
   struct Status {
     std::optional<RunRecord> record = {};
-    std::string obstacle = {};  // why this process could not get the lease; empty: it could
+    std::string obstacle = {};  // why the lease is unavailable; empty if it is available
   };
 
-  // Read-only. Fails if no store can be read.
+  // Reads the lease and the run record without modifying them. Fails if no store is readable.
   base::Result<Status> read();
 
-  // Gets or renews the lease, and writes the record. Errors:
-  // - ErrorCode::refused: see conflict(). All later calls fail, too.
-  // - ErrorCode::timeout: no store can be read, so another process may have the lease.
-  // - ErrorCode::io: no conflict is known, but a copy is outdated.
+  // Acquires or renews the lease, and writes the run record. Errors:
+  // - ErrorCode::refused: see conflict(). All later calls also fail.
+  // - ErrorCode::timeout: no store is readable, so another process may hold the lease.
+  // - ErrorCode::io: there is no known conflict, but a copy could not be updated.
   base::Result<void> hold(Claim claim);
 
-  // Renews the lease when that is due, and keeps the temporary node alive. Called during waits.
+  // Renews the lease if renewal is due, and keeps the temporary node alive. Called during waits.
   void keep();
 
-  // Gives up the lease, and leaves this record. Also works after a cancellation. Returns the nodes
-  // whose copy could not be written. Their lease expires, but their record stays as it was.
+  // Releases the lease and leaves `record` in the cluster, even after cancellation. Returns the
+  // nodes whose copy could not be written. On those nodes the lease will expire, but the old record
+  // remains.
   std::vector<std::string> release(const std::optional<RunRecord>& record);
 
   bool is_held() const;
@@ -92,9 +93,9 @@ class Leases {
   struct Copy {
     const plan::Node* node = nullptr;
     platform::RecordStore* store = nullptr;
-    std::optional<std::string> revision = {};  // nothing: it has to be read
+    std::optional<std::string> revision = {};  // nullopt if the copy must be read again
     base::Result<base::Json> document = base::Json();
-    std::optional<base::Error> failure = {};  // of the last request
+    std::optional<base::Error> failure = {};  // error from the last request
   };
 
   void for_each_copy(const std::function<void(Copy&)>& work);
@@ -109,12 +110,13 @@ class Leases {
   base::Clock& clock_;
   const LeaseOptions options_;
 
-  mutable std::mutex mutex_;  // protects all that follows
+  mutable std::mutex mutex_;  // guards the members below
   std::vector<Copy> copies_;
   std::int64_t generation_ = 0;
   Claim claim_;
-  std::optional<RunRecord> found_;  // before this process has written
-  // By the wall clock, which also advances while a laptop sleeps. Nothing: the lease is not held.
+  std::optional<RunRecord> found_;  // the record before this process first wrote
+  // Time of the last renewal, or nullopt if the lease is not held. Uses the wall clock, which keeps
+  // advancing while a laptop sleeps.
   std::optional<base::WallTime> renewed_;
   base::WallTime kept_alive_{};
   bool are_copies_current_ = false;

@@ -8,63 +8,67 @@
 #include <string>
 #include <vector>
 
-// What becomes of a member when a run leaves its list of steps. The journal only says how far the run
-// had come. What the node runs now decides. Pure.
+// Decides what to do with a cluster member when a run fails, resumes, aborts or rolls back. The
+// journal only records how far the run got, so the decision is based on what the node is running
+// now. No I/O.
 namespace run {
 
 enum class Intent {
   resume,
-  recover,  // a step of the node has just failed
+  recover,  // one of the node's steps just failed
   abort,
   roll_back,
 };
 
 struct Observation {
   actions::ServerState server = actions::ServerState::down;
-  std::string blocker = {};  // why the previous release must not open its store; empty: it may
+  std::string blocker = {};  // why the old version must not open the store; empty if it may
 };
 
 enum class Move {
   none,
-  skip_ahead,  // it runs the new release before its turn; only the steps from the activation remain
+  skip_ahead,  // the node was upgraded ahead of its turn; skips the steps before activation
   complete,    // activates the new release, starts it if necessary, and waits at the gate
-  deactivate,  // takes the changes back, while the original server keeps running
-  recover,     // returns to the previous release at once
-  roll_back,   // returns to it as carefully as it was upgraded
+  deactivate,  // reverts the changes while the original server keeps running
+  recover,     // restores the previous version immediately
+  roll_back,   // restores the previous version with the same precautions as an upgrade
 };
 
-// Only Intent::roll_back takes the new release from a server that has not just failed its gate.
+// Returns what to do with a node. A server on the new version is reverted only if it just failed
+// its health gate or the intent is Intent::roll_back.
 Move next_move(NodePhase phase, const Observation& seen, Intent intent);
 
-// Returns the steps of a move. Those of Move::skip_ahead are the ones to skip.
+// Returns the steps that carry out `move`. For Move::skip_ahead, returns the steps to skip.
 std::vector<playbook::Step> steps_of(Move move, const RunState& state, const std::string& node);
 
-// Returns the steps after the node's restart that compare the data, and the help that they rely on. A
-// rollback has them, too.
+// Returns the steps that verify stream data after the node's restart, and the best-effort steps
+// they depend on, for use in a rollback.
 std::vector<playbook::Step> verifying_steps(const RunState& state, const std::string& node);
 
-// Returns the steps that take back the effects on the whole cluster, the last effect first. They
-// have no gates, since they must not depend on the health of the cluster.
+// Returns the steps that undo cluster-wide changes, most recent first. The steps have no health
+// gates, because they must work even if the cluster is unhealthy.
 std::vector<playbook::Step> undo_steps(const RunState& state);
 
-// Returns whether the run changes no release. Such a run has no rollback of its own, and another restart
-// would not help.
+// Returns whether the run leaves the server version unchanged. Such a run cannot be rolled back,
+// since another restart would not help.
 bool keeps_release(const playbook::Steps& steps);
 
-// Returns whether the member runs the new release although its turn has not come. A Pod that is
-// evicted gets it from the template, and a unit from a program that it shares.
+// Returns whether the member is running the new version ahead of its turn. This happens when an
+// evicted Pod is recreated from the updated template, or a systemd unit restarts with a shared
+// binary.
 bool is_ahead(const RunState& state, const std::string& node, const cluster::Snapshot& now);
 
-// Returns the members to roll back, in reverse order of their change.
+// Returns the members to roll back, most recently changed first.
 std::vector<std::string> nodes_to_roll_back(const RunState& state,
                                             const cluster::Snapshot& now = {});
 
-// Puts a node that is partly changed or down first, and the JetStream meta leader last (I9).
+// Sorts partly changed or stopped nodes first, and the JetStream meta leader last (I9).
 void sort_for_rollback(std::vector<std::string>& nodes,
                        const RunState& state,
                        const cluster::Snapshot& now);
 
-// Returns whether any change of the run, or of its predecessor, remains in the cluster or on a node.
+// Returns whether any change made by the run or its predecessor remains in the cluster or on a
+// node.
 bool changed_the_cluster(const RunState& state);
 
 }  // namespace run

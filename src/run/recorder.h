@@ -8,11 +8,11 @@
 
 namespace run {
 
-// Records events: writes each to the journal and applies it to the run state. On an error nothing
-// was applied, and the caller must not proceed: every effect needs a durable intent.
+// Writes events to the journal and applies them to the run state. After an error the state is
+// unchanged, and the caller must not proceed, because every change must be journaled first.
 class Recorder {
  public:
-  // The journal must outlive the recorder. The initial state is that of the existing events.
+  // Initializes the state by replaying the existing events. The journal must outlive the recorder.
   explicit Recorder(Journal& journal) : journal_(journal), state_(fold(journal.events())) {}
 
   base::Result<void> record(Event event) {

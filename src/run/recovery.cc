@@ -52,12 +52,12 @@ class Settlement {
     const bool is_rollback = move == Move::roll_back ||
                              (intent == Intent::roll_back && phase == NodePhase::rolling_back &&
                               seen->server == ServerState::previous);
-    return go_back(move, is_rollback);
+    return revert(move, is_rollback);
   }
 
  private:
-  // The operator's command may restart the server, also with another release. That neither completes the
-  // turn of the node, nor is it natsctl's to undo.
+  // The operator's command may restart the server, even with a different version. That does not
+  // complete the node's turn, and natsctl must not undo it.
   bool is_left_to_operator(NodePhase phase, const Observation& seen, Intent intent) const {
     return playbook::maintains(run_.state().steps, node_) && phase < NodePhase::activated &&
            intent != Intent::roll_back && seen.server != ServerState::down &&
@@ -82,7 +82,7 @@ class Settlement {
 
   Result<EarlyOutcome> skip_ahead() {
     const auto text =
-        fmt::format("not required: {} was restarted outside this run and already runs {}",
+        fmt::format("not required: {} was restarted outside this run and is already running {}",
                     node_,
                     run_.state().release);
     for (const auto& step : steps(Move::skip_ahead)) {
@@ -125,15 +125,16 @@ class Settlement {
     return run_.recorder.reserve();
   }
 
-  Result<EarlyOutcome> go_back(Move move, bool is_rollback) {
+  Result<EarlyOutcome> revert(Move move, bool is_rollback) {
     const auto list = steps(move);
     const bool restarts = move != Move::deactivate;
     if (restarts && steps(Move::recover).empty())
       return not_recovered(Error(ErrorCode::invalid, "the playbook has no recovery steps"));
     if (move == Move::roll_back) {
-      const auto ready = run_.persist(list.front(), run_.options.immediate, [&](const auto& stop) {
-        return prepare_rollback(list.front(), stop);
-      });
+      const auto ready =
+          run_.run_with_retries(list.front(), run_.options.immediate, [&](const auto& stop) {
+            return prepare_rollback(list.front(), stop);
+          });
       if (!ready) return not_rolled_back(ready.error());
     }
     TRY(run_.recorder.record(
@@ -153,7 +154,7 @@ class Settlement {
         return give_up(move, std::move(done).error().in(step.id));
       // A reload has not undone the change. The server still has clients, so it needs the quorum checks.
       TRY(run_.record_failure(step, done.error()));
-      return go_back(Move::recover, true);
+      return revert(Move::recover, true);
     }
     if (is_rollback) {
       if (auto early = TRY(compare_data())) return early;
@@ -169,8 +170,10 @@ class Settlement {
       if (done) continue;
       if (done.error().code == ErrorCode::canceled) return done.error();
       TRY(run_.record_failure(step, done.error()));
-      const auto text = fmt::format(
-          "{} runs {} again, but {}", node_, run_.state().version_before(node_), done.error().what);
+      const auto text = fmt::format("{} was rolled back to {}, but {}",
+                                    node_,
+                                    run_.state().version_before(node_),
+                                    done.error().what);
       return EarlyOutcome(
           Outcome::paused(Reason::step_failed, text).unless_accepted(done.error().risks));
     }
@@ -183,12 +186,12 @@ class Settlement {
     for (auto step : steps(Move::recover)) {
       if (!seen || seen->server != ServerState::down || !step.type().restarts_member()) continue;
       step.gate.reset();
-      if (execute(step)) error.what += "; the server was started with the installed release";
+      if (execute(step)) error.what += "; the server was started with the installed version";
     }
     TRY(run_.recorder.record({.node = node_, .text = error.what, .data = RecoveryFinished{}}));
     if (move != Move::roll_back || !seen || seen->server != ServerState::target)
       return not_recovered(error);
-    // Its next start must have the release that it runs (I26).
+    // The next start must use the version that is running now (I26).
     const auto kept = execute(steps(Move::complete).front());
     return kept ? not_rolled_back(error) : not_recovered(kept.error());
   }
@@ -196,18 +199,19 @@ class Settlement {
   Result<EarlyOutcome> not_rolled_back(const Error& why) const {
     if (why.code == ErrorCode::canceled) return why;
     const auto text =
-        fmt::format("{}\n{} was not rolled back and keeps running: {}", cause_, node_, why.what);
+        fmt::format("{}\n{} was not rolled back and is still running: {}", cause_, node_, why.what);
     return EarlyOutcome(Outcome::paused(Reason::step_failed, text).unless_accepted(why.risks));
   }
 
   Result<EarlyOutcome> not_recovered(const Error& why) const {
     if (why.code == ErrorCode::canceled) return why;
     return EarlyOutcome(
-        Outcome::paused(Reason::recovery_failed,
-                        fmt::format("{}\n{} was not recovered: {}\nIt needs manual intervention.",
-                                    cause_,
-                                    node_,
-                                    why.what))
+        Outcome::paused(
+            Reason::recovery_failed,
+            fmt::format("{}\n{} was not recovered: {}\nThe server needs manual intervention.",
+                        cause_,
+                        node_,
+                        why.what))
             .unless_accepted(why.risks));
   }
 

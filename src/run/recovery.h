@@ -7,19 +7,20 @@
 
 namespace run {
 
-// Looks at a member, and executes the move that next_move() decides on. If the new release gets a
-// chance and fails its gate, the node is recovered. No server stays down: after a failed recovery it is
-// started with the active release, because any release is better than none. `cause` is journaled.
+// Inspects a member and carries out the decision of next_move(). If the new version is tried and
+// fails its health gate, the node is recovered. If recovery fails, the server is started with the
+// active version, because any version is better than a stopped server. `cause` is written to the
+// journal.
 //
-// Returns how the run stops if that has not worked. Errors are those of the journal, and
+// Returns nullopt on success, or the outcome that stops the run. Fails only with journal errors or
 // ErrorCode::canceled.
 base::Result<EarlyOutcome> settle_node(Execution& run,
                                        const std::string& node,
                                        Intent intent,
                                        const std::string& cause);
 
-// Undoes a step that has reloaded several members at once, again on all of them at once. Then verifies or
-// recovers each of them. Returns like settle_node().
+// Undoes a simultaneous reload of several members, again simultaneously, and then verifies or
+// recovers each member. The return value is the same as for settle_node().
 base::Result<EarlyOutcome> recover_together(Execution& run,
                                             const playbook::Step& failed,
                                             const std::string& cause);

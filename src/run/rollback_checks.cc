@@ -19,10 +19,10 @@ const findings::Kind kRollbackImpossible(
     {.id = "rollback-impossible",
      .severity = findings::Severity::error,
      .why = "A rollback would leave this server stopped, or damage its data.",
-     .explanation = "A node returns to the binary or image that natsctl kept before its upgrade. "
-                    "That release must still be there, and it must be able to read the JetStream "
-                    "store that the new release has written. If one node cannot return, natsctl "
-                    "rolls back none."});
+     .explanation = "A rollback restores the binary or image that natsctl kept before upgrading "
+                    "the node. That release must still be available, and it must be able to read "
+                    "the JetStream store written by the new version. If any node cannot be rolled "
+                    "back, natsctl rolls back none of them."});
 
 // Returns the plan of a run to `version`, which is staged on the nodes.
 plan::Plan with_staged_release(plan::Plan plan, const std::string& version) {
@@ -40,8 +40,8 @@ findings::Findings find_obstacles(const plan::Plan& plan,
   if (const auto binary = live.executors.at(node)->program(version); !binary) {
     return {kRollbackImpossible.at(
         node,
-        fmt::format("Its release {} is not available: {}.", version, binary.error().what),
-        "Write a plan for that release, and run it with --playbook downgrade.")};
+        fmt::format("The previous release {} is not available: {}.", version, binary.error().what),
+        "Write a plan for that version, and run it with --playbook downgrade.")};
   }
   // The checks raise the risks under their own IDs, which the operator can accept.
   auto tolerant = plan;
@@ -49,7 +49,7 @@ findings::Findings find_obstacles(const plan::Plan& plan,
     tolerant.policy.accept.add(rule.id);
   const auto seen = observe_node(tolerant, state, node, live);
   if (!seen || seen->blocker.empty()) return {};
-  return {kRollbackImpossible.at(node, seen->blocker + ".", "Stay on the new release.")};
+  return {kRollbackImpossible.at(node, seen->blocker + ".", "Stay on the new version.")};
 }
 
 }  // namespace

@@ -6,22 +6,23 @@
 
 #include <string>
 
-// A rollback restarts servers like any other run, with their previous release as its target. So it
-// has the same checks. These functions change nothing. `plan` is the plan of the run.
+// Preflight checks for a rollback. A rollback restarts servers like any other run, with the
+// previous version as the target, so the same checks apply. All functions are read-only. `plan` is
+// the run's plan.
 namespace run {
 
-// Checks all nodes that a rollback would return to their previous release.
+// Checks all nodes that a rollback would restore to their previous version.
 findings::Findings check_rollback(const plan::Plan& plan,
                                   const RunState& state,
                                   const checks::LiveCluster& live);
 
-// Checks one node directly before its rollback, which may be days after check_rollback().
+// Checks one node immediately before it is rolled back, which may be days after check_rollback().
 findings::Findings check_node_rollback(const plan::Plan& plan,
                                        const RunState& state,
                                        const std::string& node,
                                        const checks::LiveCluster& live);
 
-// Returns what the member runs now. Fails if its host cannot be reached.
+// Returns what the member is currently running. Fails if its host is unreachable.
 base::Result<Observation> observe_node(const plan::Plan& plan,
                                        const RunState& state,
                                        const std::string& node,

@@ -67,12 +67,13 @@ base::Result<RunRecord> record_from_json(const Json& json) {
     const auto [fewer, more] = std::minmax(original.replicas, original.scaled_to);
     if (fewer >= 1 && more <= kMaxReplicas && (original.has_grown() || original.scaled_to == 1))
       continue;
-    return base::Error(base::ErrorCode::invalid,
-                       fmt::format("it asks for {} replicas of {}", original.replicas, key));
+    return base::Error(
+        base::ErrorCode::invalid,
+        fmt::format("the record specifies {} replicas of {}", original.replicas, key));
   }
   if (const auto& paused = json["paused_run"]; !paused.is_null()) {
     if (!paused["paused_run"].is_null())
-      return base::Error(base::ErrorCode::invalid, "it has several paused runs");
+      return base::Error(base::ErrorCode::invalid, "the record contains more than one paused run");
     record.paused_run = std::make_shared<const RunRecord>(TRY(record_from_json(paused)));
   }
   return record;
@@ -80,7 +81,7 @@ base::Result<RunRecord> record_from_json(const Json& json) {
 
 std::string describe_run(const RunRecord& record) {
   const auto time = base::format_time(record.started);
-  return fmt::format("run {} of {} (to {}, since {} {} UTC)",
+  return fmt::format("run {} by {} (to {}, since {} {} UTC)",
                      record.run,
                      record.user,
                      record.release,

@@ -111,7 +111,7 @@ struct Transition {
     if (state.failed == event.step) state.failed.reset();
     if (finished.verdict && !finished.verdict->passed()) ++state.failed_drills;
     const auto* step = state.find(event.step);
-    if (step == nullptr) return take_back(event.step.substr(event.step.rfind('/') + 1));
+    if (step == nullptr) return mark_undone(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
     // A retired server must not return, and a move that has ended cannot be canceled.
     if (step->type().effect == playbook::Effect::retires_server ||
@@ -220,7 +220,7 @@ struct Transition {
     stop(Phase::finished, finished.ending);
   }
 
-  // They are those of the nodes whose data no gate has passed yet.
+  // Attributes the losses to the nodes whose data has not passed a health gate yet.
   void remember_losses(const Ending& ending) const {
     const auto prefix = std::string(cluster::kDataLost.id) + ":";
     for (auto& [node, before] : state.before) {
@@ -241,7 +241,7 @@ struct Transition {
   }
 
   // The steps that this action has undone are pending again.
-  void take_back(const std::string& undo) const {
+  void mark_undone(const std::string& undo) const {
     if (std::erase(state.undo, undo) == 0) return;
     for (const auto& step : state.steps.list) {
       if (step.type().undo == undo) state.done.erase(step.id);
@@ -269,7 +269,7 @@ struct Transition {
     state.is_rollback_blocked = ending.is_rollback_blocked;
     state.rollback_risks = ending.rollback_risks;
     state.left = ending.left;
-    state.harm = ending.harm;
+    state.impact = ending.impact;
     state.newly_lost_messages = 0;  // the final ledger includes them
     const bool counts =
         exit_code_of(ending.reason) == kPaused || ending.reason == Reason::messages_lost;
@@ -362,7 +362,7 @@ RunRecord record_of(const RunState& state) {
   }
   if (record.node_in_progress.empty() && state.has_steps_left(earlier.node_in_progress))
     record.node_in_progress = earlier.node_in_progress;
-  // A new run notices by itself what keeps a node from its turn, and repeats a command.
+  // A new run detects on its own what blocks a pending node, and reruns maintenance commands.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
   if (failed != nullptr && failed->action != playbook::kMaintainHost &&
       (!failed->is_of_member() || failed->node == record.node_in_progress))

@@ -15,25 +15,26 @@
 #include <string>
 #include <vector>
 
-// State of a run: a fold over its events. Resume, recovery, views and reports depend on it. Only
-// bulky data, such as the expected clients, is in files next to the journal (src/README.md).
+// The state of a run, derived by replaying its events. Resume, recovery, views and reports all use
+// it. Only bulky data, such as the expected clients, is kept in separate files next to the journal
+// (src/README.md).
 namespace run {
 
 enum class Phase { running, paused, finished };
 
-// How far a run has come with a member. A recovery and a rollback end in `pending`.
+// A cluster member's progress within a run. Recovery and rollback reset it to `pending`.
 enum class NodePhase {
   pending,
-  preparing,   // hooks run and clients move; its server and its next start are as before
-  activated,   // its next start has the new release or config
-  restarting,  // the platform may have been asked for the restart, whose gate has not passed
-  verifying,   // checks and hooks remain; only a rollback stops its server again (I23)
+  preparing,   // hooks are running and clients are moving; the server is still unchanged
+  activated,   // the next start will use the new version or config
+  restarting,  // a restart may have been requested, and its health gate has not passed yet
+  verifying,   // checks and hooks remain; only a rollback stops the server again (I23)
   done,
-  recovering,    // it has failed, and returns to its previous release
-  rolling_back,  // it serves, and returns to its previous release
+  recovering,    // the node failed and is being restored to its previous version
+  rolling_back,  // the node is serving clients and is being rolled back
 };
 
-// Returns whether the member has passed all its changes.
+// Returns whether all changes to the member have been applied.
 constexpr bool is_changed(NodePhase phase) {
   return phase == NodePhase::verifying || phase == NodePhase::done;
 }
@@ -42,9 +43,9 @@ constexpr bool is_returning(NodePhase phase) {
   return phase == NodePhase::recovering || phase == NodePhase::rolling_back;
 }
 
-// The question of an ApprovalRequested.
+// A pending approval request; see ApprovalRequested.
 struct Question {
-  std::uint64_t seq = 0;  // of the event
+  std::uint64_t seq = 0;  // sequence number of the event
   std::string node = {};
   std::string text = {};
 };
@@ -60,71 +61,73 @@ struct RunState {
   std::vector<std::string> arguments;  // see RunStarted
   std::vector<std::string> changes;
   std::string state_dir;
-  std::string user;  // who started it
+  std::string user;  // who started the run
   Oversight oversight;
   playbook::Steps steps;
   cluster::Baseline before;
-  std::optional<cluster::JetStreamBaseline> at_last_stop;  // of any server
+  std::optional<cluster::JetStreamBaseline> at_last_stop;  // taken at the latest server stop
   Phase phase = Phase::running;
-  std::optional<Reason> reason;  // why natsctl last stopped; nothing: it is running, or was killed
-  std::string message;           // of that stop, or of a later failure
-  std::vector<std::string> open_risks;  // of that stop; see Ending
-  bool is_rollback_blocked = false;     // at that stop
+  std::optional<Reason> reason;         // why the run last stopped; nullopt if running or killed
+  std::string message;                  // describes the last stop or a later failure
+  std::vector<std::string> open_risks;  // see Ending::risks
+  bool is_rollback_blocked = false;     // as of the last stop
   std::vector<std::string> rollback_risks;
   std::vector<std::string> left;
-  std::vector<std::string> harm;
-  findings::Findings findings;  // of the checks before the run, and of its steps
+  std::vector<std::string> impact;
+  findings::Findings findings;  // from preflight checks and steps
   findings::Acceptances accepted;
 
-  std::set<std::string> done;          // step IDs, of the list and of the current recovery
-  std::optional<std::string> current;  // started, neither finished nor failed
-  std::optional<std::string> failed;   // the last failed step, unless it has succeeded since
-  std::set<std::string> ever_touched;  // steps with an effect that have begun, also those undone
+  std::set<std::string> done;              // completed step IDs, including the current recovery
+  std::optional<std::string> current;      // the step in progress
+  std::optional<std::string> failed;       // the last failed step, unless it has succeeded since
+  std::set<std::string> ever_touched;      // mutating steps that started, even if later undone
   std::map<std::string, NodePhase> nodes;  // see phase_of()
-  // The ActionType::undo of each effect on the whole cluster that may be present.
+  // The undo action (ActionType::undo) for each cluster-wide change that may still be in effect.
   std::vector<std::string> undo;
   std::optional<RunRecord> predecessor;    // see RunStarted
-  std::optional<RunRecord> paused_run;     // likewise
+  std::optional<RunRecord> paused_run;     // see RunStarted
   bool is_recorded = false;                // see RecordChanged
   bool has_recovered_node = false;         // since the run was started or resumed
   std::optional<ControlRequest> request;   // pending abort or rollback
   bool request_is_from_elsewhere = false;  // see RequestReceived
-  actions::ScaledGroups scaled;            // streams and consumers that are to be restored
-  std::string balance;  // the result of the last rebalance of clients: "Clients: A 5, B 6"
-  std::size_t failed_drills = 0;  // applications that did not pass
-  // Probe messages that handover subscribers lost before earlier pauses and kills. Excludes periods
-  // that ended with a failure: a failed server takes the messages in flight with it (I12).
+  actions::ScaledGroups scaled;            // groups whose replica count must be restored
+  std::string balance;            // result of the last client rebalance: "Clients: A 5, B 6"
+  std::size_t failed_drills = 0;  // applications that failed the drill
+  // Probe messages that handover subscribers lost before the run was last paused or killed.
+  // Excludes periods that ended in a failure, because a failed server always loses its in-flight
+  // messages (I12).
   std::int64_t lost_messages = 0;
   std::int64_t newly_lost_messages = 0;  // since the run was started or resumed
 
-  std::optional<Question> question;  // the run waits for its approval
-  std::optional<std::string> hold;   // why --hold-while holds the run
+  std::optional<Question> question;  // the pending approval request
+  std::optional<std::string> hold;   // why --hold-while is holding the run
   std::set<std::string> approved;    // the nodes whose upgrade is approved
-  // The node whose approval was open when the run paused; empty: none. The last lines of the run have
-  // said that `resume` approves it. After kill -9 nobody was told that, so the run asks again.
+  // The node that was awaiting approval when the run paused, if any. The summary told the operator
+  // that `resume` approves it. No summary is printed after kill -9, so in that case the run asks
+  // again.
   std::string unanswered;
 
   base::WallTime started;
   base::WallTime ended;  // time of the last event
 
-  // Returns whether all steps are done and verified. That is not so after an abort or a rollback.
+  // Returns whether all steps are done and verified. False after an abort or a rollback.
   bool succeeded() const { return reason == Reason::succeeded; }
 
   const playbook::Step* find(const std::string& step) const;
-  const playbook::Step* find_action(const std::string& action) const;  // the first such step
+  const playbook::Step* find_action(const std::string& action) const;  // first match
   std::vector<const playbook::Step*> remaining_steps() const;          // in order
-  // Returns the ID of this step, and those of its node's steps directly before it.
+  // Returns the IDs of the same node's consecutive steps, up to and including `step`.
   std::vector<std::string> turn_until(const std::string& step) const;
-  // Returns the node whose changes have started but are not complete, so that the run cannot pause.
-  // Empty: none.
+  // Returns the node whose changes have started but not completed, or an empty string. The run
+  // cannot pause while there is such a node.
   std::string node_in_progress() const;
   NodePhase phase_of(const std::string& node) const;
   bool has_steps_left(const std::string& node) const;
-  bool has_temp_node() const;  // also while it is being added or removed
-  std::string version_before(const std::string& node) const;  // empty: unknown
+  bool has_temp_node() const;  // also true while the node is being added or removed
+  std::string version_before(const std::string& node) const;  // empty if unknown
 };
 
-// Returns what the cluster has to know about the run.
+// Returns the run record to store in the cluster.
 RunRecord record_of(const RunState& state);
 
 RunState fold(const std::vector<Event>& events);

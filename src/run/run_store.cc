@@ -130,7 +130,7 @@ Result<base::FileLock> RunStore::lock(const Holder& holder) const {
         lock.error().code,
         fmt::format("{}: held by {}",
                     (directory_ / "lock").string(),
-                    held_by.description.empty() ? "another natsctl" : held_by.description));
+                    held_by.description.empty() ? "another natsctl process" : held_by.description));
   }
   // A run must be resumable with a full disk. If the name cannot be written, remove the outdated
   // one.

@@ -62,24 +62,25 @@ class RunStore {
   // The natsctl process that holds the state lock.
   struct Holder {
     std::string description;  // "natsctl upgrade, process 4711"
-    std::string run;          // the run that it executes; empty: not known yet
+    std::string run;          // the run being executed; empty if not known yet
   };
 
-  // Acquires the state lock. ErrorCode::refused, with the holder, if another process holds it.
+  // Acquires the state lock. If another process holds it, fails with ErrorCode::refused and
+  // identifies that process.
   base::Result<base::FileLock> lock(const Holder& holder) const;
 
-  // Updates the holder's description; called by the holder when its run is known.
+  // Updates the lock holder's description. The holder calls this once its run ID is known.
   base::Result<void> name_holder(const Holder& holder) const;
 
-  // Returns the current holder of the state lock; nothing if it is free.
+  // Returns the current holder of the state lock, or nullopt if the lock is free.
   std::optional<Holder> holder() const;
 
   // Returns whether a natsctl process is executing the run.
   bool is_active(const std::string& run) const;
 
-  // The mailbox of a run that a process executes; see send_request(). A request replaces an earlier
-  // one. An approval has its own file, so that it cannot replace a request to stop. `question` is
-  // the number of the event that has asked for it.
+  // File-based mailbox for an active run; see send_request(). A new request replaces the previous
+  // request. Approvals use a separate file, so they cannot overwrite a request to stop. `question`
+  // is the sequence number of the ApprovalRequested event.
   base::Result<void> write_request(const std::string& run,
                                    ControlRequest request,
                                    const std::string& by) const;
@@ -89,7 +90,7 @@ class RunStore {
   std::optional<RequestReceived> pending_request(const std::string& run) const;
   std::optional<ApprovalGiven> pending_approval(const std::string& run,
                                                 std::uint64_t question) const;
-  void clear_request(const std::string& run) const;  // and the approval
+  void clear_request(const std::string& run) const;  // also clears a pending approval
 
  private:
   fs::path directory_;

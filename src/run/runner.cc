@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/runner.h"
 
-#include "actions/common/help.h"
+#include "actions/common/best_effort.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
 #include "base/contains.h"
@@ -16,19 +16,19 @@
 #include "cluster/io/compare_streams.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/temp_node.h"
+#include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
-#include "platform/one_look.h"
 #include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "playbook/reload.h"
 #include "playbook/reorder_nodes.h"
+#include "run/consumer_recovery.h"
 #include "run/go_ahead.h"
-#include "run/harm.h"
-#include "run/reader_help.h"
+#include "run/impact.h"
 #include "run/recovery.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 #include <iterator>
@@ -45,8 +45,8 @@ using playbook::Step;
 
 namespace {
 
-ReaderReport report_readers(const RunnerContext& context) {
-  auto report = context.readers != nullptr ? context.readers->report() : ReaderReport();
+ConsumerReport report_consumers(const RunnerContext& context) {
+  auto report = context.readers != nullptr ? context.readers->report() : ConsumerReport();
   const auto delays = context.flows->consumer_delays();
   for (const auto& consumer : delays.stalled) {
     if (!base::contains(report.stalled, consumer)) report.stalled.push_back(consumer);
@@ -58,7 +58,8 @@ ReaderReport report_readers(const RunnerContext& context) {
   return report;
 }
 
-// The last lines must not advise a rollback that would be refused. Only a failure is worth the time of all checks.
+// The summary must not suggest a rollback that would be refused. The full checks are slow, so they
+// run only after a failure.
 void preview_rollback(const Execution& run, Ending& ending) {
   ending.is_rollback_blocked = run.is_rollback_blocked();
   if (ending.is_rollback_blocked ||
@@ -101,7 +102,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
                                .stop_cleanup = base::wait_context().stop_cleanup,
                                .keep_alive = [this] { run_.leases.keep(); }});
   run_.context.poller.ignore_jetstream(state().steps.toggles_jetstream);
-  platform::look_again();
+  platform::invalidate_cached_facts();
   auto outcome = work();
   // The clean-up is a change, too.
   if (run_.leases.is_held() && outcome && outcome->is_final) static_cast<void>(run_.hold_lease());
@@ -130,7 +131,7 @@ Result<Outcome> Runner::execute_steps() {
     for (const auto& node : run_.context.plan.excluded_nodes) {
       if (run_.context.executors.contains(node.name)) members.push_back(node.name);
     }
-    const platform::OneLook look;
+    const platform::FactCacheScope look;
     TRY(run_.record_baseline(run_.context.poller.poll_now(), members));
   }
   for (;;) {
@@ -148,9 +149,9 @@ Result<Outcome> Runner::execute_steps() {
     if (is_pending) {
       const auto now = run_.context.poller.latest();
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
-      if (is_ahead(state(), step.node, now) || has_got_template(step.node, now)) {
-        if (auto early = TRY(
-                settle_node(run_, step.node, Intent::resume, step.node + " is ahead of its turn")))
+      if (is_ahead(state(), step.node, now) || has_current_template(step.node, now)) {
+        if (auto early = TRY(settle_node(
+                run_, step.node, Intent::resume, step.node + " was updated ahead of its turn")))
           return *std::move(early);
         if (state().done.contains(step.id)) continue;
       }
@@ -163,7 +164,7 @@ Result<Outcome> Runner::execute_steps() {
 }
 
 // Returns whether an eviction has done what the member's restart would do.
-bool Runner::has_got_template(const std::string& node, const cluster::Snapshot& now) const {
+bool Runner::has_current_template(const std::string& node, const cluster::Snapshot& now) const {
   const auto& context = run_.context;
   const auto* sample = now.find(node);
   const auto before = state().before.find(node);
@@ -208,16 +209,16 @@ Result<EarlyOutcome> Runner::stop_if_requested() {
 }
 
 Result<void> Runner::execute(const Step& step) {
-  std::optional<platform::OneLook> look;
+  std::optional<platform::FactCacheScope> look;
   if (step.type().is_opaque()) {
-    platform::look_again();
+    platform::invalidate_cached_facts();
   } else {
     look.emplace();
   }
   const bool changes_member = step.type().changes() && step.is_of_member();
   const auto phase = state().phase_of(step.node);
   if (changes_member && phase == NodePhase::pending) {
-    TRY(run_.persist(
+    TRY(run_.run_with_retries(
         step, run_.options.graceful, [&](const auto& stop) { return prepare_change(step, stop); }));
   } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
@@ -282,7 +283,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
   if (facts.is_restarting && platform::traits_of(member.executor).starts_from_template) return {};
   if (!platform::refuses_clients(member, sample->varz->port, facts)) return {};
   return Error(ErrorCode::refused,
-               fmt::format("{}: the server does not accept clients: it is starting, or in lame "
+               fmt::format("{}: the server is not accepting clients: it is starting, or in lame "
                            "duck mode, which this run did not request; another operator or tool "
                            "may be restarting it; resume the run when it accepts clients again",
                            node));
@@ -334,14 +335,14 @@ std::optional<std::string> Runner::find_lost_messages() const {
 // The journal cannot know that a server has failed by itself. The node in progress may be starting.
 std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome) const {
   constexpr std::size_t kMaxNames = 5;
-  auto names = run_.silent_members();
+  auto names = run_.unresponsive_members();
   std::erase(names, state().node_in_progress());
   if (names.empty() || outcome.reason == Reason::succeeded || outcome.reason == Reason::locked ||
       outcome.reason == Reason::connection_lost)
     return {};
-  return {fmt::format("{} {} not respond. Start or repair {} before you go on.",
+  return {fmt::format("{} {} not responding. Start or repair {} before you continue.",
                       base::first_few(names, kMaxNames),
-                      names.size() == 1 ? "does" : "do",
+                      names.size() == 1 ? "is" : "are",
                       names.size() == 1 ? "it" : "them")};
 }
 
@@ -373,28 +374,29 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   const bool has_shrunk = actions::has_shrunk(state().scaled);
   if (!outcome.is_final) {
     if (!state().scaled.empty())
-      left.emplace_back(has_shrunk ? "A stream has a single replica until the run goes on or ends."
-                                   : "Streams keep their additional replicas until the run ends.");
+      left.emplace_back(
+          has_shrunk ? "A stream will have only one replica until the run is resumed or ended."
+                     : "Streams keep their additional replicas until the run ends.");
     return left;
   }
   if (has_shrunk) {
-    left.push_back(
-        fmt::format("Replicas are missing for {}. The next run adds them. Or add them with: {}",
-                    actions::name_groups(actions::keys_of(state().scaled)),
-                    actions::restore_commands(state().scaled, run_.recorder.directory())));
-  } else if (!state().scaled.empty()) {
     left.push_back(fmt::format(
-        "Additional replicas remain for {}. The next run removes them. Or, when all replicas are "
-        "current and equal, remove them with: {}",
+        "Replicas are missing for {}. The next run will add them, or you can add them with: {}",
         actions::name_groups(actions::keys_of(state().scaled)),
         actions::restore_commands(state().scaled, run_.recorder.directory())));
+  } else if (!state().scaled.empty()) {
+    left.push_back(
+        fmt::format("Additional replicas remain for {}. The next run will remove them. To do it "
+                    "yourself, wait until all replicas are current and identical, then run: {}",
+                    actions::name_groups(actions::keys_of(state().scaled)),
+                    actions::restore_commands(state().scaled, run_.recorder.directory())));
   }
   if (outcome.reason == Reason::succeeded) {
     for (const auto& note : findings::with_id(state().findings, checks::kStillReferenced.id))
       left.push_back(note.what);
   }
   if (const auto& paused = state().paused_run; paused && state().scaled.empty()) {
-    left.push_back(fmt::format("The run of {} is still paused. To continue it:\n  {}",
+    left.push_back(fmt::format("The run started by {} is still paused. To continue it:\n  {}",
                                paused->user,
                                command_line(state().state_dir, {"resume", paused->run})));
   }
@@ -408,7 +410,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   const auto* sample = now.find(temp->node.name);
   if (sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name) {
     left.push_back(
-        fmt::format("The temporary node {} still runs {}. Remove it with: {}",
+        fmt::format("The temporary node {} is still running {}. Remove it with: {}",
                     temp->node.name,
                     sample->varz->version,
                     command_line(state().state_dir, {"remove-temp-node", state().plan_file})));
@@ -418,7 +420,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
 
 // The platform must start the same release again (I26).
 EarlyOutcome Runner::finish_changes() {
-  if (state().command != kUpgrade || !playbook::operation_of(state().steps).takes_turns) return {};
+  if (state().command != kUpgrade || !playbook::operation_of(state().steps).is_rolling) return {};
   for (const auto& node : run_.context.plan.nodes) {
     if (!state().predecessor && !state().nodes.contains(node.name)) continue;
     const auto finished = run_.context.executors.at(node.name)->finish_change();
@@ -445,7 +447,7 @@ Result<Outcome> Runner::final_outcome() {
   }
   if (auto early = finish_changes()) return *std::move(early);
   if (options.find_outdated_servers && state().command == kUpgrade &&
-      playbook::operation_of(state().steps).takes_turns) {
+      playbook::operation_of(state().steps).is_rolling) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome::paused(Reason::outdated_servers, std::move(servers));
     const auto notes = checks::find_late_incompatibilities(
@@ -461,18 +463,18 @@ Result<Outcome> Runner::end(Outcome outcome) {
   preview_rollback(run_, ending);
   findings::Findings doubts;
   for (const auto& consumer : run_.context.flows->consumers_in_doubt())
-    doubts.push_back(
-        cluster::kMessagesSkipped.at(consumer, "It may have missed messages while it stalled."));
+    doubts.push_back(cluster::kMessagesSkipped.at(
+        consumer, "The consumer may have missed messages while it was stalled."));
   if (!doubts.empty() && outcome.is_recorded)
     TRY(run_.recorder.record({.data = FindingsRecorded{doubts}}));
   if (!run_.leases.conflict()) {
-    ending.harm = describe_harm(state(),
-                                {.reason = outcome.reason,
-                                 .risks = outcome.risks,
-                                 .stalls = run_.context.flows->stalls(),
-                                 .lag = run_.steps.lag(),
-                                 .silent_members = run_.silent_members(),
-                                 .is_rollback_blocked = ending.is_rollback_blocked});
+    ending.impact = describe_impact(state(),
+                                    {.reason = outcome.reason,
+                                     .risks = outcome.risks,
+                                     .stalls = run_.context.flows->stalls(),
+                                     .lag = run_.steps.lag(),
+                                     .unresponsive_members = run_.unresponsive_members(),
+                                     .is_rollback_blocked = ending.is_rollback_blocked});
     ending.left = tidy_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
   }
@@ -481,7 +483,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
                          .back = applications.back,
                          .instances = applications.instances,
                          .instances_back = applications.instances_back};
-  ending.readers = report_readers(run_.context);
+  ending.readers = report_consumers(run_.context);
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {
@@ -506,7 +508,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   if (outcome.is_final && had_record && !unreleased.empty()) {
     ending.left.push_back(
         fmt::format("The lease could not be removed from {}. It expires within {}, but this run "
-                    "appears as unfinished until the next one.",
+                    "will show as unfinished until the next run.",
                     base::join(unreleased, ", "),
                     base::format_duration(Leases::kDuration)));
   }

@@ -18,7 +18,7 @@ namespace run {
 //     further node is changed (I8).
 //   - Between two nodes, the run waits for an approval or a hold (go_ahead.h).
 //   - If a step fails after its node's changes have started, the node is recovered. Then the run
-//     pauses, or rolls back all nodes if the plan says so (policy.on_failure).
+//     pauses, or rolls back all nodes if the plan requires it (policy.on_failure).
 //   - A run that was taken over changes nothing (leases.h).
 //   - If a check or a hook fails after all changes of its node are done, the node stays as it is.
 //   - The files of the temporary node are removed when the run has finished.
@@ -34,25 +34,25 @@ class Runner {
   Runner(RunnerContext& context, RunnerOptions options, Journal& journal)
       : run_(context, std::move(options), journal) {}
 
-  // Starts a new run with an empty journal. `found`: by the checks before it.
+  // Starts a new run with an empty journal. `found` holds the preflight findings.
   base::Result<Outcome> begin(RunStarted started, findings::Findings found = {});
 
   // Resumes a run that was paused, halted, interrupted or killed. Continues a pending abort or
   // rollback.
   base::Result<Outcome> resume();
 
-  // Aborts or rolls back a run that no process executes; also after it has finished.
+  // Aborts or rolls back a run that no process is executing, including a finished run.
   base::Result<Outcome> handle_request(ControlRequest request);
 
   const RunState& state() const { return run_.state(); }
 
-  bool holds_lease() const { return run_.leases.is_held(); }  // for any thread
+  bool holds_lease() const { return run_.leases.is_held(); }  // thread-safe
 
  private:
   base::Result<Outcome> run_to_end(const std::function<base::Result<Outcome>()>& work);
   base::Result<Outcome> execute_steps();
   base::Result<EarlyOutcome> stop_if_requested();
-  bool has_got_template(const std::string& node, const cluster::Snapshot& now) const;
+  bool has_current_template(const std::string& node, const cluster::Snapshot& now) const;
   base::Result<bool> update_node_order(const playbook::Step& next);
   base::Result<void> execute(const playbook::Step& step);
   base::Result<void> prepare_change(const playbook::Step& step, const std::stop_token& stop);
@@ -71,7 +71,7 @@ class Runner {
 
   Execution run_;
   IncidentHandler incidents_{run_};
-  // Steps executed by this process, whose gates it has observed itself.
+  // Steps that this process executed, and whose health gates it therefore observed directly.
   std::set<std::string> executed_;
 };
 

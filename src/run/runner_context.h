@@ -20,53 +20,54 @@
 // Dependencies and options of the runner.
 namespace run {
 
-class ReaderHelp;
+class ConsumerRecovery;
 
 // Waits until the gate passes. Returns an error if it times out or cannot pass.
 using WaitAtGate = std::function<base::Result<void>(const gates::GateRequest&)>;
 
-// Dependencies of the runner, which must outlive it.
+// The runner's dependencies. All of them must outlive the runner.
 struct RunnerContext {
   const plan::Plan& plan;
   const std::vector<actions::Action>& actions;
   std::map<std::string, std::unique_ptr<platform::Executor>>& executors;
-  // A second executor for each node, because leases are renewed while the first one waits.
+  // A second executor per node, used to renew leases while the main executor is busy.
   platform::Executors& lease_executors;
   cluster::Poller& poller;
   base::Clock& clock;
-  // Blocks until the gate has passed: GateWaiter::wait() and GateResult::status().
+  // Blocks until a health gate passes. Normally wraps GateWaiter::wait().
   WaitAtGate wait_at_gate;
-  // observe_node() of rollback_checks.h.
+  // Returns what a node is currently running. Normally wraps observe_node() in rollback_checks.h.
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
-  // A ClusterSampler shows it the samples.
+  // Detects stalled streams and consumers. Fed by a ClusterSampler.
   std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
-  ReaderHelp* readers = nullptr;       // optional
-  canary::Observer* canary = nullptr;  // set by the Execution while it observes
+  ConsumerRecovery* readers = nullptr;  // optional
+  canary::Observer* canary = nullptr;   // set by Execution during canary analysis
 };
 
-// Which messages count as lost: those proven lost so far, or at the end of the traffic also all
-// that are still missing.
+// Selects which messages count as lost: only those proven lost so far, or also those still missing
+// after the probe traffic has stopped.
 enum class Count { so_far, final };
 
 // Options of the runner.
 struct RunnerOptions {
   std::stop_token graceful;   // pause at the next safe point
-  std::stop_token immediate;  // stop at once
+  std::stop_token immediate;  // stop immediately
   std::optional<base::Time> deadline;
-  std::string user = {};  // of this process: "alice@laptop"
+  std::string user = {};  // who runs this process: "alice@laptop"
   LeaseOptions lease = {};
   std::function<std::optional<std::string>(Count)> loss;  // describes proven message loss
-  std::function<std::int64_t()> count_lost_messages;      // so far, also if the plan tolerates them
-  // Describes servers of the cluster that still run an old release after an upgrade; empty: none.
+  std::function<std::int64_t()> count_lost_messages;      // includes tolerated losses
+  // Describes the servers that still run an old version after an upgrade. Returns an empty string
+  // if there are none.
   std::function<std::string()> find_outdated_servers;
   std::function<probe::ProbeResult()> traffic;  // current results of the traffic probe
-  std::stop_token signal;  // the first signal only, without deadline and control requests
+  std::stop_token signal;  // triggered by the first signal, not by deadlines or requests
   // Returns the pending control request from another terminal.
   std::function<std::optional<RequestReceived>()> pending_request;
-  Oversight oversight = {};  // of a new or resumed run
-  // Returns the answer to the question with this Question::seq, if there is one.
+  Oversight oversight = {};  // approval, hold and notification settings
+  // Returns the approval for the given Question::seq, if it has arrived.
   std::function<std::optional<ApprovalGiven>(std::uint64_t question)> pending_approval;
-  // Runs the command of --hold-while.
+  // Runs the --hold-while command.
   std::function<base::Result<base::CommandResult>(const base::Command&)> run_command =
       base::run_command;
 };

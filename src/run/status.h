@@ -6,10 +6,12 @@
 
 #include <string>
 
-// The status of a run, and the words for it that the terminal, the page and the chat share. Pure.
+// The status of a run, and the wording shared by the terminal, the web page and chat notifications.
+// No I/O.
 namespace run {
 
-// `waiting` is for an approval. `killed`: the run has no ending, and no process executes it.
+// `waiting` means waiting for approval. `killed` means that the run has no final event and no
+// process is executing it.
 enum class Status {
   running,
   waiting,
@@ -22,10 +24,10 @@ enum class Status {
   failed
 };
 
-// Returns the status of a run that has stopped. One that has failed may still be resumable.
+// Returns the status of a stopped run. A failed run may still be resumable.
 Status status_of(Reason reason);
 
-// `is_active`: a process executes the run.
+// Returns the status of any run. `is_active` is true if a process is executing the run.
 Status status_of(const RunState& state, bool is_active);
 
 std::string word_for(Status status);            // "on hold", "failed"

@@ -5,13 +5,14 @@
 #include "actions/common/replicas.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "base/wait.h"
 #include "cluster/data_loss.h"
 #include "net/dialer.h"
+#include "platform/fact_cache.h"
 #include "platform/last_output.h"
-#include "platform/one_look.h"
 #include "playbook/playbook.h"
-#include "run/harm.h"
+#include "run/impact.h"
 
 #include <algorithm>
 #include <array>
@@ -30,11 +31,11 @@ using base::Result;
 const findings::Kind kLeaderReturned(
     {.id = "leader-returned",
      .severity = findings::Severity::note,
-     .why = "It has stopped since a step of natsctl gave it another leader.",
-     .explanation = "A consumer that was flowing has delivered nothing for 15 seconds, although it "
-                    "has messages and its clients wait. natsctl returns the leadership to the "
-                    "server under which it flowed, once for each step. If that helps, the other "
-                    "server has a defect, which its restart may end."});
+     .why = "The consumer stopped delivering after natsctl moved its leader.",
+     .explanation = "A previously active consumer has delivered nothing for 15 seconds, although "
+                    "it has pending messages and waiting clients. natsctl moves leadership back to "
+                    "the previous leader, at most once per step. If that clears the stall, the "
+                    "other server has a fault that a restart may fix."});
 
 // Limits `step_waiting` events: at most one per second, and one that differs from an earlier one
 // only in its numbers at most every ten seconds. Faster changes are visible in the live view only.
@@ -44,8 +45,9 @@ constexpr auto kSimilarProgressInterval = std::chrono::seconds(10);
 // Interval for checking whether the started server has exited.
 constexpr auto kServerCheckInterval = std::chrono::seconds(1);
 
-// The node in progress is completed after the deadline, so its help gets the time that it usually takes.
-constexpr auto kMinTimeForHelp = std::chrono::seconds(15);
+// The node in progress is completed even after the deadline, so its best-effort steps get the time
+// they usually need.
+constexpr auto kMinBestEffortTime = std::chrono::seconds(15);
 
 // The condition that evaluates all nodes except the step's own.
 constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
@@ -75,6 +77,17 @@ std::string last_restarted(const RunState& state) {
   auto members = playbook::members_of(state.steps);
   std::erase_if(members, [&](const auto& node) { return !is_changed(state.phase_of(node)); });
   return members.empty() ? "" : members.back();
+}
+
+// Describes a health gate whose conditions are all met. Before a node is restarted, its gates
+// check the rest of the cluster.
+std::string describe_stability_wait(const playbook::Step& step, const RunState& state) {
+  if (!step.gate || step.gate->stable_for <= base::nanoseconds())
+    return "all health checks are passing";
+  const bool checks_node = step.type().starts_server() || is_changed(state.phase_of(step.node));
+  return fmt::format("waiting for {} to stay healthy for {}",
+                     checks_node ? step.node : "the cluster",
+                     base::format_duration(step.gate->stable_for));
 }
 
 // Replaces numbers, as in "4 clients" and "2.5s", but not the digits in names like "n4".
@@ -114,7 +127,8 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
                 {.step = step.id, .node = step.node, .data = FindingsRecorded{found}});
             if (!recorded) base::log::warn("{}", recorded.error().what);
           },
-      .wait_until_dispensable = [this, &step, stop] { return wait_until_dispensable(step, stop); },
+      .wait_until_safe_to_stop =
+          [this, &step, stop] { return wait_until_safe_to_stop(step, stop); },
       .steps = &recorder_.state().steps,
       .run_directory = recorder_.directory(),
       .scaled = recorder_.state().scaled,
@@ -151,17 +165,16 @@ void StepRunner::report_conditions(const playbook::Step& step,
   const auto cause = gates::main_cause(results).text;
   attempt_.last_wait = {
       .step = step.id, .node = step.node, .text = cause, .data = waiting_for(results)};
-  report_progress(
-      step,
-      cause.empty() ? "the checks of this step pass, and must keep passing for a moment" : cause,
-      *attempt_.last_wait.as<StepWaiting>());
+  report_progress(step,
+                  cause.empty() ? describe_stability_wait(step, recorder_.state()) : cause,
+                  *attempt_.last_wait.as<StepWaiting>());
 }
 
 Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {
   const auto* action = TRY(find_action(step));
   auto context = action_context(step, stop);
-  if (guard_.deadline && step.type().is_help() && !step.is_undo())
-    context.deadline = std::max(*guard_.deadline, context_.clock.now() + kMinTimeForHelp);
+  if (guard_.deadline && step.type().is_best_effort() && !step.is_undo())
+    context.deadline = std::max(*guard_.deadline, context_.clock.now() + kMinBestEffortTime);
   TRY(actions::avoid_damaged_leaders(context));
   if (TRY(action->probe(context)) == actions::ActionStatus::yes) {
     TRY(recorder_.record(
@@ -184,7 +197,7 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
     if (context_.clock.now() - checked < kServerCheckInterval) return std::string();
     checked = context_.clock.now();
     if (!running) {
-      platform::look_again();
+      platform::invalidate_cached_facts();
       const auto facts = executor->facts();
       if (!facts) return std::string();
       if (facts->running) running = facts->running->id;
@@ -214,7 +227,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
     if (rejoining.node.empty()) return;
     const auto now = context_.poller.latest();
     lag_ = rejoin.observe({plan, rejoining, now, state.before, context_.clock.now(), false, cache});
-    if (gates::all_met(results) || goes_on_through_split(plan)) lag_ = {};
+    if (gates::all_met(results) || continues_through_split(plan)) lag_ = {};
   };
   const auto find_any_failure = [&, started = context_.clock.now()] {
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
@@ -233,13 +246,14 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                        .on_results = on_results,
                                        .find_failure = find_any_failure,
                                        .last_change = last_change_});
-  platform::look_again();
+  platform::invalidate_cached_facts();
   if (passed || passed.error().code != ErrorCode::timeout || !lag_.is_stuck()) return passed;
   return Error(ErrorCode::timeout, lag_.describe());
 }
 
-// Adds to the plan what its gates then overlook.
-bool StepRunner::goes_on_through_split(plan::Plan& plan) {
+// If the run may continue through a replica split, adds the risks that health gates should ignore
+// to the plan.
+bool StepRunner::continues_through_split(plan::Plan& plan) {
   if (!lag_.is_stuck() || !lag_.is_only_cut_off) return false;
   const auto splits = note_split(recorder_.state(), lag_);
   if (splits.empty() || !recorder_.record({.data = FindingsRecorded{splits}})) return false;
@@ -259,14 +273,15 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
     moves[stall.key] = stall.previous_leader;
     notes.push_back(kLeaderReturned.at(
         cluster::path_of(stall.key),
-        fmt::format("It has stalled, so {} is to lead it again.", stall.previous_leader)));
+        fmt::format("The consumer has stalled; moving its leadership back to {}.",
+                    stall.previous_leader)));
   }
   TRY(recorder_.record({.step = step.id, .data = FindingsRecorded{notes}}));
   context.add_note = [&](const std::string& note) { report_progress(step, note); };
-  return actions::give_help(context,
-                            {.failure = "its previous leader has not returned", .give = [&] {
-                               return actions::transfer_leaders(context, moves, kPatience);
-                             }});
+  return actions::run_best_effort(
+      context,
+      {.failure = "leadership could not be moved back to the previous leader",
+       .attempt = [&] { return actions::transfer_leaders(context, moves, kPatience); }});
 }
 
 Result<void> StepRunner::resume_copies(const playbook::Step& step,
@@ -275,9 +290,10 @@ Result<void> StepRunner::resume_copies(const playbook::Step& step,
   auto context = action_context(step, stop);
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   context.add_note = [&](const std::string& note) { report_progress(step, note); };
-  return actions::give_help(context, {.failure = "it has not resumed its copy", .give = [&] {
-                                        return actions::ensure_flow(context, streams);
-                                      }});
+  return actions::run_best_effort(
+      context, {.failure = "the mirror or source has not resumed", .attempt = [&] {
+                  return actions::ensure_flow(context, streams);
+                }});
 }
 
 Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
@@ -300,20 +316,20 @@ Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
   base::Wait wait{.timeout = context_.plan.policy.gates.timeout};
   const auto are_ready = [&]() -> Result<bool> {
     unready = TRY(executor.find_unready_peers());
-    wait.progress = fmt::format("{}: waiting, because {}", step.node, unready);
+    wait.progress = fmt::format("{}: waiting because {}", step.node, unready);
     return unready.empty();
   };
   if (!TRY(context.wait_until(wait, are_ready)))
     return Error(ErrorCode::timeout, fmt::format("{} was not stopped: {}", step.node, unready));
   // The wait may have been long.
-  auto change = executor.find_foreign_change();
+  auto change = executor.find_external_change();
   return change.empty() ? Result<void>() : Error(ErrorCode::refused, std::move(change));
 }
 
 // Repeats the gates that the node's earlier steps have passed, such as safe-to-stop, in case that
 // draining took long. Does not apply to the recovery of a failed node, which depends on no other.
-Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
-                                                const std::stop_token& stop) {
+Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
+                                                 const std::stop_token& stop) {
   const auto& state = recorder_.state();
   if (step.is_undo() && state.phase_of(step.node) != NodePhase::rolling_back) return {};
   auto check = step;
@@ -337,7 +353,7 @@ Result<void> StepRunner::wait_until_dispensable(const playbook::Step& step,
     }
   }
   const auto renew_data = [this] {
-    context_.poller.renew_jetstream();
+    context_.poller.refresh_jetstream();
     return std::string();
   };
   auto passed = wait_at_gate(check, stop, renew_data);
@@ -366,7 +382,7 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   auto applied = apply(step, stop);
   if (step.type().needs_leases() && !step.type().changes_only_files())
     last_change_ = context_.clock.now();
-  if (!applied) platform::look_again();
+  if (!applied) platform::invalidate_cached_facts();
   // Executors report a process that they could not run as an I/O error.
   attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
   TRY(applied);
@@ -385,7 +401,7 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   auto done = apply_and_wait(step, stop);
   if (!done && attempt_.start_failed && step.type().restarts_member() && !step.is_undo()) {
-    report_progress(step, done.error().what + "; starting it once more");
+    report_progress(step, done.error().what + "; retrying the start");
     done = apply_and_wait(step, stop);
   }
   // A step whose commands were canceled has neither succeeded nor failed, whatever it says.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "actions/common/help.h"
+#include "actions/common/best_effort.h"
 #include "gates/rejoin_watch.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
@@ -15,68 +15,73 @@
 
 namespace run {
 
-// Executes one step: journals the intent, checks whether its effect is already present, applies it,
-// waits for its gate and journals the result.
+// Executes one step: journals the intent, checks whether the change is already applied, applies it,
+// waits at the health gate, and journals the result.
 //
 //   step_started -> (step_skipped | apply) -> waiting... -> step_finished
 //
-// The intent is synced to disk before the effect. A skipped step still waits for its gate, which
-// verifies the effect after a crash. If a server exits while the gate of its start is waiting, it
-// is started once more; after a second exit the step fails at once, with the server's last log
-// lines. Every gate up to the next restart fails if that server makes no progress in rejoining its groups.
+// The intent is synced to disk before the change. A skipped step still waits at its gate, which
+// verifies the change after a crash. If a newly started server exits during the gate, the start is
+// retried once. After a second exit, the step fails immediately with the server's last log lines.
+// Until the next restart, every gate fails if that server stops making progress in rejoining its
+// Raft groups.
 class StepRunner {
  public:
   struct Guard {
-    // Called after an intent is journaled and before its effect. An error prevents the effect.
+    // Called after a step is journaled and before it makes its change. An error prevents the
+    // change.
     std::function<base::Result<void>(const playbook::Step&)> before_effect;
-    std::function<void(const playbook::Step&)> while_waiting;  // from any thread
-    std::optional<base::Time> deadline = {};                   // of the run
+    std::function<void(const playbook::Step&)> while_waiting;  // called from any thread
+    std::optional<base::Time> deadline = {};                   // the run's deadline
   };
 
   StepRunner(RunnerContext& context, Recorder& recorder, Guard guard)
       : context_(context), recorder_(recorder), guard_(std::move(guard)) {}
 
-  // Executes the step. Unless it succeeds, it stays started but not finished, and the caller decides
-  // how to proceed. It is canceled if `stop` is requested, and fails if the journal does.
+  // Executes the step. On failure the step remains started but unfinished, and the caller decides
+  // how to proceed. Canceled by `stop`. Also fails if the journal cannot be written.
   base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
 
-  // Waits until the platform sends clients to the other servers, so that it can do without the step's.
+  // Waits until the platform routes clients to the other servers, so that the step's server is safe
+  // to stop.
   base::Result<void> wait_for_ready_peers(const playbook::Step& step, const std::stop_token& stop);
 
-  // Invariant I1: before a node is stopped, waits until all other nodes are healthy in new samples,
-  // for the duration `stable_for`.
+  // Waits until fresh samples show that all other nodes have been healthy for `stable_for`. Called
+  // before a node is stopped (I1).
   base::Result<void> wait_for_other_nodes(const playbook::Step& step,
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
-  // Help (I29): returns the leadership of stalled consumers to the server under which they
-  // flowed, since a step has moved it. `step` is the next one.
+  // Moves the leadership of consumers that stalled after a leader change back to their previous
+  // leaders. Best effort (I29). `step` is the upcoming step.
   base::Result<void> return_leaders(const playbook::Step& step,
                                     const std::vector<cluster::Stall>& stalls,
                                     const std::stop_token& stop);
 
-  // Help (I29): gives another leader to mirrors and sources that have lost their consumer.
+  // Moves the leaders of mirrors and sourcing streams that have lost their consumer. Best effort
+  // (I29).
   base::Result<void> resume_copies(const playbook::Step& step,
                                    const actions::GroupKeys& streams,
                                    const std::stop_token& stop);
 
-  // Returns what the restarted server had not rejoined at the end of the last gate.
+  // Returns the Raft groups that the restarted server had not rejoined when the last health gate
+  // ended.
   const gates::Lag& lag() const { return lag_; }
 
-  // Records what the step waits for, rate-limited.
+  // Journals what the step is waiting for. Rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
  private:
   void report_conditions(const playbook::Step& step,
                          const std::vector<gates::ConditionResult>& results);
 
-  // What became known during one attempt at the current step.
+  // Information collected during one attempt at the current step.
   struct Attempt {
     std::vector<std::string> notes;
     std::optional<actions::ReconnectVerdict> verdict;
     std::optional<base::ProcessId> started;  // as in actions::Context
     bool start_failed = false;               // the server could not be run, or has exited
-    Event last_wait = {};                    // for conditions; it has no text if all were met
+    Event last_wait = {};                    // last gate results; no text if all were met
   };
 
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
@@ -87,9 +92,9 @@ class StepRunner {
   base::Result<void> wait_at_gate(const playbook::Step& step,
                                   const std::stop_token& stop,
                                   const std::function<std::string()>& find_failure = nullptr);
-  bool goes_on_through_split(plan::Plan& plan);
-  base::Result<void> wait_until_dispensable(const playbook::Step& step,
-                                            const std::stop_token& stop);
+  bool continues_through_split(plan::Plan& plan);
+  base::Result<void> wait_until_safe_to_stop(const playbook::Step& step,
+                                             const std::stop_token& stop);
   base::Result<void> record_data_at_stop(const std::string& node);
   std::function<std::string()> exit_of_started_server(const playbook::Step& step);
 
@@ -99,10 +104,10 @@ class StepRunner {
   Attempt attempt_;
   gates::Lag lag_;
   std::optional<base::Time> last_change_;  // see gates::GateRequest
-  std::mutex progress_mutex_;  // the threads of a parallel step report their progress, too
+  std::mutex progress_mutex_;              // parallel steps report progress from several threads
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;
-  // Time of the last progress event, by its text without numbers.
+  // Time of the last progress event, keyed by its text with the numbers masked.
   std::map<std::string, base::Time> similar_progress_at_;
 };
 

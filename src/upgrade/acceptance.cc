@@ -109,8 +109,8 @@ bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const r
     output::print_error(problem.text());
   if (!edited || text_without_additions(*edited) != text_without_additions(plan)) {
     output::print_error(
-        fmt::format("{} was edited. The run keeps the plan with which it started, and takes only "
-                    "policy.accept from a valid file.",
+        fmt::format("{} was edited. The run keeps using its original plan; only policy.accept is "
+                    "read from the edited file, provided the file is valid.",
                     run.plan_file));
   }
   if (!edited) return true;

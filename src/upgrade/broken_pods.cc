@@ -47,7 +47,7 @@ base::Result<void> try_template(const Session& session, const plan::Node& node) 
   const auto rejection = TRY(config::find_rejection(executor, node, program));
   if (rejection.empty()) return {};
   return base::Error(base::ErrorCode::refused,
-                     release.version + " rejects its config: " + rejection);
+                     release.version + " rejects the config: " + rejection);
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bo
     return print_verdict(session.settings, found, plan.policy.accept);
   const base::ProgressScope scope(base::without_repeats(output::print_error));
   for (const auto* node : broken) {
-    output::print_error(node->name + " is not ready, and has an earlier template");
+    output::print_error(node->name + " is not ready and uses an outdated Pod template");
     if (const int exit_code =
             yes ? run::kSuccess : output::ask_to_confirm("Replace " + node->name + "?"))
       return exit_code;

@@ -5,9 +5,10 @@
 
 namespace upgrade {
 
-// Replaces the members that an earlier template keeps from getting ready, if the present template passes its
-// checks. So a restart after a revert heals the cluster. Such a server serves nobody, and no gate can
-// pass without it, so this comes before the run. Returns 0 to go on, otherwise the exit code.
+// Replaces Pods that cannot become ready because of an outdated template, provided the current
+// template passes its checks. This lets a restart heal the cluster after a bad template is
+// reverted. It happens before the run, because such Pods serve no clients and would block every
+// health gate. Returns 0 to continue, or an exit code.
 int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bool yes);
 
 }  // namespace upgrade

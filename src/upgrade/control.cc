@@ -9,12 +9,12 @@
 #include "playbook/operation_type.h"
 #include "run/control_request.h"
 #include "run/journal.h"
+#include "run/recovery_options.h"
 #include "run/rollback_checks.h"
 #include "run/run_state.h"
-#include "run/ways_out.h"
 #include "upgrade/acceptance.h"
 #include "upgrade/execute_run.h"
-#include "upgrade/lookout.h"
+#include "upgrade/monitoring_proxy.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/review.h"
 #include "upgrade/unfinished_run.h"
@@ -29,7 +29,7 @@ namespace upgrade {
 
 namespace {
 
-// Without an ID, that is the newest run. If that one has ended beside a paused run, it is the latter.
+// Defaults to the newest run, or to the run that it left paused if the newest run has finished.
 base::Result<std::string> find_run(const run::RunStore& store, const std::string& id) {
   auto found = TRY(store.find(id));
   const auto events =
@@ -59,10 +59,10 @@ int send_and_confirm(const run::RunStore& store,
       break;
     case run::ControlRequest::rollback:
       output::print_line(fmt::format(
-          "run {} will roll back all upgraded nodes before it changes another one", run));
+          "run {} will roll back all upgraded nodes instead of starting the next node", run));
       break;
     case run::ControlRequest::approve:
-      output::print_line(fmt::format("run {} is approved and continues", run));
+      output::print_line(fmt::format("run {} is approved and will continue", run));
       break;
   }
   return run::kSuccess;
@@ -80,10 +80,11 @@ int answer_waiting_run(const Settings& settings,
   return output::fail(
       settings.output,
       run::Reason::locked,
-      fmt::format("run {} is live. {}\nTo resume it with other options, first pause it: {}",
-                  state.run,
-                  run::describe_wait(state),
-                  pause));
+      fmt::format(
+          "run {} is still active. {}\nTo resume it with different options, pause it first: {}",
+          state.run,
+          run::describe_wait(state),
+          pause));
 }
 
 bool is_taken_over(Session& session, const run::RunState& state) {
@@ -177,14 +178,14 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   }
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
-  if (!has_required_programs(*plan)) return run::kUsageError;
+  if (!has_required_tools(*plan)) return run::kUsageError;
   RunSummary summary;
   {  // ends the polling of the session
     Session session(settings, *std::move(plan));
     session.complete_releases();  // if this fails, the releases that are staged already suffice
-    Lookout lookout(session);
-    if (const int exit_code = store.holder() ? run::kSuccess : lookout.open(true)) return exit_code;
-    summary = lookout.after(resume(session, *run, *run_options));
+    MonitoringProxy proxy(session);
+    if (const int exit_code = store.holder() ? run::kSuccess : proxy.open(true)) return exit_code;
+    summary = proxy.after(resume(session, *run, *run_options));
   }
   return follow_path(settings, std::move(summary), *run_options);
 }
@@ -209,11 +210,11 @@ int send_or_execute(const Settings& settings,
   if (is_running && !is_rollback) return send_and_confirm(store, state, request);
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
-  if (!has_required_programs(*plan)) return run::kUsageError;
+  if (!has_required_tools(*plan)) return run::kUsageError;
   Session session(settings, *std::move(plan));
-  Lookout lookout(session);
+  MonitoringProxy proxy(session);
   if (!is_running && !options.dry_run) {
-    if (const int exit_code = lookout.open(!is_rollback || options.yes)) return exit_code;
+    if (const int exit_code = proxy.open(!is_rollback || options.yes)) return exit_code;
   }
   // A run that was taken over only ends, so there is nothing to ask.
   if (is_rollback && (is_running || options.dry_run || !is_taken_over(session, state))) {
@@ -223,7 +224,7 @@ int send_or_execute(const Settings& settings,
   // The run may have stopped while the operator was reading.
   if (is_running && store.holder()) return send_and_confirm(store, state, request);
   session.complete_releases();  // needed only if the temporary node was removed
-  return lookout.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();
+  return proxy.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();
 }
 
 }  // namespace upgrade

@@ -12,16 +12,16 @@ namespace upgrade {
 struct ControlOptions {
   std::string run;
   RunOptions run_options;
-  bool yes = false;      // of a rollback: do not ask
-  bool dry_run = false;  // of a rollback: only check it
+  bool yes = false;      // rollback only: skip the confirmation prompt
+  bool dry_run = false;  // rollback only: run the checks and stop
 };
 
-// Continues a run that was paused, halted, interrupted or killed. If the run is live and waits for
-// an approval, this gives it.
+// Resumes a run that was paused, halted, interrupted or killed. If the run is active and waiting
+// for approval, approves it.
 int resume_run(const Settings& settings, const ControlOptions& options);
 
-// Sends the request to the natsctl process that executes the run. If there is none, this process
-// executes the request. A rollback is checked and confirmed first.
+// Sends the request to the natsctl process that is executing the run, or executes the request
+// directly if there is no such process. A rollback is checked and confirmed first.
 int send_or_execute(const Settings& settings,
                     const ControlOptions& options,
                     run::ControlRequest request);

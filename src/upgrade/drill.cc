@@ -24,11 +24,11 @@ const std::map<std::string, std::string> kDrillHints = {
      "the client is still disconnected and may need a restart now; enable reconnects in the "
      "application before the upgrade"},
     {"same-server",
-     "it is offline while that server restarts; give it the URLs of all servers, or let it "
-     "discover them"},
+     "the client will be offline while its server restarts; give it the URLs of all servers, or "
+     "enable server discovery"},
     {"slow",
-     "it misses messages in the meantime; check its reconnect delay, the cost of its login, and "
-     "that it can reach every advertised address"},
+     "the client misses messages while reconnecting; check its reconnect delay, how long "
+     "authentication takes, and that it can reach every advertised address"},
 };
 
 // Returns why natsctl cannot disconnect single clients in this cluster.
@@ -38,8 +38,10 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
     if (!node.reachable) {
       obstacles.push_back(fmt::format("{}: {}", name, node.unreachable_reason));
     } else if (!playbook::can_disconnect_clients(node.version)) {
-      obstacles.push_back(fmt::format(
-          "{}: {} cannot disconnect single clients; requires 2.10 or later", name, node.version));
+      obstacles.push_back(
+          fmt::format("{}: {} cannot disconnect individual clients; requires 2.10 or later",
+                      name,
+                      node.version));
     }
   }
   if (auto* system = session.poller->system()) {
@@ -146,18 +148,19 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
   for (const auto& [application, connections] : *applications)
     table.rows.push_back(
         {application.name, application.library, std::to_string(connections.size())});
-  const NewRun new_run{.steps = drill_steps(*session, *applications, options),
-                       .forecast = {},
-                       .playbook = "drill",
-                       .command = "drill",
-                       .verified = "drill completed; each step has the result of one application"};
+  const NewRun new_run{
+      .steps = drill_steps(*session, *applications, options),
+      .forecast = {},
+      .playbook = "drill",
+      .command = "drill",
+      .verified = "drill completed; each step shows the result for one application"};
   if (options.dry_run || !options.yes) print_drill_table(table, settings);
   if (options.dry_run) {
     if (settings.output != output::Output::text) output::print_line(to_json(new_run.steps).dump());
     return run::kSuccess;
   }
   const auto* question =
-      "A client that does not reconnect stays offline. Disconnect one connection of each?";
+      "A client that does not reconnect stays offline. Close one connection per application?";
   if (const int code = options.yes ? run::kSuccess : output::ask_to_confirm(question)) return code;
   if (!session->poller->system() && !session->complete_releases()) return run::kRefused;
   return report_verdicts(std::move(table), execute_run(*session, new_run, {}), settings);

@@ -19,7 +19,8 @@ struct DrillOptions {
   bool dry_run = false;
 };
 
-// Disconnects one connection of each application and prints how it came back. Returns the exit code.
+// Closes one connection per application, and prints whether and how the client reconnected. Returns
+// the exit code.
 int run_drill(const Settings& settings, const DrillOptions& options);
 
 }  // namespace upgrade

@@ -7,7 +7,7 @@
 #include "config/draft.h"
 #include "config/read_config.h"
 #include "output/console.h"
-#include "platform/one_look.h"
+#include "platform/fact_cache.h"
 #include "platform/platform.h"
 
 namespace upgrade {
@@ -27,13 +27,13 @@ plan::fs::path draft_directory(const Session& session) {
 base::Result<config::FilesByNode> fetch_config_files(const Session& session) {
   for (const auto& node : session.plan.nodes) {
     if (platform::traits_of(node.executor).starts_from_template)
-      return base::Error(
-          base::ErrorCode::invalid,
-          "the config of a Pod belongs to its ConfigMap; change that, and reload without --edit");
+      return base::Error(base::ErrorCode::invalid,
+                         "a Pod's config is managed by its ConfigMap; edit the ConfigMap, then "
+                         "reload without --edit");
     if (node.config.empty())
-      return base::Error(base::ErrorCode::invalid, node.name + " runs without a config file");
+      return base::Error(base::ErrorCode::invalid, node.name + " is running without a config file");
   }
-  const platform::OneLook look;
+  const platform::FactCacheScope look;
   config::FilesByNode files;
   for (const auto& [node, config] : config::read_server_configs(session.plan)) {
     if (!config) return base::Error(config.error()).in(node);
@@ -94,7 +94,7 @@ int with_edited_configs(Session& session, const std::function<int()>& apply) {
     exit_code = apply();
   }
   if (has_edit && exit_code != run::kSuccess) {
-    output::print_error("the same command reopens your edit; to discard it, delete\n  " +
+    output::print_error("run the same command to reopen your edit; to discard it, delete\n  " +
                         directory.string());
   } else {
     std::error_code ignored;

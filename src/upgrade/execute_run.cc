@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "base/user_name.h"
 #include "base/wait.h"
-#include "checks/failed_logins.h"
+#include "checks/auth_failures.h"
 #include "checks/outdated_servers.h"
 #include "gates/gate_waiter.h"
 #include "output/console.h"
@@ -21,8 +21,8 @@
 #include "plan/plan_writer.h"
 #include "platform/platform.h"
 #include "run/cluster_sampler.h"
+#include "run/consumer_recovery.h"
 #include "run/control_request.h"
-#include "run/reader_help.h"
 #include "run/rollback_checks.h"
 #include "run/runner.h"
 #include "upgrade/oversight.h"
@@ -280,10 +280,10 @@ std::optional<base::nanoseconds> time_limit_of(const RunOptions& options) {
   return options.deadline.empty() ? std::nullopt : duration_option("--deadline", options.deadline);
 }
 
-// The probe tries all servers and reports only the last one, so logins are checked separately.
+// The probe tries all servers and reports only the last one, so credentials are checked separately.
 std::string describe_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
-  for (const auto& finding : checks::failed_logins(session.plan, session.poller->poll_now()))
+  for (const auto& finding : checks::find_auth_failures(session.plan, session.poller->poll_now()))
     login_errors.push_back(findings::to_line(finding));
   return login_errors.empty() ? error.what : base::join(login_errors, "\n");
 }
@@ -304,7 +304,7 @@ struct StartedProbe {
   bool is_missing = false;  // the run needs it, and so pauses after its node in progress
 };
 
-// Starts the plan's traffic probe. Fails only if the run must not go on without it.
+// Starts the plan's traffic probe. Fails only if the run must not continue without it.
 Result<StartedProbe> start_probe(Session& session,
                                  const playbook::Steps& steps,
                                  const run::RunState& state,
@@ -319,7 +319,8 @@ Result<StartedProbe> start_probe(Session& session,
   if (is_needed && node.empty()) return Error(ErrorCode::io, failure);
   output::print_error(failure);
   if (is_needed)
-    output::print_error(fmt::format("completing {} without it; then the run pauses", node));
+    output::print_error(
+        fmt::format("completing {} without the traffic probe, then pausing the run", node));
   return StartedProbe{.traffic = std::make_unique<Traffic>(), .is_missing = is_needed};
 }
 
@@ -386,7 +387,7 @@ RunSummary run_steps(Session& session,
         *context.flows,
         [&] { return session.poller->latest(); },
         [&] { return traffic.take_gaps(); });
-    run::ReaderHelp readers(
+    run::ConsumerRecovery readers(
         session.plan, *session.poller, *session.clock, [&] { return runner.holds_lease(); });
     context.readers = &readers;
     return execution.start(runner);
@@ -468,7 +469,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
                            plan::write_plan(with_release(session.plan, *new_run.target)),
                            base::FileMode::secret));
     }
-    if (!session.has_plan_file) {  // the last lines of a run may name it in a command
+    if (!session.has_plan_file) {  // a command in the summary may refer to the file
       TRY(base::create_directory(session.plan.file.parent_path()));
       TRY(base::write_file(session.plan.file, text, base::FileMode::secret));
     }

@@ -25,29 +25,29 @@ struct NewRun {
   std::string command;                    // "upgrade"; for messages and the state lock
   std::string verified;                   // success message: "every node runs 2.10.29"
   std::vector<std::string> changes = {};  // see run::RunStarted
-  std::string repeats = {};  // ID of a failed run, whose missing clients this one expects, too
-  findings::Findings findings =
-      {};  // of the checks before the run, for the journal and the reports
-  std::optional<plan::Release> target = {};  // if this run is a hop on the path to that release
-  std::optional<run::RunRecord> predecessor = {};  // the unfinished run that it takes over
-  std::optional<run::RunRecord> paused_run = {};   // the one that it leaves paused
+  std::string repeats = {};          // ID of a failed run whose missing clients are still expected
+  findings::Findings findings = {};  // preflight findings, for the journal and reports
+  std::optional<plan::Release> target = {};        // final release, if this run is only one hop
+  std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
+  std::optional<run::RunRecord> paused_run = {};   // run that stays paused during this run
 };
 
 // Options of commands that execute steps.
 struct RunOptions {
-  std::string deadline;     // a duration; empty: none
-  bool take_over = false;   // take over the node leases of a natsctl that no longer runs
-  bool is_checked = false;  // the checks have just passed, so the step `preflight` is skipped
+  std::string deadline;     // a duration; empty for no deadline
+  bool take_over = false;   // take over the leases of a dead natsctl process
+  bool is_checked = false;  // skip the `preflight` step, as the checks just passed
   bool keeps_run = true;    // keep the run in the state directory after natsctl exits
-  bool is_quiet = false;  // of a rehearsal: few lines on stderr, and the caller reports the result
-  std::string html;       // additional path of the HTML report; empty: only next to the journal
-  // See run::Oversight. Empty: the default, or for an existing run what it has.
+  bool is_quiet = false;    // for rehearsals: print only brief progress, on stderr
+  std::string html;         // optional path for an extra copy of the HTML report
+  // See run::Oversight. An empty value keeps the default, or the current setting of an existing
+  // run.
   std::string approve;
   std::string hold_while;
   std::string notify_file;
-  run::Oversight inherited;  // by a new run, from the one before it on a path of releases
+  run::Oversight inherited;  // settings from the previous hop of a multi-hop upgrade
   web::Options web = {};
-  std::shared_ptr<web::Site> site = {};  // which serves `web`; see with_site()
+  std::shared_ptr<web::Site> site = {};  // the web server for --web; see with_site()
   // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
   // so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;
@@ -58,14 +58,15 @@ struct RunOptions {
 struct RunSummary {
   run::Reason reason = run::Reason::internal_error;
   std::string run = {};                 // run ID; empty if the run did not start
-  std::vector<run::Event> events = {};  // of the run, without the samples
-  bool is_asked_to_stop = false;        // also if the request came too late for this run
+  std::vector<run::Event> events = {};  // the run's events, without samples
+  bool is_asked_to_stop = false;        // even if the request came too late for this run
   std::optional<base::nanoseconds> time_left = {};  // until the deadline
 
   int exit_code() const { return exit_code_of(reason); }
 };
 
-// These journal the entries of `session.plan.policy.accept` that the run has not yet accepted.
+// Start or resume a run. Both journal any entries of `session.plan.policy.accept` that the run has
+// not yet accepted.
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options);
 RunSummary resume(Session& session, const std::string& run, const RunOptions& options);
 
@@ -79,8 +80,8 @@ RunSummary handle_idle_run(Session& session,
 // Prints errors.
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state);
 
-// Parses a duration option. Prints an error such as "--deadline: ..." and returns nothing if it is
-// invalid.
+// Parses a duration option. If it is invalid, prints an error such as "--deadline: ..." and returns
+// nullopt.
 std::optional<base::nanoseconds> duration_option(const std::string& name, const std::string& text);
 
 }  // namespace upgrade

@@ -6,7 +6,7 @@
 
 #include <string>
 
-// Shows the runs of the state directory. The functions print their errors and return the exit code.
+// Shows the runs in the state directory. The functions print their errors and return the exit code.
 namespace upgrade {
 
 struct ReportOptions {
@@ -18,7 +18,7 @@ struct ReportOptions {
 
 struct JournalOptions {
   std::string run;
-  bool follow = false;  // until the run stops, or Ctrl-C
+  bool follow = false;  // keep printing until the run stops or Ctrl-C
 };
 
 int list_runs(const Settings& settings);

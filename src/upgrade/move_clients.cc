@@ -66,7 +66,7 @@ int rebalance_clients(const Settings& settings, const MoveOptions& options) {
                             .node = {},
                             .args = {{"max_over_mean", fmt::format("{}", options.max_over_mean)}},
                             .gate = {}};
-  const int code = run_step(*session, step, "the rebalance has ended");
+  const int code = run_step(*session, step, "rebalance finished");
   if (code != run::kSuccess) return code;
   session->poller->poll_now();
   for (const auto& cluster : session->plan.clusters()) {

@@ -23,7 +23,7 @@ std::pair<plan::Secret, std::string> webhook_source(const run::Oversight& oversi
   if (!oversight.notify_file.empty()) return {{.file = oversight.notify_file}, "--notify-file"};
   if (!base::environment_variable(kNotifyVariable).empty())
     return {{.variable = kNotifyVariable}, kNotifyVariable};
-  return {plan.notify, "`notify` of the plan"};
+  return {plan.notify, "`notify` in the plan"};
 }
 
 }  // namespace
@@ -56,7 +56,7 @@ base::Result<std::string> webhook_url(const run::Oversight& oversight, const pla
   if (!url) return std::move(url).error().in(source);
   if (net::is_http_url(*url)) return url;
   return base::Error(base::ErrorCode::invalid,
-                     source + ": not the URL of a webhook; it must begin with https:// or http://");
+                     source + ": invalid webhook URL; it must begin with https:// or http://");
 }
 
 std::unique_ptr<output::Notifier> start_notifier(const run::Oversight& oversight,

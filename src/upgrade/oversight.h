@@ -7,28 +7,29 @@
 #include <memory>
 #include <string>
 
-// Approvals, holds and notifications of a run, as the command line, the environment and the plan ask
-// for them.
+// Configures a run's approvals, holds and notifications from the command line, the environment and
+// the plan.
 namespace upgrade {
 
-// Returns `earlier` with the settings that the options replace.
+// Returns `earlier`, overridden by any settings given in `options`.
 run::Oversight oversight_of(const RunOptions& options, run::Oversight earlier);
 
-// Returns what the next run on a path of releases inherits from this one.
+// Returns the settings that the next hop of a multi-hop upgrade inherits from this run.
 run::Oversight oversight_after(const run::RunState& state);
 
-// Returns the URL of the webhook from --notify-file, else from NATSCTL_NOTIFY, else from the source
-// that the plan names. Empty: there is none. An error names the source, but never the URL (I21).
+// Returns the webhook URL from --notify-file, NATSCTL_NOTIFY or the plan, in that order of
+// precedence. Returns an empty string if none is set. Errors mention the source, but never the URL
+// (I21).
 base::Result<std::string> webhook_url(const run::Oversight& oversight, const plan::Plan& plan);
 
-// Returns null if there is no webhook. If its URL cannot be read, this says so and the run goes on,
-// because the run may have a server to start.
+// Starts posting notifications, or returns null if there is no webhook. An unreadable URL only
+// prints a warning, because the run may still need to start a server.
 std::unique_ptr<output::Notifier> start_notifier(const run::Oversight& oversight,
                                                  const plan::Plan& plan,
                                                  const run::fs::path& journal);
 
-// Waits briefly, and says if a post was not delivered. Only a second Ctrl-C ends the wait, so that the
-// webhook learns of the pause that the first one has caused.
+// Waits briefly for pending notifications, and reports any that were not delivered. Only a second
+// Ctrl-C cancels the wait, so that the pause caused by the first Ctrl-C is still posted.
 void wait_for_last_posts(output::Notifier& notifier, const Settings& settings);
 
 }  // namespace upgrade

@@ -14,13 +14,13 @@
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "plan/temp_node.h"
-#include "platform/one_look.h"
+#include "platform/fact_cache.h"
 #include "platform/platform.h"
-#include "platform/required_programs.h"
+#include "platform/required_tools.h"
 #include "release/binary_version.h"
 #include "release/complete_releases.h"
 #include "run/journal.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 #include "upgrade/acceptance.h"
 #include "upgrade/operations/operation.h"
 
@@ -39,22 +39,22 @@ namespace fs = std::filesystem;
 const findings::Kind kClusterNotFound(
     {.id = "cluster-not-found",
      .severity = findings::Severity::error,
-     .why = "natsctl must know every server before it changes one.",
-     .explanation = "Without a plan file, natsctl discovers the cluster from the hosts, "
-                    "containers, StatefulSet or URLs that you name. It needs to reach each server, "
-                    "and the host on which it runs.\n\n"
-                    "If discovery cannot describe your cluster, write a plan with `natsctl "
-                    "discover -o plan.yaml`, complete it, and pass that file instead."});
+     .why = "natsctl must discover all servers before it changes any of them.",
+     .explanation =
+         "Without a plan file, natsctl discovers the cluster from the hosts, containers, "
+         "StatefulSet or URLs that you specify. It must be able to reach each server and its "
+         "host.\n\nIf discovery cannot fully describe your cluster, write a plan with `natsctl "
+         "discover -o plan.yaml`, fill in the missing parts, and pass that file instead."});
 
 const findings::Kind kMemberDown(
     {.id = "member-down",
      .severity = findings::Severity::error,
-     .why = "natsctl must know every member before it changes the cluster.",
+     .why = "natsctl must account for every server before it changes the cluster.",
      .explanation =
-         "You have named this server's host or URL, or it is a JetStream peer of the other "
-         "servers. It does not run, and natsctl has found no unit, container or Pod of it.\n\n"
-         "If it has left the cluster for good, do not name its host, and remove it from JetStream "
-         "with `natsctl repair --remove-peer NAME`."});
+         "You specified this server's host or URL, or the other servers list it as a JetStream "
+         "peer. The server is not running, and natsctl found no systemd unit, container or Pod for "
+         "it.\n\nIf the server has left the cluster permanently, omit its host, and remove it from "
+         "JetStream with `natsctl repair --remove-peer NAME`."});
 
 std::string as_sentence(std::string text) {
   return text.ends_with('.') ? text : text += '.';
@@ -72,7 +72,7 @@ LoadedPlan refuse(const Settings& settings, const findings::Kind& kind, const ba
   return {.exit_code = print_verdict(settings, found, {})};
 }
 
-bool has_login(const std::string& location) {
+bool url_has_credentials(const std::string& location) {
   const auto url = nats::Url::parse(location);
   return url && url->has_user;
 }
@@ -92,15 +92,14 @@ base::Result<std::string> version_named_by(const PlanSource& source,
     if (version) return *version;
     if (version.error().code == base::ErrorCode::refused)
       return mistake("--binary: " + version.error().what +
-                     "; if it is another release, name its version with --to");
-    return mistake(
-        fmt::format("--binary: {}; if it is made for another processor, name its "
-                    "version with --to",
-                    version.error().what));
+                     "; if it is a different release, specify its version with --to");
+    return mistake(fmt::format(
+        "--binary: {}; if it is built for a different architecture, specify its version with --to",
+        version.error().what));
   }
   if (auto version = plan::version_of_image(source.image); !version.empty()) return version;
-  return mistake(
-      fmt::format("--image {}: its tag has no full version; name it with --to", source.image));
+  return mistake(fmt::format(
+      "--image {}: the tag is not a full version; specify the version with --to", source.image));
 }
 
 // Returns the release after the options have replaced parts of it.
@@ -133,7 +132,8 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
 LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, NamedFiles files) {
   const auto& file = source.locations.front();
   if (!platform::is_empty(source.search)) {
-    output::print_error(file + " says where the servers are; give either it or those options");
+    output::print_error(file +
+                        " already lists the servers; pass either a plan file or discovery options");
     return {.exit_code = run::kUsageError};
   }
   base::Problems problems;
@@ -183,8 +183,8 @@ LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
     found.push_back(kClusterNotFound.at(
         {},
         fmt::format("natsctl cannot use the server name {}.", base::quoted(node.name)),
-        "Give that server a server_name of letters, digits and _.:- that begins with a letter or a "
-        "digit."));
+        "Set a server_name that contains only letters, digits and _.:- and begins with a letter or "
+        "a digit."));
   }
   if (!found.empty()) return {.exit_code = print_verdict(settings, found, {})};
   base::Problems problems;
@@ -195,9 +195,10 @@ LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
     return {.plan = std::move(plan)};
   }
   for (const auto& problem : problems) {
-    found.push_back(kClusterNotFound.at({},
-                                        as_sentence("The plan is incomplete: " + problem.what),
-                                        "Write it with --save plan.yaml, and complete it."));
+    found.push_back(
+        kClusterNotFound.at({},
+                            as_sentence("The plan is incomplete: " + problem.what),
+                            "Save the plan with --save plan.yaml, and fill in the missing parts."));
   }
   return {.exit_code = print_verdict(settings, found, {})};
 }
@@ -209,7 +210,7 @@ int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
   for (const auto& name : only) {
     if (plan.is_member(name)) continue;
     const auto what =
-        fmt::format("--only: no server {}; there are {}", name, base::join(members, ", "));
+        fmt::format("--only: no server {}; the servers are {}", name, base::join(members, ", "));
     return output::fail(mistake(what), run::kUsageError);
   }
   plan.only = only;
@@ -242,23 +243,23 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   if (source.locations.empty() && platform::is_empty(source.search) &&
       settings.auth.context.empty() && settings.system.context.empty()) {
     output::print_error(
-        "no cluster given; name a plan file, a URL such as http://127.0.0.1:8222, or use\n"
-        "--ssh, --compose, --container, --statefulset or --context");
+        "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use\n--ssh, "
+        "--compose, --container, --statefulset or --context");
     return {.exit_code = run::kUsageError};
   }
-  // The arguments of a run are in its journal and its last lines (I21).
-  if (std::ranges::any_of(source.locations, has_login)) {
+  // A run's arguments appear in its journal and its summary (I21).
+  if (std::ranges::any_of(source.locations, url_has_credentials)) {
     output::print_error(
-        "a URL must not contain a login, which other users of this host can see.\n"
-        "Use --user with $NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.");
+        "a URL must not contain credentials, which other local users could see.\nUse --user with "
+        "$NATS_PASSWORD, or --system-user with $NATS_SYSTEM_PASSWORD.");
     return {.exit_code = run::kUsageError};
   }
-  if (const auto found = platform::find_required_programs(source.search); !found)
+  if (const auto found = platform::check_required_tools(source.search); !found)
     return {.exit_code = output::fail(found.error(), run::kUsageError)};
   const auto release = release_named_by(source, {});
   if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
   const base::ProgressScope progress(base::without_repeats(output::print_error));
-  const platform::OneLook look;
+  const platform::FactCacheScope look;
   auto discovered = discover::discover_cluster({.urls = source.locations,
                                                 .search = source.search,
                                                 .auth = settings.auth,
@@ -284,9 +285,9 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     if (!discovered->plan.is_member(name) && !base::contains(departing, name))
       unplanned.push_back(kMemberDown.at(
           name,
-          "This member is down.",
-          platform::how_to_bring_back(discovered->plan) +
-              " If it is gone for good, use natsctl repair --remove-peer " + name + "."));
+          "This server is down.",
+          platform::missing_server_remedy(discovered->plan) +
+              " If it is permanently gone, use natsctl repair --remove-peer " + name + "."));
   }
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};

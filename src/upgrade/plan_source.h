@@ -16,36 +16,36 @@
 #include <string>
 #include <vector>
 
-// Every command for a cluster works on a plan. The operator names a plan file, or says where the
-// servers are. In that case natsctl discovers the plan, as `natsctl discover` would.
+// Loads the plan that every cluster command works on. The operator passes either a plan file or the
+// location of the servers, in which case natsctl discovers the plan as `natsctl discover` would.
 namespace upgrade {
 
-// The arguments that these commands share. Empty strings stand for options that were not given.
+// The arguments shared by all cluster commands. An empty string means that the option was not
+// given.
 struct PlanSource {
-  std::vector<std::string> locations = {};  // one plan file, or URLs of servers
+  std::vector<std::string> locations = {};  // one plan file, or server URLs
   platform::Search search = {};
 
-  // These take the place of the plan's release.
+  // These options override the plan's release.
   std::string to = {};  // "2.14.7", "2.14" or "latest"
   std::string binary = {};
   std::string image = {};
-  std::vector<std::string> via = {};  // like `to`, or "none"
+  std::vector<std::string> via = {};  // intermediate versions, formatted like `to`, or "none"
 
-  std::string save = {};      // a new file for the plan
-  std::string playbook = {};  // a built-in playbook or a file; empty: that of the plan
+  std::string save = {};      // new file to save the plan to
+  std::string playbook = {};  // built-in playbook or file; overrides the plan's playbook
 
-  playbook::RepairOptions repair = {};     // its peers are no members
-  playbook::Replacement replacement = {};  // the server that leaves is excluded
+  playbook::RepairOptions repair = {};     // the peers to remove are dropped from the plan
+  playbook::Replacement replacement = {};  // the departing server is excluded from the plan
   playbook::MaintenanceOptions maintenance = {};
-  playbook::FileSource files = {};     // of a reload
+  playbook::FileSource files = {};     // config files for a reload
   std::vector<std::string> only = {};  // see Plan::only
   bool only_outdated = false;          // see platform::Facts::is_outdated
 
-  // These are no arguments.
+  // The following fields are set internally, not from the command line.
   discover::Purpose purpose = discover::Purpose::change;
   std::vector<std::string> backed_up = {};  // the nodes whose files a rollback restores
-  std::optional<plan::Plan> of_run =
-      {};  // the plan of the run to undo, instead of all of the above that find one
+  std::optional<plan::Plan> of_run = {};    // plan of the run to undo; bypasses plan loading
 
   bool is_file() const;
 
@@ -55,21 +55,21 @@ struct PlanSource {
 struct LoadedPlan {
   std::optional<plan::Plan> plan = {};  // absent after an error, which has been printed
   int exit_code = run::kSuccess;
-  std::map<std::string, std::string> comments = {};  // of a discovered plan, for write_plan()
-  std::vector<std::string> down = {};  // members that discovery found down; a draft may lack them
+  std::map<std::string, std::string> comments = {};  // discovery comments, for write_plan()
+  std::vector<std::string> down = {};  // servers found down; may be missing from a draft plan
 };
 
-// Whether the files that a plan names must exist on this host.
+// Whether the files referenced by a plan must exist on this host.
 enum class NamedFiles { checked, unchecked };
 
-// Reads or discovers a valid plan, and saves it if the source says so. A discovered plan that is not
-// saved has a path in the state directory, at which execute_run() writes it. Without a release, it
-// restarts the running one.
+// Reads or discovers a valid plan, and saves it if `source.save` is set. An unsaved discovered plan
+// is assigned a path in the state directory, where execute_run() later writes it. If no release is
+// given, a discovered plan restarts the servers on their current version.
 LoadedPlan load_plan(const Settings& settings,
                      const PlanSource& source,
                      NamedFiles files = NamedFiles::checked);
 
-// Discovers a plan for the path `file`, which the operator may have to complete. Writes nothing.
+// Discovers a plan and sets its path to `file`, without writing it. The plan may be incomplete.
 LoadedPlan discover_plan(const Settings& settings,
                          const PlanSource& source,
                          const plan::fs::path& file);

@@ -7,18 +7,18 @@
 #include <optional>
 #include <string>
 
-// The earlier upgrade of a plan's servers. A repeated command, such as the retry of a CI job, must
-// not turn its failure into a success.
+// Looks up the previous upgrade of a plan's servers, so that a repeated command, such as a retried
+// CI job, does not turn an earlier failure into a success.
 namespace upgrade {
 
 // Returns whether the run has changed the cluster, or has succeeded without a change.
 bool has_taken_effect(const run::RunState& state);
 
-// Returns the last upgrade of these servers that has taken effect. Returns nothing while another
-// natsctl executes a run, since the state lock reports that.
+// Returns the last upgrade of these servers that took effect. Returns nullopt while another natsctl
+// process is executing a run; the state lock reports that case.
 std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan);
 
-// Finishes a run, so that the list of runs shows its take-over.
+// Marks a run as finished and taken over by `successor`, so that `natsctl runs` shows the takeover.
 base::Result<void> abandon_run(const Session& session,
                                const std::string& run,
                                const std::string& successor);

@@ -7,15 +7,17 @@
 #include <optional>
 #include <string>
 
-// The rehearsal before an upgrade: on `r` at the prompt, or with --rehearse. rehearsal/rehearse.h
-// implements it, on top of this directory.
+// Interface to the rehearsal that precedes an upgrade when the operator answers `r` or passes
+// --rehearse. Implemented in a higher layer, rehearsal/rehearse.h.
 namespace upgrade {
 
-// Rehearses every hop of the review. It changes nothing in the cluster, and prints its progress on stderr.
+// Rehearses every hop of the reviewed upgrade without changing the cluster. Prints progress on
+// stderr.
 using Rehearse =
     std::function<RehearsalResult(const Session&, const playbook::Playbook&, const Review&)>;
 
-// Returns how long a rehearsal takes; nothing unless JetStream gets another release.
+// Estimates how long a rehearsal would take. Returns nullopt unless the run changes the version of
+// a JetStream cluster.
 std::optional<base::nanoseconds> time_of_useful_rehearsal(const Review& review);
 
 }  // namespace upgrade

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "rules/rule_reader.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -15,13 +15,15 @@ namespace {
 
 std::string describe_support(const rules::Advice& advice) {
   const auto name = rules::series_name(advice.running);
-  if (advice.series == nullptr) return "This natsctl does not know the series " + name + ".";
-  if (advice.series->is_supported) return name + " still gets fixes.";
+  if (advice.series == nullptr)
+    return "This version of natsctl has no information about release series " + name + ".";
+  if (advice.series->is_supported) return name + " still receives fixes.";
   std::vector<std::string> supported;
   for (const auto& series : rules::built_in_rules().series) {
     if (series.is_supported) supported.push_back(rules::series_name(series.last));
   }
-  return fmt::format("{} gets no more fixes. {} do.", name, base::join(supported, " and "));
+  return fmt::format(
+      "{} no longer receives fixes. Supported: {}.", name, base::join(supported, " and "));
 }
 
 std::vector<std::string> describe_advisories(const rules::Advice& advice, bool verbose) {
@@ -61,10 +63,10 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
     text += row(std::exchange(word, ""), line);
   const auto& reviewed = rules::built_in_rules().reviewed;
   if (!advice.recommended)
-    return text + row("upgrade", "natsctl's catalog of " + reviewed + " has no reason for one.");
+    return text + row("upgrade", "Not needed, according to natsctl's catalog (" + reviewed + ").");
   return text +
          row("upgrade",
-             fmt::format("natsctl's catalog of {} recommends {} or a later patch:",
+             fmt::format("natsctl's catalog ({}) recommends {} or a later patch:",
                          reviewed,
                          advice.recommended->text())) +
          label("") + upgrade_command(*advice.recommended, settings) + "\n";

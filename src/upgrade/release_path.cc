@@ -20,10 +20,10 @@ namespace {
 const findings::Kind kWrongPath(
     {.id = "wrong-path",
      .severity = findings::Severity::error,
-     .why = "A path leads from older releases to newer ones.",
-     .explanation = "--via and release.via name the releases that the cluster runs on its way to "
-                    "the target. Each must be older than the target. natsctl leaves out those that "
-                    "the servers have passed."});
+     .why = "An upgrade path must go from older versions to newer ones.",
+     .explanation =
+         "--via and release.via list the intermediate versions on the way to the target. Each must "
+         "be older than the target. natsctl skips versions that the servers are already past."});
 
 bool has_error(const findings::Findings& found) {
   return std::ranges::any_of(
@@ -43,7 +43,7 @@ rules::Hops given_hops(const plan::Release& target,
       found.push_back(
           kWrongPath.at({},
                         fmt::format("{} is newer than the target {}.", name, target.version),
-                        "Remove it from the path."));
+                        "Remove this version from the upgrade path."));
     } else if (*hop < *last && !running.empty() && *hop > *running.begin() &&
                *hop >= *running.rbegin()) {
       hops.insert(*hop);
@@ -61,8 +61,8 @@ base::Result<std::vector<nats::Version>> candidates_for(const plan::Release& tar
   const auto lack = [](std::string why) {
     return base::Error(base::ErrorCode::not_found, std::move(why));
   };
-  if (!target.binary.empty()) return lack("a binary is given");
-  if (!target.image.empty() || !target.image_archive.empty()) return lack("an image is given");
+  if (!target.binary.empty()) return lack("a binary was specified");
+  if (!target.image.empty() || !target.image_archive.empty()) return lack("an image was specified");
   auto download = download_options();
   download.mirror = target.mirror;
   return release::list_releases(download);
@@ -89,7 +89,7 @@ rules::Hops computed_hops(const plan::Release& target,
       omitted.push_back(hop.text());
   }
   if (!omitted.empty())
-    omissions = fmt::format("not through {}: {}", base::join(omitted, ", "), cause);
+    omissions = fmt::format("skipping {}: {}", base::join(omitted, ", "), cause);
   return hops;
 }
 

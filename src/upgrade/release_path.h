@@ -9,31 +9,31 @@
 #include <string>
 #include <vector>
 
-// The releases that an upgrade runs one after the other. Each hop from one to the next is a run.
+// The sequence of releases that an upgrade goes through. Each hop is a separate run.
 namespace upgrade {
 
 struct ReleasePath {
-  std::vector<plan::Release> releases = {};  // at least one; the last is the plan's
-  // What is known about the hops after the first, and mistakes in release.via.
+  std::vector<plan::Release> releases = {};  // never empty; ends with the plan's target
+  // Findings for the hops after the first, and errors in release.via.
   findings::Findings findings = {};
-  // A phrase that names the recommended hops that the path lacks, and the cause; empty: it has all.
+  // Describes which recommended hops the path skips, and why. Empty if none are skipped.
   std::string omissions = {};
   base::nanoseconds pauses{};  // the sum of rules::time_to_settle()
 };
 
-// Returns why the nodes could not get or start a release.
+// Returns the findings that would prevent the nodes from obtaining or starting a release.
 using CheckRelease = std::function<findings::Findings(const plan::Release&)>;
 
-// Follows the plan's release.via, without the hops that the servers have passed. Otherwise takes the
-// path that rules/release_path.h finds among the releases of the mirror. Leaves out a hop that is not
-// available, and all of them if the plan names a binary or an image.
+// Chooses the upgrade path. Uses the plan's release.via if set, minus versions that the servers are
+// already past. Otherwise computes the path from the mirror's releases (rules/release_path.h),
+// skipping unavailable hops, or all hops if the plan specifies a binary or an image.
 ReleasePath choose_path(const plan::Plan& plan,
                         const rules::Facts& facts,
                         const CheckRelease& check);
 
 std::vector<std::string> versions_of(const ReleasePath& path);
 
-// Returns the plan with another release.
+// Returns a copy of the plan that targets `release`.
 plan::Plan with_release(plan::Plan plan, plan::Release release);
 
 }  // namespace upgrade

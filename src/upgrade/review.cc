@@ -17,15 +17,15 @@
 #include "output/findings_text.h"
 #include "output/overview.h"
 #include "plan/temp_node.h"
-#include "platform/one_look.h"
+#include "platform/fact_cache.h"
 #include "playbook/render.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
 #include "playbook/temp_node_choice.h"
 #include "release/complete_releases.h"
 #include "rules/rule_reader.h"
-#include "run/ways_out.h"
-#include "upgrade/lookout.h"
+#include "run/recovery_options.h"
+#include "upgrade/monitoring_proxy.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/release_advice.h"
 #include "upgrade/unfinished_run.h"
@@ -42,18 +42,18 @@ namespace upgrade {
 const findings::Kind kNoTempNode(
     {.id = "no-temp-node",
      .severity = findings::Severity::note,
-     .why = "The run goes on without it, with the risks that are shown.",
+     .why = "The run continues without the temporary node, subject to the risks shown.",
      .explanation =
-         "The temporary node gives natsctl access to all accounts, and takes the clients "
-         "of a small cluster. If it cannot run, natsctl does without it, unless the plan "
-         "has `temp_node: { use: always }` or the servers are watched through it."});
+         "The temporary node gives natsctl access to all accounts, and takes over clients in a "
+         "small cluster. If the node cannot run, natsctl continues without it, unless the plan "
+         "sets `temp_node: { use: always }` or the servers are monitored through it."});
 
 namespace {
 
 using output::ids_with;
 
-// Time between two samples. A message that a replica lacks only in the first one is still being
-// replicated; one that it lacks in both is reported.
+// Time between two samples. A message missing from a replica only in the first sample is still
+// being replicated; a message missing in both is reported.
 constexpr base::nanoseconds kTimeBetweenSamples = std::chrono::milliseconds(300);
 
 constexpr std::size_t kMaxNamedSubjects = 3;
@@ -61,11 +61,11 @@ constexpr std::size_t kMaxNamedSubjects = 3;
 const findings::Kind kNotMonitored(
     {.id = "not-monitored",
      .severity = findings::Severity::note,
-     .why = "natsctl has not checked the health, the clients and the streams of the cluster.",
+     .why = "natsctl has not checked the cluster's health, clients or streams.",
      .explanation =
-         "natsctl watches servers without a monitoring port through a temporary node. "
-         "Read-only commands do not start one. `natsctl upgrade` offers to, completes the "
-         "checks, and removes the node again if you then decline."});
+         "natsctl uses a temporary node to monitor servers that have no monitoring port. Read-only "
+         "commands do not start this node. `natsctl upgrade` offers to start it, completes the "
+         "checks, and removes the node again if you decline the upgrade."});
 
 // Returns the value of --accept for these risks. It names their subjects unless there are many.
 std::string value_that_accepts(const findings::Findings& risks,
@@ -79,9 +79,9 @@ std::string value_that_accepts(const findings::Findings& risks,
 }
 
 // Returns the findings, and one line about what they leave out.
-std::string findings_screen(const Settings& settings,
-                            const findings::Findings& found,
-                            const findings::Acceptances& accepted) {
+std::string findings_section(const Settings& settings,
+                             const findings::Findings& found,
+                             const findings::Acceptances& accepted) {
   const auto terminal = settings.terminal();
   auto text = output::findings_text(found, accepted, terminal);
   if (!findings::with_id(findings::blocking(found, accepted), cluster::kStreamDamaged.id).empty())
@@ -98,7 +98,7 @@ std::string findings_screen(const Settings& settings,
   return text + terminal.paint(output::Color::dim, base::join(sentences, " ")) + "\n";
 }
 
-// Says what has to happen before the command can go on.
+// Describes what must happen before the command can continue.
 std::string verdict_on(const findings::Findings& found,
                        const findings::Findings& blocking,
                        const Settings& settings) {
@@ -120,7 +120,7 @@ std::string verdict_on(const findings::Findings& found,
   }
   auto arguments = settings.arguments;
   arguments.insert(arguments.end(), {"--accept", value_that_accepts(blocking, risks)});
-  return fmt::format("Avoid {}, or accept {} with:\n  {}\n",
+  return fmt::format("Resolve {}, or accept {} with:\n  {}\n",
                      base::count_of(risks.size(), "risk"),
                      risks.size() == 1 ? "it" : "them",
                      run::command_line(settings.state_dir_option(), arguments));
@@ -152,7 +152,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   // However the wait ends, the checks report what the last poll shows.
   static_cast<void>(base::wait_until(
-      {"waiting for an election, or for a busy server", kMaxElectionTime, kTimeBetweenSamples},
+      {"waiting for a leader election or a busy server", kMaxElectionTime, kTimeBetweenSamples},
       is_calm));
   return now;
 }
@@ -189,8 +189,9 @@ int review_unmonitored(Session& session) {
   found.push_back(kNotMonitored.at(
       {},
       name_unmonitored_members(session.plan) +
-          " no monitoring port, so natsctl cannot see health, clients and streams.",
-      "`natsctl upgrade` offers a temporary server to look, before it changes anything."));
+          " no monitoring port, so natsctl cannot check health, clients or streams.",
+      "`natsctl upgrade` offers to check them through a temporary node before it changes "
+      "anything."));
   if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
   return print_verdict(session.settings, found, session.plan.policy.accept);
 }
@@ -241,7 +242,7 @@ void check_steps(Review& review,
   review.preview = playbook::make_preview(review.plan, playbook, view);
   const auto& steps = review.preview.steps;
   const auto who =
-      playbook::operation_of(steps).takes_turns ? ReleaseFor::all : ReleaseFor::temp_node;
+      playbook::operation_of(steps).is_rolling ? ReleaseFor::all : ReleaseFor::temp_node;
   review.findings = release::complete_releases(
       review.plan, review.now, session.executors, download_options(), who);
   findings::append(review.findings,
@@ -249,7 +250,8 @@ void check_steps(Review& review,
                        review.plan, steps, review.now, {session.executors, *session.poller}));
 }
 
-// The temporary node is help (I29). An error that goes away without it is only the reason to omit it.
+// The temporary node is best effort (I29). If an error goes away without the node, the node is
+// omitted.
 void omit_temp_node_that_cannot_run(Review& review,
                                     const Session& session,
                                     const playbook::Playbook& playbook,
@@ -280,7 +282,7 @@ void omit_temp_node_that_cannot_run(Review& review,
     review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
 }
 
-// These return 0 to go on, otherwise the exit code.
+// These return 0 to continue, or an exit code.
 int show_rehearsal(const Settings& settings, const RehearsalResult& result) {
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (settings.output == output::Output::text)
@@ -302,12 +304,12 @@ int ask_question(const Settings& settings, const Confirmation& confirmation, std
   const auto& time = confirmation.time_of_rehearsal;
   if (!time || settings.output != output::Output::text || !output::can_ask())
     return output::ask_to_confirm(action + "?");
-  output::print_line("r rehearses this on a local copy first, which takes about " +
+  output::print_line("Enter r to rehearse on a local copy first, which takes about " +
                      playbook::about(*time) + ".");
   return output::ask_to_confirm(action + "?", [&](std::string& question) {
     const auto result = confirmation.rehearse();
     const bool has_failed = result.reason == run::Reason::rehearsal_failed;
-    question = action + (has_failed ? ", although the rehearsal has failed?" : "?");
+    question = action + (has_failed ? ", even though the rehearsal failed?" : "?");
     return show_rehearsal(settings, result);
   });
 }
@@ -321,12 +323,12 @@ int with_review(const Settings& settings,
   if (!session) return failure;
   const auto playbook = load_playbook(*session);
   if (!playbook) return run::kUsageError;
-  if (needs_lookout(*session)) return review_unmonitored(*session);
+  if (needs_monitoring_proxy(*session)) return review_unmonitored(*session);
   const auto review = review_cluster(*session, *playbook, read_unfinished_run(*session));
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(*session, review)) return exit_code;
   if (settings.output == output::Output::text)
-    output::print(operation_for(review).screen(*session, review) + "\n");
+    output::print(operation_for(review).overview(*session, review) + "\n");
   return finish(review);
 }
 
@@ -335,7 +337,7 @@ int with_review(const Settings& settings,
 void announce_review(const Settings& settings) {
   if (settings.output == output::Output::text &&
       ::isatty(::fileno(output::console().errors())) == 1)
-    output::print_error("checking the cluster, which changes nothing");
+    output::print_error("checking the cluster (read-only)");
 }
 
 std::string repair_hint(const Settings& settings) {
@@ -359,8 +361,8 @@ Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished) {
   const auto now = poll_between_elections(session);
-  platform::look_again();
-  const platform::OneLook look;
+  platform::invalidate_cached_facts();
+  const platform::FactCacheScope look;
   const auto path = path_of(session, playbook, now);
   const bool has_hops = path.releases.size() > 1;
   const auto succession = succession_of(unfinished.record, playbook);
@@ -401,7 +403,7 @@ int print_verdict(const Settings& settings,
   const auto blocking = findings::blocking(found, accepted);
   const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
   if (settings.output == output::Output::text) {
-    output::print(findings_screen(settings, found, accepted) +
+    output::print(findings_section(settings, found, accepted) +
                   verdict_on(found, blocking, settings) +
                   (advice ? "\n" + advice_text(*advice, settings) : ""));
   } else {
@@ -425,7 +427,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
   const bool can_accept = is_text && !confirmation.is_confirmed && output::can_ask();
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
     return print_verdict(settings, found, accepted);
-  if (is_text) output::print(findings_screen(settings, found, accepted));
+  if (is_text) output::print(findings_section(settings, found, accepted));
   // Without a terminal, the question would fail after the rehearsal.
   if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
       (confirmation.is_confirmed || output::can_ask())) {

@@ -13,31 +13,31 @@
 #include <optional>
 #include <string>
 
-// What natsctl knows before a run: the steps, and the findings of all checks. `check`,
-// `upgrade` and `rehearse` show the same review, so they cannot disagree.
+// The review that precedes a run: the planned steps and the findings of all preflight checks.
+// `check`, `upgrade` and `rehearse` share it, so they cannot disagree.
 namespace upgrade {
 
 extern const findings::Kind kNoTempNode;
 
-// What a server gets from `natsctl reload`.
+// The changes that `natsctl reload` applies to one server.
 struct ConfigChange {
   std::vector<config::Difference> differences = {};
-  std::vector<std::string> replaced = {};  // the files that natsctl puts in place
-  std::vector<std::string> edited = {};  // those that may have changed since the server loaded them
+  std::vector<std::string> replaced = {};  // files that natsctl installs
+  std::vector<std::string> edited = {};    // files that may have changed since they were loaded
   rules::ReloadPrediction prediction = {};
 };
 
 struct Review {
-  // The plan of the first run: with the first release of the path, with the binary or image of each node,
-  // and without a temporary node that cannot run.
+  // The plan for the first hop, with each node's binary or image resolved. The temporary node is
+  // disabled if it cannot run.
   plan::Plan plan;
-  std::string playbook;  // its name
+  std::string playbook;  // playbook name
   cluster::Snapshot now;
   ReleasePath path;
-  playbook::Preview preview = {};                  // of the first run
-  findings::Findings findings = {};                // of the whole path
-  std::optional<run::RunRecord> predecessor = {};  // the unfinished run that the steps take over
-  std::optional<run::RunRecord> paused_run = {};   // the one that they leave paused
+  playbook::Preview preview = {};                           // steps of the first hop
+  findings::Findings findings = {};                         // findings for all hops
+  std::optional<run::RunRecord> predecessor = {};           // unfinished run to take over
+  std::optional<run::RunRecord> paused_run = {};            // run to leave paused
   std::map<std::string, ConfigChange> config_changes = {};  // by node
   std::vector<std::string> change_lines = {};               // "max_payload: 1048576 → 2097152"
 
@@ -45,13 +45,14 @@ struct Review {
   bool has_error() const;
 };
 
-// Polls the cluster, chooses the path, gets its releases, and runs the checks. Changes nothing but the
-// cache of downloaded releases.
+// Polls the cluster, chooses the upgrade path, downloads its releases, and runs the preflight
+// checks. Modifies only the download cache.
 Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished = {});
 
-// Prints an error and returns its exit code if the options name what the cluster lacks; otherwise 0.
+// Returns 0 if everything that the options refer to exists in the cluster. Otherwise prints an
+// error and returns the exit code.
 int verify_names(const Session& session, const Review& review);
 
 // Prints the findings and a verdict, as text or as JSON. Returns the exit code: success unless
@@ -61,37 +62,39 @@ int print_verdict(const Settings& settings,
                   const findings::Acceptances& accepted,
                   const std::optional<rules::Advice>& advice = {});
 
-// Returns the lines with the command `natsctl repair` for the cluster of the present command.
+// Returns a hint that shows the `natsctl repair` command for the current cluster.
 std::string repair_hint(const Settings& settings);
 
 struct RehearsalResult {
   run::Reason reason = run::Reason::not_ready;  // or succeeded, or rehearsal_failed
-  std::string text;  // three lines: the verdict, its evidence or cause, and what follows from it
+  std::string text;  // three lines: the verdict, the evidence or cause, and the consequence
 };
 
-// Prints `overview` and the findings, and asks the operator unless `is_confirmed`. `action` begins
-// the question: "Upgrade". A yes adds the risks that were shown to the session's plan. Returns 0 to
-// go on, otherwise the exit code.
+// Input for confirm(), which prints `overview` and the findings, and prompts the operator unless
+// `is_confirmed`. The prompt starts with `action`, such as "Upgrade". Confirming accepts the
+// displayed risks in the session's plan. confirm() returns 0 to continue, or an exit code.
 struct Confirmation {
   std::string overview;
   findings::Findings findings;
   std::string action;
-  bool is_confirmed = false;  // as by --yes, which accepts no risk
+  bool is_confirmed = false;  // set by --yes, which does not accept any risks
   std::function<RehearsalResult()> rehearse = nullptr;
-  // With a value, the question offers the rehearsal. Otherwise it comes first, and has to pass.
+  // If set, the prompt offers an optional rehearsal of this duration. Otherwise `rehearse` runs
+  // before the prompt and must pass.
   std::optional<base::nanoseconds> time_of_rehearsal = {};
 };
 
 int confirm(Session& session, const Confirmation& confirmation);
 
-// `natsctl check`. Without a target, it also says whether to upgrade. Returns the exit code.
+// Implements `natsctl check`. Without a target version, also advises whether to upgrade. Returns
+// the exit code.
 int check_plan(const Settings& settings, const PlanSource& source);
 
-// `natsctl upgrade --dry-run`: as `check`, and with the steps in JSON output. Returns the exit code, which only an
-// error changes, and no risk.
+// Implements `natsctl upgrade --dry-run`, which is like `check` but includes the steps in JSON
+// output. Returns the exit code, which is nonzero for errors but not for risks.
 int show_plan(const Settings& settings, const PlanSource& source);
 
-// Tells a person at a terminal what natsctl does until the first screen, which may take a while.
+// Tells an interactive user that natsctl is checking the cluster, which may take a while.
 void announce_review(const Settings& settings);
 
 }  // namespace upgrade

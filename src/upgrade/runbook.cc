@@ -11,7 +11,7 @@
 #include "platform/runbook.h"
 #include "playbook/runbook.h"
 #include "rules/changes.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 #include "upgrade/release_path.h"
 
 #include <algorithm>
@@ -99,8 +99,8 @@ void select_streams(actions::Manual& manual, Session& session) {
   }
 }
 
-// Returns whether the plan's login does not suffice for the commands.
-bool lacks_access(const actions::Manual& manual, const Session& session) {
+// Returns whether the plan's credentials are insufficient for the commands.
+bool needs_more_access(const actions::Manual& manual, const Session& session) {
   cluster::StreamAccess access(manual.plan, *session.poller);
   const auto is_denied = [&](const auto& entry) { return !access.check(entry.second); };
   return std::ranges::any_of(manual.scaled, is_denied) ||
@@ -165,7 +165,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
     manual.runbooks[node.name] = std::move(runbook);
   }
   select_streams(manual, session);
-  const bool needs_access = lacks_access(manual, session);
+  const bool needs_access = needs_more_access(manual, session);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   const auto versions = versions_of(review.path);
   const auto functions = actions::stream_functions(manual);

@@ -9,11 +9,11 @@ namespace upgrade {
 // exit code.
 int show_runbook(const Settings& settings, const PlanSource& source);
 
-// `natsctl request --plan`, which the commands of a runbook call. Sends a request of the JetStream API
-// about a stream or consumer of the account, with the tunnels and the access that an upgrade has. Prints
-// the response. Returns the exit code, which is not success if the response is an error.
+// Input for `natsctl request --plan`, which runbook commands call. send_stream_request() sends a
+// JetStream API request about a stream or consumer, using the same tunnels and credentials as an
+// upgrade, and prints the response. It returns a nonzero exit code for an error response.
 struct StreamRequest {
-  std::string plan;  // the file
+  std::string plan;  // path of the plan file
   std::string account;
   std::string subject;  // "$JS.API.STREAM.INFO.ORDERS"
   std::string data;     // JSON, or empty

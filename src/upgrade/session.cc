@@ -5,7 +5,7 @@
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "platform/platform.h"
-#include "platform/required_programs.h"
+#include "platform/required_tools.h"
 #include "playbook/playbook_reader.h"
 #include "release/complete_releases.h"
 #include "upgrade/operations/operation.h"
@@ -16,8 +16,8 @@ namespace upgrade {
 
 namespace {
 
-// Command line options override the plan. A login method replaces the plan's method; the two are
-// never combined.
+// Command-line options override the plan. An authentication method replaces the plan's method; the
+// two are never combined.
 void override_auth(plan::Auth& auth, const plan::Auth& options) {
   const bool logs_in = !options.context.empty() || !options.user.empty() ||
                        !options.creds.empty() || !options.nkey.empty();
@@ -97,7 +97,7 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   if (needs == Needs::monitoring) wanted.purpose = discover::Purpose::status;
   auto loaded = load_plan(settings, wanted);
   if (!loaded.plan) return {.exit_code = loaded.exit_code};
-  if (needs == Needs::executors && !has_required_programs(*loaded.plan))
+  if (needs == Needs::executors && !has_required_tools(*loaded.plan))
     return {.exit_code = run::kUsageError};
   auto session = std::make_unique<Session>(settings, *std::move(loaded.plan));
   session->found_down = std::move(loaded.down);
@@ -106,8 +106,8 @@ OpenedSession open_session(const Settings& settings, const PlanSource& source, N
   return {.session = std::move(session)};
 }
 
-bool has_required_programs(const plan::Plan& plan) {
-  const auto found = platform::find_required_programs(plan);
+bool has_required_tools(const plan::Plan& plan) {
+  const auto found = platform::check_required_tools(plan);
   if (!found) output::print_error(found.error().what);
   return static_cast<bool>(found);
 }

@@ -19,10 +19,10 @@
 
 namespace upgrade {
 
-// Progress is printed to stderr.
+// Returns download options that print progress to stderr.
 release::DownloadOptions download_options();
 
-// A plan with executors and a monitoring poller: the context of every command for a cluster.
+// The context of every cluster command: a plan, its executors, and a monitoring poller.
 class Session {
   std::shared_ptr<platform::Executors> shared_executors_ = std::make_shared<platform::Executors>();
 
@@ -31,21 +31,22 @@ class Session {
   base::Clock* clock;
   plan::Plan plan;
   platform::Executors& executors = *shared_executors_;  // members and the temporary node
-  std::shared_ptr<cluster::Poller> poller;              // polls all of them
-  PlanSource source;                    // the options of the command; empty for an existing run
-  bool has_plan_file = true;            // false: the plan was discovered, and is not saved
-  std::vector<std::string> found_down;  // as LoadedPlan::down
+  std::shared_ptr<cluster::Poller> poller;              // polls all nodes
+  PlanSource source;                    // command-line options; empty for an existing run
+  bool has_plan_file = true;            // false for a discovered plan that was not saved
+  std::vector<std::string> found_down;  // see LoadedPlan::down
 
   Session(const Settings& options, plan::Plan initial_plan);
 
-  // Returns a session for a variant of the plan, such as that of one hop. Both use the same connections.
+  // Returns a session for a variant of the plan, such as a single hop. Both sessions share their
+  // connections.
   Session with(plan::Plan variant) const;
 
   // Returns the current state of the cluster.
   plan::ClusterView view();
 
-  // Determines what the plan leaves open about the release, and downloads it if necessary; see
-  // release/complete_releases.h. Prints the errors and returns whether there were none.
+  // Resolves the release details that the plan does not specify, and downloads the release if
+  // necessary; see release/complete_releases.h. Prints any errors, and returns true on success.
   bool complete_releases();
 
   // Returns the names of the members in plan order, then the temporary node.
@@ -57,19 +58,20 @@ struct OpenedSession {
   int exit_code = run::kSuccess;
 };
 
-// What a command uses. Executors may need ssh or kubectl on this host.
+// The kind of cluster access that a command needs. Executors may require ssh or kubectl on this
+// host.
 enum class Needs { executors, monitoring };
 
 OpenedSession open_session(const Settings& settings,
                            const PlanSource& source,
                            Needs needs = Needs::executors);
 
-// Returns whether this host has ssh and kubectl, as far as the plan needs them. Prints the error.
-bool has_required_programs(const plan::Plan& plan);
+// Returns whether ssh and kubectl are installed, if the plan needs them. Prints an error if not.
+bool has_required_tools(const plan::Plan& plan);
 
-// Loads the playbook that the plan names. Prints all errors.
+// Loads the plan's playbook. Prints all errors.
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan);
-// Also adds what the options of the command ask for.
+// Loads the session's playbook, and applies the command-line options to it.
 std::optional<playbook::Playbook> load_playbook(const Session& session);
 
 }  // namespace upgrade

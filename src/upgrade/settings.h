@@ -19,10 +19,10 @@ struct Settings {
   output::Output output = output::Output::text;
   output::UseColor color = output::UseColor::automatic;
   bool verbose = false;
-  std::vector<std::string> arguments;  // of this command, without --state-dir
+  std::vector<std::string> arguments;  // command-line arguments, without --state-dir
   run::fs::path state_dir;             // never empty
   plan::Auth auth;                     // from the command line; overrides the plan
-  plan::Auth system;                   // same, for the system account
+  plan::Auth system;                   // like `auth`, for the system account
   findings::Acceptances accept;        // from --accept and NATSCTL_ACCEPT
   const base::Interrupt* interrupt = nullptr;
 
@@ -34,7 +34,8 @@ struct Settings {
     return result;
   }
 
-  // Returns the value that a later command needs for --state-dir; empty: none.
+  // Returns the --state-dir value for follow-up commands, or an empty string for the default
+  // directory.
   std::string state_dir_option() const {
     return state_dir == run::RunStore::default_directory() ? "" : state_dir.string();
   }

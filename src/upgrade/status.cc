@@ -4,8 +4,8 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "cluster/damage.h"
-#include "cluster/gone_peers.h"
 #include "cluster/io/compare_streams.h"
+#include "cluster/offline_peers.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
 #include "output/cluster_table.h"
@@ -17,8 +17,8 @@
 #include "playbook/table.h"
 #include "run/exit_code.h"
 #include "run/journal.h"
-#include "run/ways_out.h"
-#include "upgrade/lookout.h"
+#include "run/recovery_options.h"
+#include "upgrade/monitoring_proxy.h"
 #include "upgrade/review.h"
 #include "upgrade/session.h"
 #include "upgrade/unfinished_run.h"
@@ -220,12 +220,12 @@ int show_status(const Settings& settings, const StatusOptions& options) {
     return output::fail(base::Error(interval.error()).in("--interval"), run::kUsageError);
   const auto [session, failure] = open_session(settings, options.source, Needs::monitoring);
   if (!session) return failure;
-  if (needs_lookout(*session))
+  if (needs_monitoring_proxy(*session))
     return output::fail(settings.output,
                         run::Reason::findings,
                         name_unmonitored_members(session->plan) +
-                            " no monitoring port, so their health is unknown; natsctl upgrade "
-                            "looks through a temporary server");
+                            " no monitoring port, so their health is unknown; natsctl upgrade can "
+                            "monitor them through a temporary node");
   LiveRun live_run(*session);
   return options.watch ? watch_status(*session, live_run, *interval)
                        : print_status(*session, live_run);

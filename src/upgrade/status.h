@@ -6,7 +6,7 @@
 
 #include <string>
 
-// Prints the table of the servers, once or continuously.
+// Prints the server status table, once or continuously.
 namespace upgrade {
 
 struct StatusOptions {
@@ -15,7 +15,7 @@ struct StatusOptions {
   std::string interval = "1s";
 };
 
-// Returns the exit code, which tells whether all nodes are healthy.
+// Implements `natsctl status`. The returned exit code indicates whether all nodes are healthy.
 int show_status(const Settings& settings, const StatusOptions& options);
 
 }  // namespace upgrade

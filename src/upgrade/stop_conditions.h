@@ -11,10 +11,8 @@
 
 namespace upgrade {
 
-// Requests the run to stop: on a signal, at the deadline, or on a control request from another
-// process.
-//
-// Threads: runs its own thread.
+// Asks the run to stop on a signal, at the deadline, or on a control request from another process.
+// Polls on its own thread.
 class StopConditions {
  public:
   StopConditions(const Settings& settings,
@@ -25,7 +23,7 @@ class StopConditions {
   StopConditions(const StopConditions&) = delete;
   StopConditions& operator=(const StopConditions&) = delete;
 
-  // Stops at the first signal, at the deadline or on a control request.
+  // Returns a token that is triggered by the first signal, the deadline or a control request.
   std::stop_token graceful() const { return graceful_.get_token(); }
 
   std::optional<base::Time> deadline() const { return deadline_; }

@@ -63,10 +63,10 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   if (!session) return failure;
   const auto& plan = session->plan;
   if (!plan.temp_node) {
-    output::print_error(
-        options.source.is_file()
-            ? options.source.locations.front() + ": no `temp_node` in the plan"
-            : "this cluster has no place for a temporary node; add `temp_node` to a plan file");
+    output::print_error(options.source.is_file()
+                            ? options.source.locations.front() + ": no `temp_node` in the plan"
+                            : "found nowhere to run a temporary node for this cluster; add "
+                              "`temp_node` to a plan file");
     return run::kUsageError;
   }
   if (add && !session->complete_releases()) return run::kRefused;

@@ -18,11 +18,11 @@ struct TempNodeOptions {
   RunOptions run_options;
 };
 
-// Adds or removes the temporary node in a run of its own. Returns the exit code.
+// Adds or removes the temporary node in a separate run. Returns the exit code.
 int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add);
 
-// Returns the steps, between those that add and remove a temporary node which gives natsctl access
-// to the system account. The plan must have a temporary node.
+// Wraps `steps` in steps that add and remove a temporary node, which gives natsctl access to the
+// system account. The plan must define a temporary node.
 playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps);
 
 }  // namespace upgrade

@@ -11,11 +11,12 @@
 
 namespace upgrade {
 
-// The traffic probes of the plan, one in each cluster, active during a run.
+// The traffic probes that are active during a run, one per cluster.
 class Traffic {
  public:
-  // Connects the probe clients; fails if they cannot connect. Without `probe:` in the plan there is
-  // no traffic. The clients use the temporary node if the steps have one that takes clients.
+  // Connects the probe clients, and fails if they cannot connect. Generates no traffic unless the
+  // plan has `probe:`. The probes also use the temporary node if the steps add one that accepts
+  // clients.
   static base::Result<std::unique_ptr<Traffic>> start(Session& session,
                                                       const playbook::Steps& steps);
 
@@ -23,14 +24,15 @@ class Traffic {
 
   probe::ProbeResult current_result() const;
 
-  // Returns the longest gaps since the previous call; nothing without traffic. Thread-safe.
+  // Returns the longest delivery gaps since the previous call, or nullopt if there is no probe.
+  // Thread-safe.
   std::optional<probe::Gaps> take_gaps();
 
-  // Returns why the traffic fails the run: loss above the plan's limit, gaps that are too long,
-  // and, in the final result, unconfirmed messages.
+  // Returns why the probe results fail the run, if they do: message loss above the plan's limit,
+  // excessive delivery gaps, or unconfirmed messages in the final result.
   std::optional<std::string> loss(run::Count count);
 
-  // Stops the traffic and returns its ledger.
+  // Stops the probes and returns their final results.
   probe::ProbeResult finish();
 
  private:

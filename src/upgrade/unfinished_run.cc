@@ -29,34 +29,32 @@ constexpr auto kTimeToBecomeHealthy = std::chrono::minutes(1);
 const findings::Kind kUnfinishedRun(
     {.id = "unfinished-run",
      .severity = findings::Severity::risk,
-     .why = "A new run takes the present state of the cluster for the normal one.",
-     .explanation =
-         "The servers have the record of an unfinished run. The same command normally finishes "
-         "that run, from any machine. That is a risk if the run has failed a check, because a new "
-         "run cannot compare with the state before it. It is also a risk if the run has stopped "
-         "in the middle of a server, on its way to another release. That server may then get the "
-         "other release at its next start.\n\n"
-         "The operator of that run can use `natsctl resume` or `natsctl abort` instead. After a "
-         "take-over, both change nothing."});
+     .why = "A new run would treat the cluster's current state as normal.",
+     .explanation = "The servers hold the record of an unfinished run. Normally, repeating the "
+                    "same command from any machine finishes that run. This is risky if the run "
+                    "failed a check, because a new run cannot compare against the original state. "
+                    "It is also risky if the run stopped partway through moving a server to a "
+                    "different version, because that server may pick up the other version at its "
+                    "next start.\n\nThe operator who started the run can use `natsctl resume` or "
+                    "`natsctl abort` instead. After a takeover, neither command has any effect."});
 
 const findings::Kind kRunInProgress(
     {.id = "run-in-progress",
      .severity = findings::Severity::error,
-     .why = "Only one natsctl at a time may change a cluster.",
+     .why = "Only one natsctl process can change a cluster at a time.",
      .explanation =
-         "Another natsctl holds the lease of these servers. It renews the lease while it "
-         "runs. The lease expires two minutes after that natsctl has died or lost its "
-         "network, and the same command then finishes its run."});
+         "Another natsctl process holds the lease on these servers, and renews it while running. "
+         "If that process dies or loses its network connection, the lease expires after two "
+         "minutes. Repeating the same command then finishes the run."});
 
 const findings::Kind kOtherRunFirst(
     {.id = "other-run-first",
      .severity = findings::Severity::error,
-     .why = "This command would take that run over without finishing it.",
-     .explanation =
-         "A reload or a replacement cannot begin while another change is half done. Finish "
-         "that run, or end it. The servers that already have the new release keep it.\n\n"
-         "A repair can run while another run is paused. If the repair stops halfway, "
-         "repeat it before anything else."});
+     .why = "This command would take over the other run without finishing it.",
+     .explanation = "A reload or a replacement cannot start while another change is partly done. "
+                    "Finish or abort the other run first. Servers that are already on the new "
+                    "version stay on it.\n\nA repair can run while another run is paused. If the "
+                    "repair stops partway, repeat it before doing anything else."});
 
 // PIDs are reused, so the start time is part of it: "4711.123456".
 std::string name_of_process(std::int64_t pid) {
@@ -98,7 +96,7 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
     return !facts.is_restarting;
   };
   const auto limit = actions::drain_limit(session.plan, *session.plan.find(node));
-  if (!base::wait_until({"waiting until " + node + " has restarted", limit}, is_over) || is_down)
+  if (!base::wait_until({"waiting for " + node + " to restart", limit}, is_over) || is_down)
     return !is_down;
   wait_until_healthy(session, node);
   return true;
@@ -108,7 +106,7 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
 
 void wait_until_healthy(const Session& session, const std::string& node) {
   static_cast<void>(
-      base::wait_until({"waiting until " + node + " is healthy", kTimeToBecomeHealthy},
+      base::wait_until({"waiting for " + node + " to become healthy", kTimeToBecomeHealthy},
                        [&] { return has_rejoined(session, node); }));
 }
 
@@ -139,7 +137,7 @@ int complete_last_restart(Session& session,
     return exit_code;
   NewRun start;
   start.playbook = start.command = "restart-node";
-  start.verified = node + " runs again";
+  start.verified = node + " is running again";
   start.steps.list = {
       {.id = playbook::step_id(node, start.command), .action = start.command, .node = node}};
   auto without_probe = options;
@@ -184,21 +182,22 @@ findings::Findings check_take_over(const run::Leases::Status& status,
   const bool is_other = record && record->playbook != playbook.name;
   if (is_other && record->paused_run) {
     return {kOtherRunFirst.at(record->run,
-                              fmt::format("That {} is not finished.", record->playbook),
-                              "Repeat its command.")};
+                              fmt::format("An earlier {} is not finished.", record->playbook),
+                              "Repeat the command that started it.")};
   }
   if (is_other && !record->server_ids.empty() &&
       operation_for(playbook.name).other_run() == Operation::OtherRun::refuses) {
     return {kOtherRunFirst.at(
         record->run,
-        "That run has changed servers, and is not finished.",
-        fmt::format("Repeat its command. Or {} can end it with natsctl abort.", record->user))};
+        "An earlier run changed servers and is not finished.",
+        fmt::format("Repeat that run's command, or ask {} to end it with natsctl abort.",
+                    record->user))};
   }
   if (record && !record->failed_step.empty()) {
     return {kUnfinishedRun.at(
         record->run,
-        fmt::format("That run has failed at {}.", record->failed_step),
-        fmt::format("Its report has the cause. {} can continue it with natsctl resume.",
+        fmt::format("An earlier run failed at {}.", record->failed_step),
+        fmt::format("See the run's report for the cause. {} can continue it with natsctl resume.",
                     record->user))};
   }
   if (!record || record->node_in_progress.empty()) return {};
@@ -207,11 +206,11 @@ findings::Findings check_take_over(const run::Leases::Status& status,
   if (is_member &&
       (record->release == plan.release.version || (!has_begun && playbook::maintains(playbook))))
     return {};
-  return {kUnfinishedRun.at(record->run,
-                            fmt::format("That run has not completed {}.", record->node_in_progress),
-                            is_member
-                                ? fmt::format("First finish the upgrade to {}.", record->release)
-                                : "That server is missing here. Start it, or add it to the plan.")};
+  return {kUnfinishedRun.at(
+      record->run,
+      fmt::format("An earlier run stopped while changing {}.", record->node_in_progress),
+      is_member ? fmt::format("Finish the upgrade to {} first.", record->release)
+                : "That server is not in the current plan. Start it, or add it to the plan.")};
 }
 
 std::string describe_unfinished_run(const run::Leases::Status& status) {
@@ -220,11 +219,11 @@ std::string describe_unfinished_run(const run::Leases::Status& status) {
   const auto& record = *status.record;
   auto text = as_sentence(describe_run(record) + " is unfinished");
   if (!record.failed_step.empty()) {
-    text += " It has failed at " + record.failed_step + ".";
+    text += " It failed at " + record.failed_step + ".";
   } else if (!record.node_in_progress.empty()) {
-    text += " It has stopped at " + record.node_in_progress + ".";
+    text += " It stopped at " + record.node_in_progress + ".";
   }
-  text += record.failed_step.empty() ? " Repeat its command to finish it, from any machine."
+  text += record.failed_step.empty() ? " To finish it, repeat its command from any machine."
                                      : " " + record.user + " can continue it with natsctl resume.";
   const auto undo = output::describe_undo(record);
   return undo.empty() ? text : text + " Then " + undo + ".";

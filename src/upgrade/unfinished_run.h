@@ -6,18 +6,20 @@
 
 #include <string>
 
-// The run that the cluster knows about (run/run_record.h). A new run takes it over: it leaves out what
-// is done, and undoes what is left.
+// Handles an unfinished run that is recorded in the cluster (run/run_record.h). A new run takes it
+// over, skips the completed work, and cleans up what it left behind.
 namespace upgrade {
 
-// Identifies this process in the leases of the run.
+// Returns lease options that identify this process as the owner.
 run::LeaseOptions lease_options(const std::string& run, bool take_over);
 
-// Read-only. Hosts that cannot be reached are left to the checks.
+// Reads the lease and the run record from the cluster. Ignores unreachable hosts, which the
+// preflight checks report.
 run::Leases::Status read_unfinished_run(Session& session, bool take_over = false);
 
-// Brings back the server that the run was restarting, since the checks need all members. It first waits
-// for the platform, which usually completes that restart. Returns 0 to go on, otherwise the exit code.
+// Brings up the server that the unfinished run was restarting, because the preflight checks need
+// all members. First waits for the platform, which usually completes the restart on its own.
+// Returns 0 to continue, or an exit code.
 int complete_last_restart(Session& session,
                           const run::RunRecord& record,
                           bool yes,
@@ -28,24 +30,27 @@ struct Succession {
   std::optional<run::RunRecord> left_paused = {};
 };
 
-// Returns what a run of the playbook does with the run that the cluster knows about. Pure.
+// Decides whether a new run of `playbook` takes over the recorded run or leaves it paused. No I/O.
 Succession succession_of(const std::optional<run::RunRecord>& record,
                          const playbook::Playbook& playbook);
 
-// Pure.
+// Returns what the recorded run left behind: restarted nodes, the node in progress, and added
+// replicas. No I/O.
 plan::LeftOver left_over_of(const run::RunRecord& record,
                             const playbook::Playbook& playbook,
                             const plan::ClusterView& view);
 
-// Returns what speaks against a take-over by a run with this plan. Pure.
+// Returns the risks and errors of taking over the recorded run with this plan. No I/O.
 findings::Findings check_take_over(const run::Leases::Status& status,
                                    const plan::Plan& plan,
                                    const playbook::Playbook& playbook);
 
-// Returns a few sentences for `natsctl status`; empty: there is no such run. Pure.
+// Describes the unfinished run for `natsctl status`, or returns an empty string if there is none.
+// No I/O.
 std::string describe_unfinished_run(const run::Leases::Status& status);
 
-// Waits for a minute at most. Afterwards the checks say what is wrong with the server.
+// Waits up to a minute for the server to become healthy. The preflight checks report any remaining
+// problem.
 void wait_until_healthy(const Session& session, const std::string& node);
 
 }  // namespace upgrade

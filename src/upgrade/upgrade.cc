@@ -10,9 +10,9 @@
 #include "playbook/table.h"
 #include "release/complete_releases.h"
 #include "rules/release_path.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 #include "upgrade/edit_configs.h"
-#include "upgrade/lookout.h"
+#include "upgrade/monitoring_proxy.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/oversight.h"
 #include "upgrade/previous_run.h"
@@ -34,19 +34,19 @@ constexpr auto kMaxAgeOfReview = std::chrono::minutes(1);
 const findings::Kind kShortDeadline(
     {.id = "short-deadline",
      .severity = findings::Severity::risk,
-     .why = "The cluster would stay on a release that is only a hop.",
-     .explanation = "A path waits for three minutes on 2.11 and on 2.12, until the servers have "
-                    "compacted their Raft logs. At the deadline it pauses at a safe point, and "
-                    "`natsctl resume` continues it."});
+     .why = "The cluster would be left on an intermediate version.",
+     .explanation = "A multi-hop upgrade waits three minutes on 2.11 and again on 2.12, so that "
+                    "the servers can compact their Raft logs. At the deadline, the upgrade pauses "
+                    "at a safe point, and `natsctl resume` continues it."});
 
 const findings::Kind kEditBlocksRoutes(
     {.id = "edited-config-cannot-join",
      .severity = findings::Severity::risk,
-     .why = "A member that restarts with that config may not join either.",
-     .explanation = "The temporary node gets a copy of a member's config as it is on disk. That "
-                    "config was edited, and the node has not joined. The cause may be a route "
-                    "password or a certificate that the running servers reject. It may also be a "
-                    "firewall that blocks only the ports of the temporary node."});
+     .why = "A server that restarts with the edited config may also fail to join the cluster.",
+     .explanation = "The temporary node uses a copy of a cluster member's on-disk config. That "
+                    "config was edited, and the temporary node failed to join. The cause may be a "
+                    "route password or certificate that the running servers reject, or a firewall "
+                    "that blocks only the temporary node's ports."});
 
 findings::Findings check_deadline(const Review& review, const RunOptions& options) {
   const auto deadline = base::parse_duration(options.deadline);
@@ -54,10 +54,10 @@ findings::Findings check_deadline(const Review& review, const RunOptions& option
   const auto needed = review.preview.chosen.total * std::ssize(path.releases) + path.pauses;
   if (!deadline || path.pauses == base::nanoseconds() || needed <= *deadline) return {};
   return {kShortDeadline.at({},
-                            fmt::format("The path takes about {}, and the deadline is {}.",
+                            fmt::format("The upgrade takes about {}, but the deadline is {}.",
                                         playbook::about(needed),
                                         base::format_duration(*deadline)),
-                            "Give it more time.")};
+                            "Set a longer --deadline.")};
 }
 
 bool changes_anything(const playbook::Steps& steps) {
@@ -91,7 +91,8 @@ std::optional<plan::Release> target_of(const ReleasePath& path) {
   return target;
 }
 
-// The temporary node is help (I29). A firewall or a scheduler may keep it from joining, which no check can know.
+// The temporary node is best effort (I29). A firewall or a scheduler may keep it from joining,
+// which no check can predict.
 bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary) {
   const auto state = run::fold(summary.events);
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
@@ -110,7 +111,7 @@ findings::Findings suspect_edited_config(const Review& review) {
   if (!is_edited) return {};
   return {
       kEditBlocksRoutes.at({},
-                           "The temporary node has not joined with the edited config.",
+                           "The temporary node failed to join with the edited config.",
                            "Compare the cluster block and its certificates with those in use.")};
 }
 
@@ -156,7 +157,7 @@ struct Consent {
   findings::Findings of_last_attempt = {};  // which no check can find again
 };
 
-// Adds the risks that the operator accepts to the session's plan. Returns 0 to go on.
+// Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
 int ask(Session& session,
         const playbook::Playbook& playbook,
         const Review& review,
@@ -165,7 +166,7 @@ int ask(Session& session,
   const bool changes = changes_anything(review.preview.steps);
   const bool needs_answer = changes || review.predecessor ||
                             !findings::blocking(review.findings, review.plan.policy.accept).empty();
-  Confirmation confirmation{.overview = operation.screen(session, review),
+  Confirmation confirmation{.overview = operation.overview(session, review),
                             .findings = review.findings,
                             .action = operation.question(review),
                             .is_confirmed = consent.yes || !needs_answer};
@@ -189,7 +190,7 @@ NewRun run_of(const Review& review) {
           .paused_run = review.paused_run};
 }
 
-// Completes what an unfinished run or a broken template has left. Returns 0 to go on.
+// Cleans up after an unfinished run or a broken template. Returns 0 to continue.
 int recover_cluster(Session& session,
                     const playbook::Playbook& playbook,
                     const run::Leases::Status& unfinished,
@@ -211,8 +212,8 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
     const auto unfinished = read_unfinished_run(session, options.take_over);
     if (!unfinished.obstacle.empty())
       return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
-    Lookout lookout(session);
-    if (const int exit_code = lookout.open(consent.yes)) return exit_code;
+    MonitoringProxy proxy(session);
+    if (const int exit_code = proxy.open(consent.yes)) return exit_code;
     if (const int exit_code = recover_cluster(session, *playbook, unfinished, consent.yes, options))
       return exit_code;
 
@@ -234,7 +235,7 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
 
     // Run.
     options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
-    auto summary = lookout.after(execute_after_previous(hop, run_of(review), options));
+    auto summary = proxy.after(execute_after_previous(hop, run_of(review), options));
     if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
 
     output::print_error("continuing without the temporary node");
@@ -276,7 +277,7 @@ std::optional<run::Reason> let_settle(Session& session,
   if (time_left && *time_left <= wait) return run::Reason::deadline_exceeded;
   if (time_left) *time_left -= wait;
   output::print_error(
-      fmt::format("waiting {} until {} has compacted its Raft logs",
+      fmt::format("waiting {} for {} to compact its Raft logs",
                   base::format_duration(std::chrono::ceil<std::chrono::seconds>(wait)),
                   last_hop.release));
   session.clock->wait(wait, session.settings.graceful());
@@ -346,15 +347,15 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
     auto of_path = settings;
     of_path.arguments = state.arguments;
     Session session(of_path, *std::move(next));
-    Lookout lookout(session);
-    if (const int exit_code = lookout.open(true)) return exit_code;
+    MonitoringProxy proxy(session);
+    if (const int exit_code = proxy.open(true)) return exit_code;
     if (const auto reason = let_settle(session, state, last.time_left))
       return pause_between_hops(settings, *reason, state, session.plan);
     options.inherited = oversight_after(state);
     if (last.time_left) options.deadline = base::format_duration(*last.time_left);
     auto hop = run_next_hop(session, {.yes = true}, options);
     if (const auto* exit_code = std::get_if<int>(&hop)) return *exit_code;
-    last = lookout.after(std::get<RunSummary>(std::move(hop)));
+    last = proxy.after(std::get<RunSummary>(std::move(hop)));
   }
 }
 

@@ -25,7 +25,7 @@ void show_on_site(web::Site& site, const std::string& run) {
   site.show(run);
   // On stderr, because stdout may be JSON. The log of the run must not get the token.
   output::print_error("watch at " + site.url());
-  if (const auto url = site.url(web::Role::spectator); !url.empty())
+  if (const auto url = site.url(web::Role::viewer); !url.empty())
     output::print_error("read-only: " + url);
 }
 
@@ -37,7 +37,7 @@ int serve_report(const Settings& settings,
   const auto site = web::Site::start(options, store);
   if (!site) return output::fail(site.error(), run::kUsageError);
   show_on_site(**site, run);
-  output::print_error("serving until Ctrl-C, which does not affect the run");
+  output::print_error("press Ctrl-C to stop serving the page; this does not affect the run");
   base::Clock* const clock = &base::current_clock();
   while (clock->wait(std::chrono::seconds(1), settings.graceful())) {
     if (!follows_latest) continue;

@@ -8,18 +8,19 @@
 #include <optional>
 #include <string>
 
-// The option --web of the commands. The functions print their errors.
+// Implements the --web option. The functions print their errors.
 namespace upgrade {
 
-// Returns the options with the site that --web asks for, which serves all runs of the command.
-// Returns nothing if it cannot be served. Call it before the confirmation (I24).
+// Starts the web server if --web was given, and returns `options` with the server attached, or
+// nullopt if it cannot start. All of the command's runs share the server. Call this before the
+// confirmation prompt (I24).
 std::optional<RunOptions> with_site(const Settings& settings, RunOptions options);
 
-// Makes the site show the run, and prints its URL.
+// Switches the web page to the given run, and prints the page's URL.
 void show_on_site(web::Site& site, const std::string& run);
 
-// `natsctl report --web`: serves a run until a signal arrives. With `follows_latest`, a later run
-// replaces it. Returns the exit code.
+// Implements `natsctl report --web`: serves a run's page until a signal arrives. With
+// `follows_latest`, switches to newer runs as they start. Returns the exit code.
 int serve_report(const Settings& settings,
                  const web::Options& options,
                  const std::string& run,

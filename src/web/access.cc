@@ -26,7 +26,7 @@ bool is_ip_address(const std::string& host) {
          ::inet_pton(AF_INET6, host.c_str(), &parsed) == 1;
 }
 
-// A name such as 127.example.org is not.
+// A host name such as 127.example.org is not a loopback address.
 bool is_loopback(const plan::Address& address) {
   return address.is_loopback() &&
          (is_ip_address(address.host) || base::lower(address.host) == "localhost");
@@ -49,7 +49,7 @@ base::Error invalid_option(std::string text) {
   return {base::ErrorCode::invalid, std::move(text)};
 }
 
-// The time of the comparison tells nothing about the token.
+// Compares hashes so that timing reveals nothing about the token.
 bool is_same_token(const std::string& given, const std::string& token) {
   return base::sha256(given) == base::sha256(token);
 }
@@ -63,7 +63,7 @@ base::Result<Token> token_in(const char* variable) {
   if (given.size() >= kMinTokenLength && base::url_encode(given) == given)
     return Token{given, std::string("$") + variable};
   return invalid_option(
-      fmt::format("{}: expected at least {} letters, digits or characters of -._~; make a token "
+      fmt::format("{}: expected at least {} characters (letters, digits or -._~); generate a token "
                   "with: openssl rand -hex 16",
                   variable,
                   kMinTokenLength));
@@ -124,9 +124,10 @@ base::Result<Access> Access::from(const Options& options) {
   access.token = TRY(token_in(kTokenVariable));
   access.read_token = TRY(token_in(kReadTokenVariable));
   if (access.token.value == access.read_token.value) {
-    return invalid_option(fmt::format("{}: equals {}, so readers could abort a run; use two tokens",
-                                      kReadTokenVariable,
-                                      kTokenVariable));
+    return invalid_option(fmt::format(
+        "{}: equals {}, so read-only viewers could abort a run; use two different tokens",
+        kReadTokenVariable,
+        kTokenVariable));
   }
   const auto is_given = [](const Token& which) { return which.shown != which.value; };
   if (is_given(access.token) && !is_given(access.read_token)) access.read_token.shown.clear();
@@ -135,27 +136,25 @@ base::Result<Access> Access::from(const Options& options) {
 
 std::optional<HttpResponse> Access::refusal(const HttpRequest& request) const {
   if (!has_tls && !is_known_host(request.header("host"), address)) {
-    return HttpResponse{.status = 403,
-                        .body =
-                            "natsctl does not know this host name. Use the IP address, or pass the "
-                            "name to --web.\n"};
+    return HttpResponse{
+        .status = 403,
+        .body = "Unrecognized host name. Use the IP address, or pass the name to --web.\n"};
   }
   const bool may_control = role_of(request) == Role::controller;
   if (!may_control && !is_same_token(token_of(request), read_token.value)) {
-    return HttpResponse{
-        .status = 401,
-        .body = "This page needs its token. Open the address that natsctl has printed.\n",
-        .headers = {{"WWW-Authenticate", "Bearer"}}};
+    return HttpResponse{.status = 401,
+                        .body = "This page requires a token. Open the URL that natsctl printed.\n",
+                        .headers = {{"WWW-Authenticate", "Bearer"}}};
   }
   if (only_reads(request)) return std::nullopt;
-  if (!may_control) return HttpResponse{.status = 403, .body = "This token only reads.\n"};
+  if (!may_control) return HttpResponse{.status = 403, .body = "This token is read-only.\n"};
   if (is_from_other_site(request))
-    return HttpResponse{.status = 403, .body = "Other sites may not control the run.\n"};
+    return HttpResponse{.status = 403, .body = "Cross-site requests may not control the run.\n"};
   return std::nullopt;
 }
 
 Role Access::role_of(const HttpRequest& request) const {
-  return is_same_token(token_of(request), token.value) ? Role::controller : Role::spectator;
+  return is_same_token(token_of(request), token.value) ? Role::controller : Role::viewer;
 }
 
 std::string Access::url(Role role) const {

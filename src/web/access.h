@@ -10,47 +10,50 @@
 #include <string>
 #include <string_view>
 
-// Who may reach the page, and with which requests.
+// Access control for the web page.
 namespace web {
 
 inline constexpr const char* kTokenVariable = "NATSCTL_WEB_TOKEN";
 inline constexpr const char* kReadTokenVariable = "NATSCTL_WEB_READ_TOKEN";
 inline constexpr const char* kDefaultHost = "127.0.0.1";
 
-// Returns whether the word after --web is its address, and not a plan, a URL or a run. That is so for
-// a port, an IP address, "localhost", and anything with a port but without a slash.
+// Returns whether the argument after --web is a listen address rather than a plan, URL or run ID.
+// True for a port, an IP address, "localhost", and anything with a port but no slash.
 bool looks_like_address(std::string_view word);
 
-enum class Role { controller, spectator };
+enum class Role { controller, viewer };
 
 struct Token {
-  std::string value = {};  // from its variable, or else random
-  std::string shown = {};  // for the terminal: a random value, or "$VARIABLE". Empty: not shown.
+  std::string value = {};  // from the environment, or randomly generated
+  std::string shown = {};  // printable form: the random value, "$VARIABLE", or empty if hidden
 };
 
 struct Access {
-  plan::Address address = {};  // port 0: any free one
+  plan::Address address = {};  // port 0 selects a free port
   bool has_tls = false;
   Token token = {};
-  Token read_token = {};  // for spectators and Prometheus
+  Token read_token = {};  // for read-only viewers and Prometheus
 
-  // Fails with ErrorCode::invalid if the options or the variables would expose the page.
+  // Builds the access settings from the options and the environment. Fails with ErrorCode::invalid
+  // if the configuration is insecure.
   static base::Result<Access> from(const Options& options);
 
-  // Returns the response that refuses the request; nothing if it is permitted. Pure.
+  // Returns an error response if the request is not allowed, or nullopt if it is.
   //
-  // - Every request needs a token, as a bearer token or as the parameter `token`. There is no
-  //   cookie, which a browser would add to the requests of other sites.
-  // - Without TLS, Host must not be a name that an attacker could point here (DNS rebinding).
-  // - A request that is not GET or HEAD needs `token` as its bearer token, and must not come from
-  //   another site.
+  // - Every request needs a token, either as a bearer token or in the `token` query parameter.
+  //   Cookies are not used, because browsers attach them to cross-site requests.
+  // - Without TLS, the Host header must not be a name that an attacker could control (DNS
+  //   rebinding).
+  // - Methods other than GET and HEAD require the control token as a bearer token, and must not be
+  //   cross-site.
   std::optional<HttpResponse> refusal(const HttpRequest& request) const;
 
-  // Returns the role of a request that is not refused.
+  // Returns the role of an authorized request.
   Role role_of(const HttpRequest& request) const;
 
-  // Returns the address for a browser. A given token appears as the name of its variable.
-  // If only `token` is given, the output is probably recorded, so that of spectators is empty.
+  // Returns the URL to open in a browser. A token from the environment is shown as its variable
+  // name. If only the control token comes from the environment, the output is probably being
+  // logged, so the viewer URL is empty.
   std::string url(Role role = Role::controller) const;
 };
 

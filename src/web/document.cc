@@ -76,7 +76,7 @@ std::string document(const base::Json& data, bool is_live, const std::string& wi
 }  // namespace
 
 std::string live_page(const base::Json& data) {
-  return document(data, true, "This page needs JavaScript to show more.");
+  return document(data, true, "Enable JavaScript to see the details of this run.");
 }
 
 std::string html_report(const std::vector<run::Event>& events) {

@@ -7,16 +7,16 @@
 #include <string>
 #include <vector>
 
-// The page as one HTML document, with its style sheet, its scripts and its data. Its
-// Content-Security-Policy permits no other script or style, and no request to another server. Pure.
+// Renders the page as a self-contained HTML document with inline styles, scripts and data. Its
+// Content-Security-Policy blocks all other scripts and styles, and requests to other servers.
 namespace web {
 
-// Returns the page that follows a run through the server from which it was loaded. `data` is that of
-// page_data().
+// Returns the live page, which streams updates from the server it was loaded from. `data` is the
+// result of page_data().
 std::string live_page(const base::Json& data);
 
-// Returns the page of a run as a file that makes no requests. Without JavaScript, as in the preview
-// of a mail, it shows the text report. The charts need the samples among the events.
+// Returns a static HTML report that makes no network requests. Without JavaScript, as in an email
+// preview, it shows the text report. Charts appear only if `events` includes cluster samples.
 std::string html_report(const std::vector<run::Event>& events);
 
 }  // namespace web

@@ -3,7 +3,7 @@
 
 #include "output/run_summary.h"
 #include "playbook/playbook.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 
 #include <algorithm>
 
@@ -37,13 +37,13 @@ std::string predicate_of(const PageState& page, Status status) {
 std::string describe_progress(const run::RunState& state) {
   const auto [changed, all] = count_changed_members(state);
   if (all == 0 || state.request) return {};
-  if (changed == 0) return "Its servers are changed one at a time.";
+  if (changed == 0) return "Servers are changed one at a time.";
   return fmt::format("{} of {} servers {} done.", changed, all, changed == 1 ? "is" : "are");
 }
 
 std::string describe_current_step(const PageState& page) {
   if (const auto node = page.state().node_in_progress(); is_returning(page.state().phase_of(node)))
-    return node + " is being returned to its previous release.";
+    return node + " is being rolled back to its previous version.";
   const auto* step = page.current_step();
   if (step == nullptr) return {};
   if (!step->node.empty()) return fmt::format("{} is {}.", step->node, activity_of(*step));
@@ -57,19 +57,19 @@ std::string describe_failure(const PageState& page) {
   if (step->node.empty()) return fmt::format("The step {} failed.", step->action);
   const bool is_start = playbook::action_type(step->action).starts_server();
   const auto* consequence =
-      reason == Reason::recovery_failed    ? ", and could not be returned to its previous release"
-      : page.returned.contains(step->node) ? ", and was returned to its previous release"
+      reason == Reason::recovery_failed ? ", and could not be rolled back to its previous version"
+      : page.returned.contains(step->node) ? ", and was rolled back to its previous version"
                                            : "";
   return fmt::format("{} did not {}{}.",
                      step->node,
-                     is_start ? "become healthy after its start" : "pass the step " + step->action,
+                     is_start ? "become healthy after starting" : "pass the step " + step->action,
                      consequence);
 }
 
 // Returns whether the cluster serves its clients or needs help, as the exit code promises it.
 std::string describe_urgency(Reason reason) {
-  if (exit_code_of(reason) == run::kManualIntervention) return "An operator has to intervene.";
-  return exit_code_of(reason) == run::kFailed ? "The cluster serves its clients." : "";
+  if (exit_code_of(reason) == run::kManualIntervention) return "Manual intervention is required.";
+  return exit_code_of(reason) == run::kFailed ? "The cluster is still serving clients." : "";
 }
 
 std::vector<std::string> details_of(const PageState& page, Status status) {
@@ -80,14 +80,15 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
     case Status::waiting:
       return {sentence(state.question->text), output::describe_server_to_approve(page.progress)};
     case Status::held:
-      return {describe_progress(state), "No further server is stopped until the hold ends."};
+      return {describe_progress(state),
+              "No more servers will be stopped until the hold is released."};
     case Status::killed:
       return {"natsctl was killed, or it was still running when this report was written.",
               run::describe_servers(state)};
     case Status::succeeded:
       return {sentence(state.message),
-              sentence(output::what_was_verified(state, page.ending)),
-              sentence(output::what_readers_noticed(page.ending.readers))};
+              sentence(output::describe_verification(state, page.ending)),
+              sentence(output::describe_consumer_impact(page.ending.readers))};
     case Status::failed:
       return {
           describe_failure(page), run::describe_servers(state), describe_urgency(*state.reason)};
@@ -121,7 +122,7 @@ std::string activity_of(const output::StepResult& step) {
       return "moving JetStream leaders";
     case Effect::moves_clients:
     case Effect::drains_server:
-      return "moving its clients away";
+      return "draining";
     case Effect::moves_replicas:
       return "moving streams";
     case Effect::removes_server:

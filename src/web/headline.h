@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-// The state of a run in words, for readers who do not know natsctl. Pure.
+// Describes the state of a run in plain language, for people unfamiliar with natsctl. No I/O.
 namespace web {
 
 using run::Status;
@@ -30,16 +30,16 @@ struct Headline {
   Status status = Status::running;
   std::string title = {};                 // "The upgrade of prod to 2.10.27 failed at nats2"
   std::vector<std::string> details = {};  // whole sentences
-  std::string cause = {};                 // of a failure, in natsctl's own words; may have lines
+  std::string cause = {};                 // the raw error message; may span several lines
 };
 
 Status status_of(const PageState& page);
 Headline headline_of(const PageState& page);
 
-// Returns what the step does to its server: "moving its clients away".
+// Returns a phrase for what the server is doing during the step, such as "draining".
 std::string activity_of(const output::StepResult& step);
 
-// Returns the number of members whose change is complete, and that of all members with steps.
+// Returns the number of completed servers and the total number of servers that the run changes.
 std::pair<std::size_t, std::size_t> count_changed_members(const run::RunState& state);
 
 }  // namespace web

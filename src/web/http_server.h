@@ -16,11 +16,11 @@ struct HttpRequest {
   std::string method = "GET";
   std::string path = "/";
   std::map<std::string, std::string> parameters = {};
-  std::map<std::string, std::string> headers = {};  // with names in lower case
+  std::map<std::string, std::string> headers = {};  // names are lowercase
   std::string peer = {};                            // the IP address of the client
   std::string body = {};
 
-  // These return an empty text if there is none of that name.
+  // Both return "" if the name is not present.
   std::string parameter(const std::string& name) const;
   std::string header(const std::string& name) const;
 };
@@ -30,35 +30,37 @@ struct HttpResponse {
   std::string type = "text/plain; charset=utf-8";
   std::string body = {};
   std::map<std::string, std::string> headers = {};
-  // Replaces `body`. It is called for one piece after the other, until it returns nothing or the
-  // client is gone. It may block, but must end before the server can stop.
+  // If set, produces the response in chunks instead of `body`. It is called repeatedly until it
+  // returns nullopt or the client disconnects. It may block, but the server cannot shut down until
+  // the stream ends.
   std::function<std::optional<std::string>()> stream = {};
 };
 
-// An HTTP server that tolerates hostile clients. cpp-httplib parses the requests and writes the
-// responses. Its own listener would give a thread to each idle client, and wait for them when it stops.
+// An HTTP server hardened against hostile clients. cpp-httplib parses requests and writes
+// responses, but its listener is not used: it dedicates a thread to each idle client and waits for
+// them at shutdown.
 //
-// - A connection carries one request, which must be small and arrive within seconds.
-// - A connection gets a thread only when its request is complete. Until then, kMaxWaiting are kept.
-//   One more replaces the oldest of the host that has the most.
-// - kMaxConnections are served at a time, on threads with a low priority.
-// - The destructor gives responses a quarter of a second to be sent, and then closes them.
+// - Each connection carries one request, which must be small and arrive within a few seconds.
+// - A connection is assigned a thread only once its request is complete. Up to kMaxWaiting
+//   connections may be pending; beyond that, the oldest one from the busiest host is closed.
+// - Up to kMaxConnections are served concurrently, on low-priority threads.
+// - The destructor allows 250 ms for in-flight responses, then closes the connections.
 class HttpServer {
  public:
   static constexpr std::size_t kMaxConnections = 64;
   static constexpr std::size_t kMaxWaiting = 256;
 
   struct Settings {
-    plan::Address address = {};    // port 0: any free one
+    plan::Address address = {};    // port 0 selects a free port
     std::string certificate = {};  // PEM files; empty: no TLS
     std::string key = {};
-    std::size_t max_body_bytes = 0;  // a request with a larger body is served without it
-    bool is_urgent = false;          // its threads keep their priority
+    std::size_t max_body_bytes = 0;  // larger request bodies are ignored
+    bool is_urgent = false;          // do not lower the thread priority
   };
 
-  using Handler = std::function<HttpResponse(const HttpRequest&)>;  // called by many threads
+  using Handler = std::function<HttpResponse(const HttpRequest&)>;  // called concurrently
 
-  // Errors name the address or the file, and the cause.
+  // Starts listening. Errors include the offending address or file and the cause.
   static base::Result<std::unique_ptr<HttpServer>> start(const Settings& settings, Handler handler);
 
   ~HttpServer();

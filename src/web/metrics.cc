@@ -52,7 +52,8 @@ class Gauges {
 void add_node_gauges(Gauges& gauges, const PageState& page) {
   cluster::ServerStatuses statuses = page.progress.statuses;
   if (!page.state().has_temp_node()) statuses.erase(page.progress.temp_node);
-  gauges.begin("node_info", "The version that the node runs. Absent while it does not respond.");
+  gauges.begin("node_info",
+               "Version that the node is running. Absent while the node is not responding.");
   for (const auto& [node, status] : statuses) {
     if (!status.version.empty())
       gauges.add(1, {label("node", node), label("version", status.version)});
@@ -60,7 +61,7 @@ void add_node_gauges(Gauges& gauges, const PageState& page) {
   gauges.begin("node_healthy", "Whether the node passes its health check.");
   for (const auto& [node, status] : statuses)
     gauges.add(status.state == "healthy", {label("node", node)});
-  gauges.begin("node_clients", "The client connections of the node.");
+  gauges.begin("node_clients", "Number of client connections on the node.");
   for (const auto& [node, status] : statuses)
     gauges.add(status.clients, {label("node", node)});
 }
@@ -71,24 +72,24 @@ std::string metrics_text(const PageState& page) {
   const auto& state = page.state();
   if (state.run.empty()) return {};
   Gauges gauges(state.cluster);
-  gauges.begin("run_info", "The run, and the release that it installs.")
+  gauges.begin("run_info", "Run ID, target version and playbook.")
       .add(1,
            {label("run", state.run),
             label("release", state.release),
             label("playbook", state.playbook)});
-  gauges.begin("run_state", "1 for the state of the run, and 0 for the others.");
+  gauges.begin("run_state", "1 for the run's current state, 0 for all other states.");
   const auto status = kStatusNames.at(static_cast<std::size_t>(status_of(page)));
   for (const auto name : kStatusNames)
     gauges.add(name == status, {label("state", name)});
-  gauges.begin("run_start_time_seconds", "When the run started, in seconds since 1970.")
+  gauges.begin("run_start_time_seconds", "Start time of the run, in seconds since the Unix epoch.")
       .add(std::chrono::floor<std::chrono::seconds>(state.started.time_since_epoch()).count());
   const auto steps = state.steps.list.size();
-  gauges.begin("run_steps", "The steps of the run.").add(steps);
-  gauges.begin("run_steps_done", "The steps that are done.")
+  gauges.begin("run_steps", "Total number of steps in the run.").add(steps);
+  gauges.begin("run_steps_done", "Number of completed steps.")
       .add(steps - state.remaining_steps().size());
   const auto [changed, members] = count_changed_members(state);
-  gauges.begin("run_nodes", "The nodes that the run changes.").add(members);
-  gauges.begin("run_nodes_done", "The nodes that are done.").add(changed);
+  gauges.begin("run_nodes", "Total number of nodes that the run changes.").add(members);
+  gauges.begin("run_nodes_done", "Number of completed nodes.").add(changed);
   add_node_gauges(gauges, page);
   return gauges.text();
 }

@@ -7,8 +7,7 @@
 
 namespace web {
 
-// Returns the state of a run in the text format of Prometheus. docs/watching.md lists the metrics.
-// Pure.
+// Returns the state of a run in the Prometheus text format. docs/reference/runs.md lists the metrics.
 // Source: https://prometheus.io/docs/instrumenting/exposition_formats/
 std::string metrics_text(const PageState& page);
 

@@ -5,12 +5,12 @@
 
 namespace web {
 
-// Where the page is served: --web and its companions.
+// The values of --web and the related options.
 struct Options {
   std::string address = {};      // "PORT", "HOST" or "HOST:PORT"; empty: no page
   std::string certificate = {};  // PEM files for TLS
   std::string key = {};
-  bool is_insecure = false;  // permits an address other than the loopback without TLS
+  bool is_insecure = false;  // allows a non-loopback address without TLS
 };
 
 }  // namespace web

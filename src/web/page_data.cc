@@ -4,7 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "run/control_request.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 #include "web/headline.h"
 
 #include <algorithm>
@@ -44,7 +44,7 @@ std::string state_of_step(const PageState& page, const StepResult& step) {
   return step.end == StepStatus::failed ? "failed" : "done";
 }
 
-// Returns whether the step has failed for another cause than its last wait, such as a crash.
+// Returns whether the step failed for a reason other than its unmet conditions, such as a crash.
 bool has_other_cause(const StepResult& step) {
   return step.end == StepStatus::failed &&
          std::ranges::none_of(step.conditions, [&](const auto& result) {
@@ -250,7 +250,7 @@ void add_next_steps(Json& data, const PageState& page) {
     }
   } else {
     if (state.has_temp_node()) left.emplace_back("The temporary node is still running.");
-    for (const auto& way : run::ways_out(state))
+    for (const auto& way : run::recovery_options(state))
       commands.push(Json::object({{"purpose", way.purpose}, {"command", way.command}}));
   }
   data.set("buttons", std::move(buttons));
@@ -258,7 +258,7 @@ void add_next_steps(Json& data, const PageState& page) {
   data.set("left", left);
   if (is_executing(page) && page.pending && page.pending->request != state.request) {
     data.set("pending",
-             fmt::format("The {} that {} has requested begins before the next server.",
+             fmt::format("The {} requested by {} takes effect before the next server.",
                          name_of(page.pending->request),
                          page.pending->by));
   }

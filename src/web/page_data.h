@@ -6,9 +6,9 @@
 
 namespace web {
 
-// Returns all that the page shows, as page/render.js expects it. Every decision is made here, and
-// the script only renders. Names and texts of servers and clients are passed on unchanged, so they
-// are untrusted. `now` matters only while the run is active. Pure.
+// Returns the page content in the format that page/render.js expects. All logic lives here; the
+// script only renders. Strings from servers and clients are passed through unescaped and must be
+// treated as untrusted. `now` is only used while the run is active. No I/O.
 base::Json page_data(const PageState& page, base::WallTime now);
 
 }  // namespace web

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The files of page/, and Chart.js. The build embeds them.
+// The contents of the files in page/ and of Chart.js, embedded at build time.
 namespace web {
 
 extern const char* const kPageBody;

@@ -21,7 +21,7 @@ std::optional<Intervention> intervention_of(const run::Event& event) {
     return Intervention{event.time, what, received->by};
   }
   if (event.is<run::HoldStarted>()) return Intervention{event.time, "Held: " + event.text};
-  if (event.is<run::HoldEnded>()) return Intervention{event.time, "The hold ended"};
+  if (event.is<run::HoldEnded>()) return Intervention{event.time, "Hold released"};
   return std::nullopt;
 }
 

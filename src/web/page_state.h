@@ -14,35 +14,35 @@
 
 namespace web {
 
-// What a person did: "approved B", by "alice@laptop".
+// An operator action in the run's history, such as "Approved after B" by "alice@laptop".
 struct Intervention {
   base::WallTime time = {};
   std::string what = {};
   std::string by = {};
 };
 
-// All that the page knows about a run: a fold over its events. It contains the folds of the
-// terminal view and of the other reports, so that all say the same. Pure.
+// The state behind the web page, built by applying a run's events in order. It reuses the state of
+// the terminal view and the other reports, so all outputs agree. No I/O.
 struct PageState {
   output::ProgressState progress;
   output::RunResult result;
   Timeline timeline;
-  std::string natsctl;  // its version
-  run::Ending ending;   // the latest
+  std::string natsctl;  // natsctl version
+  run::Ending ending;   // how the run most recently stopped
   std::vector<Intervention> interventions;
   std::map<std::string, std::string> first_versions;  // by node
-  // Members that were returned to their previous release, until they are changed again.
+  // Servers that were rolled back and have not been changed since.
   std::set<std::string> returned;
 
-  // These two are not in the journal.
-  bool is_active = false;                       // a natsctl process executes the run
-  std::optional<run::RequestReceived> pending;  // that process has not acted on it yet
+  // The next two fields do not come from the journal.
+  bool is_active = false;                       // a natsctl process is executing the run
+  std::optional<run::RequestReceived> pending;  // control request not yet handled
 
   void apply(const run::Event& event);
 
   const run::RunState& state() const { return progress.state; }
 
-  // Returns the failed step that has stopped the run or is being undone; nullptr if there is none.
+  // Returns the failed step that stopped the run or is being undone, or nullptr if there is none.
   const output::StepResult* failed_step() const;
 
   // Returns the step that is being executed; nullptr if there is none.

@@ -21,7 +21,7 @@ namespace {
 
 constexpr base::milliseconds kMinUpdateInterval{500};
 constexpr int kIdleFactor = 20;  // the updates of a large run take at most 5 % of a core
-constexpr std::chrono::seconds kHeartbeatInterval{3};  // writing shows that a reader is gone
+constexpr std::chrono::seconds kHeartbeatInterval{3};  // a write detects a disconnected client
 
 // Adds the new events to the page, and finds out whether a process executes the run.
 base::Result<void> update(PageState& page,
@@ -119,7 +119,7 @@ void Site::follow(const std::stop_token& stop) {
 
 void Site::publish(const PageState& page, const std::string& problem) {
   auto data = page_data(page, base::wall_now());
-  if (!problem.empty()) data.set("problem", "This page is not current. " + problem);
+  if (!problem.empty()) data.set("problem", "This page is out of date. " + problem);
   auto event = fmt::format("data: {}\n\n", data.dump());
   auto snapshot = std::make_shared<const Snapshot>(
       Snapshot{page.state().run, std::move(data), std::move(event), metrics_text(page)});
@@ -151,14 +151,14 @@ HttpResponse Site::respond(const HttpRequest& request) {
   if (request.path == "/events") return stream_events(role);
   if (request.path == "/metrics")
     return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = next_snapshot({})->metrics};
-  return {.status = 404, .body = "There is no such page.\n"};
+  return {.status = 404, .body = "Page not found.\n"};
 }
 
 HttpResponse Site::stream_events(Role role) {
   // The deleter counts the stream out when the response is destroyed.
-  const bool is_full = ++streams_ > (role == Role::controller ? kMaxStreams : kMaxSpectators);
+  const bool is_full = ++streams_ > (role == Role::controller ? kMaxStreams : kMaxViewers);
   const std::shared_ptr<std::atomic<int>> counted(&streams_, [](auto* streams) { --*streams; });
-  if (is_full) return {.status = 503, .body = "Too many readers are watching.\n"};
+  if (is_full) return {.status = 503, .body = "Too many viewers are connected.\n"};
   auto next = [this,
                counted,
                sent = std::shared_ptr<const Snapshot>()]() mutable -> std::optional<std::string> {
@@ -177,7 +177,7 @@ HttpResponse Site::control(const HttpRequest& request) {
       run::parse_control_request(request.path.empty() ? "" : request.path.substr(1));
   // A rollback has checks and a confirmation of its own, in the terminal.
   if (!wanted || wanted == run::ControlRequest::rollback)
-    return {.status = 404, .body = "There is no such button.\n"};
+    return {.status = 404, .body = "Unknown control request.\n"};
   const std::unique_lock lock(control_mutex_, std::try_to_lock);
   if (!lock) return {.status = 429, .body = "Another request is being handled. Try again.\n"};
   const auto sent = run::send_request(

@@ -19,29 +19,30 @@
 
 namespace web {
 
-// Serves the page of a run during its lifetime. This or another process may be executing the run.
-// Thread-safe.
+// Serves the web page for a run, which may be executing in this or another process. Serving stops
+// when the Site is destroyed. Thread-safe.
 //
 //   GET  /                          the page
-//   GET  /events                    server-sent events, each with all data of the page
-//   GET  /metrics                   for Prometheus
-//   POST /pause, /approve, /abort   the buttons
+//   GET  /events                    server-sent events, each with the full page data
+//   GET  /metrics                   Prometheus metrics
+//   POST /pause, /approve, /abort   control requests
 //
-// One thread follows the journal and publishes snapshots. Readers get only the latest snapshot, so
-// a slow one skips some, and none of them reads the journal or holds a lock that the run needs.
+// A single thread tails the journal and publishes snapshots. Clients receive only the latest
+// snapshot, so slow clients skip updates. Viewers never read the journal or hold a lock that the
+// run needs.
 class Site {
  public:
-  // The other connections remain for the buttons and the metrics.
+  // Limits event streams so that connections remain available for control requests and metrics.
   static constexpr int kMaxStreams = HttpServer::kMaxConnections * 3 / 4;
-  static constexpr int kMaxSpectators = kMaxStreams - 8;
+  static constexpr int kMaxViewers = kMaxStreams - 8;
 
-  // Errors name the option or the address, the cause and the remedy.
+  // Starts serving. Errors include the offending option or address, the cause and a remedy.
   static base::Result<std::unique_ptr<Site>> start(const Options& options, run::RunStore store);
 
-  // Reads the rest of the journal, and sends the last snapshot to the readers that take it at once.
+  // Reads the rest of the journal and sends a final snapshot, without waiting for slow clients.
   ~Site();
 
-  // Selects the run. Open pages switch to it when it has its first event.
+  // Selects the run to show. Open pages switch over once the run has written its first event.
   void show(const std::string& run);
 
   std::string url(Role role = Role::controller) const;  // see Access::url()
@@ -58,8 +59,8 @@ class Site {
 
   void follow(const std::stop_token& stop);
   void publish(const PageState& page, const std::string& problem);
-  // Returns the latest snapshot when it is not `known`, or after a few seconds. Returns nullptr if
-  // `known` is the last one.
+  // Waits up to a few seconds for a snapshot newer than `known`, then returns the latest snapshot.
+  // Returns nullptr if the site is shutting down and `known` was the final snapshot.
   std::shared_ptr<const Snapshot> next_snapshot(const std::shared_ptr<const Snapshot>& known);
   HttpResponse respond(const HttpRequest& request);
   HttpResponse stream_events(Role role);
@@ -68,9 +69,9 @@ class Site {
   const Access access_;
   const run::RunStore store_;
   std::atomic<int> streams_ = 0;
-  std::mutex control_mutex_;  // one request at a time reads the journal
+  std::mutex control_mutex_;  // serializes control requests, which read the journal
 
-  std::mutex mutex_;  // guards the next four
+  std::mutex mutex_;  // guards the next four members
   std::condition_variable_any changed_;
   std::string run_;
   std::shared_ptr<const Snapshot> latest_;

@@ -13,23 +13,23 @@
 
 namespace web {
 
-// The data of the charts: a fold over the events. Times are milliseconds for which the run has been
-// executed, so a pause over night takes no room. Pure.
+// Chart data, built from a run's events. Times are milliseconds of active run time, so an overnight
+// pause leaves no gap in the charts. No I/O.
 class Timeline {
  public:
-  // `action` is that of the event's step.
+  // Adds an event. `action` is the action of the step that the event belongs to.
   void apply(const run::Event& event, const playbook::ActionType& action);
 
-  // Returns one array of values for each curve, and the periods in which members were restarted. A
-  // curve is null if it was never measured. Neighboring samples of a long run are merged: rates to
-  // their mean, and lag and gaps to their maximum, so that no peak is lost.
+  // Returns an array of values for each series, plus the server restart intervals. A series is null
+  // if it was never measured. Long runs are downsampled, using the mean for rates and the maximum
+  // for lag and gaps so that peaks are preserved.
   base::Json to_json() const;
 
  private:
   struct Point {
     std::int64_t time = 0;
     std::vector<std::int64_t> clients = {};     // in the order of `nodes_`
-    std::optional<std::int64_t> received = {};  // messages per second, of all servers
+    std::optional<std::int64_t> received = {};  // messages per second across all servers
     std::optional<std::int64_t> sent = {};
     std::optional<std::int64_t> lag = {};
     std::optional<std::int64_t> handover_gap = {};

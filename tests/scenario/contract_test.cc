@@ -175,7 +175,7 @@ class ServerContract {
   }
 
   cluster::Snapshot poll() {
-    poller_.renew_jetstream();
+    poller_.refresh_jetstream();
     return poller_.poll_now();
   }
 

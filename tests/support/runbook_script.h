@@ -27,7 +27,7 @@ inline std::vector<RunbookSection> sections_of(const std::string& runbook) {
       sections.back().commands += line + "\n";
     } else if (line.starts_with("## ")) {
       sections.push_back({line.substr(3)});
-    } else if (line.starts_with("Do these steps")) {
+    } else if (line.starts_with("Repeat these steps")) {
       for (std::sregex_iterator at(line.begin(), line.end(), selection), end; at != end; ++at)
         sections.back().selections.push_back(at->str(1));
     }
@@ -39,7 +39,7 @@ inline std::vector<RunbookSection> sections_of(const std::string& runbook) {
 inline std::string script_of_upgrade(const std::string& runbook) {
   std::string script;
   for (const auto& section : sections_of(runbook)) {
-    if (section.selections.empty() && section.heading != "Going back") script += section.commands;
+    if (section.selections.empty() && section.heading != "Rolling back") script += section.commands;
     for (const auto& selection : section.selections)
       script += selection + "\n" + section.commands;
   }

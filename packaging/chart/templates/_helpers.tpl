@@ -2,7 +2,7 @@
 {{ .Values.nameOverride | default .Chart.Name }}
 {{- end }}
 
-{{- /* It leaves room for the suffixes of Pods and Secrets. */}}
+{{- /* Truncated to leave room for Pod and Secret name suffixes. */}}
 {{- define "natsctl.fullname" -}}
 {{- $name := include "natsctl.name" . -}}
 {{ .Values.fullnameOverride | default (contains $name .Release.Name | ternary .Release.Name (print .Release.Name "-" $name)) | trunc 46 | trimSuffix "-" }}

@@ -11,7 +11,7 @@ spec:
         natsctl/lease: {{ include "natsctl.fullname" . }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
-      hostname: natsctl-controller   # so that a new leader takes over the run of its predecessor at once
+      hostname: natsctl-controller   # lets a new leader take over the previous leader's run immediately
       serviceAccountName: {{ include "natsctl.fullname" . }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 10

@@ -2,24 +2,24 @@ apiVersion: v1
 kind: ServiceAccount
 {{ include "natsctl.metadata" . }}
 ---
-# Whoever can create Pods can use every Secret and ServiceAccount of the namespace, so this Role amounts to namespace admin.
+# Anyone who can create Pods can use every Secret and ServiceAccount in the namespace, so this Role is equivalent to namespace admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "natsctl.metadata" . }}
 rules:
-# The controller writes only annotations: its state, and the lease and the record of a run.
+# The controller writes only annotations: its state, the lease and the run record.
 - { apiGroups: [apps], resources: [statefulsets], verbs: [get, list] }
 - { apiGroups: [apps], resources: [statefulsets], verbs: [patch]{{ with .Values.statefulSets }}, resourceNames: {{ toJson . }}{{ end }} }
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [get] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
 - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ include "natsctl.fullname" . }}], verbs: [get, update] }
 - { apiGroups: [""], resources: [events], verbs: [create] }
-# It deletes members, relabels those that have reloaded their config, and creates trial Pods and the temporary node.
+# Delete NATS Pods, relabel Pods that have reloaded their config, and create trial Pods and the temporary node.
 - { apiGroups: [""], resources: [pods], verbs: [get, list, create, patch, delete] }
 - { apiGroups: [""], resources: [pods/log], verbs: [get] }
-# It signals servers, and reaches the temporary node before DNS knows its name.
+# Signal servers, and connect to the temporary node before its DNS name resolves.
 - { apiGroups: [""], resources: [pods/exec, pods/portforward], verbs: [create] }
-# It reads the configs of the members, and writes that of the temporary node.
+# Read the servers' configs, and write the temporary node's config.
 - { apiGroups: [""], resources: [configmaps], verbs: [get] }
 - { apiGroups: [""], resources: [secrets, services], verbs: [get, create] }
 {{- $temporary := list }}

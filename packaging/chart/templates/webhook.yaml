@@ -15,7 +15,7 @@ kind: Certificate
 {{ include "natsctl.metadata" . }}
 spec: { secretName: {{ $name }}, commonName: natsctl, dnsNames: [{{ $host }}], duration: 87600h0m0s, issuerRef: { name: {{ $name }} } }
 {{- else }}
-{{- /* Only this webhook trusts the certificate. An upgrade of the release keeps it. */}}
+{{- /* Only this webhook trusts the certificate. It is preserved across Helm upgrades. */}}
 {{- $tls := (lookup "v1" "Secret" .Release.Namespace $name).data }}
 {{- if not $tls }}
 {{- $new := genSelfSignedCert "natsctl" nil (list $host) 36500 }}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/client_drain.h"
 
-#include "actions/common/ask_servers.h"
+#include "actions/common/query_servers.h"
 #include "actions/common/reconnects.h"
 #include "base/text.h"
 #include "clients/applications.h"
@@ -33,7 +33,8 @@ using base::Result;
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 // Client libraries retry after 2 s.
 constexpr base::nanoseconds kArrivalTimeout = std::chrono::seconds(5);
-// The rate of logins whose end monitoring does not show. One with bcrypt takes up to 0.25 s of a CPU.
+// Rate limit for clients whose authentication progress is not visible in monitoring. A bcrypt check
+// takes up to 0.25 s of CPU time.
 constexpr int kHiddenLoginsPerBatch = 4;
 constexpr base::nanoseconds kHiddenLoginTime = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
@@ -70,13 +71,14 @@ Result<void> request_for_client(cluster::SystemAccount& system,
   if (response || response.error().code == ErrorCode::protocol) return {};
   if (response.error().code != ErrorCode::not_found) return std::move(response).error();
   return Error(ErrorCode::not_found,
-               "it does not answer requests about single clients; that requires 2.10 or later, "
-               "and a system account that it shares with the server of natsctl's connection");
+               "the server does not respond to per-client requests; these require nats-server 2.10 "
+               "or later and a system account shared with the server that natsctl is connected to");
 }
 
 Result<std::string> id_of(const cluster::Snapshot& snapshot, const std::string& node) {
   const auto* sample = snapshot.find(node);
-  if (!sample || !sample->varz) return Error(ErrorCode::io, node + ": monitoring does not respond");
+  if (!sample || !sample->varz)
+    return Error(ErrorCode::io, node + ": monitoring is not responding");
   return sample->varz->server_id;
 }
 
@@ -88,13 +90,13 @@ bool another_is_healthy(const cluster::Snapshot& snapshot, const std::string& no
 }
 
 bool must_be_moved(const nats::ConnInfo& client) {
-  return cluster::has_tried_login(client) && !cluster::is_handover_client(client) &&
+  return cluster::has_attempted_auth(client) && !cluster::is_handover_client(client) &&
          !cluster::is_leaf_node(client);
 }
 
-// A login without credentials takes no time.
+// Clients without credentials connect instantly.
 bool hides_login(const nats::ConnInfo& client) {
-  return !client.authorized_user.empty() && !clients::shows_login(client);
+  return !client.authorized_user.empty() && !clients::is_auth_observable(client);
 }
 
 // Returns when a request that is sent at once reaches the server at the start of a pause in the
@@ -141,7 +143,8 @@ class ClientDrain {
     auto done = mode_ == ServerMode::normal ? prepare() : Result<void>();
     if (done) done = close_in_batches();
     if (done && !spared_.empty())
-      done = Error(ErrorCode::refused, "the auth callout service returns to this server");
+      done =
+          Error(ErrorCode::refused, "the auth callout service keeps reconnecting to this server");
     if (!done) result_.incomplete_reason = done.error().what;
     return result_;
   }
@@ -161,7 +164,8 @@ class ClientDrain {
         spared_.insert(instances.at(node_));
         return refuse_unless_accepted(clients::kAuthCallout.at(
             account,
-            fmt::format("Its auth callout service returns to {}, and has no instance elsewhere.",
+            fmt::format("The auth callout service keeps reconnecting to {}, and no instance is "
+                        "connected to another server.",
                         node_),
             "Connect an instance to another server."));
       }
@@ -173,10 +177,10 @@ class ClientDrain {
       TRY(BatchMover(context_).move(node_, {service->client}, all));
       instances = TRY(wait_for_auth_callout(account));
       if (instances.empty()) {
-        return refuse_unless_accepted(clients::kMissingClients.at(
-            clients::application_of(service->client).name,
-            "It is the auth callout service, and has not connected again.",
-            "Restart it before you go on."));
+        return refuse_unless_accepted(
+            clients::kMissingClients.at(clients::application_of(service->client).name,
+                                        "This auth callout service has not reconnected.",
+                                        "Restart the service before you continue."));
       }
     }
     return {};
@@ -215,7 +219,7 @@ class ClientDrain {
       });
       if (stalled == kMaxStalledBatches) {
         return Error(ErrorCode::refused,
-                     "they reconnect to this server or not at all: " +
+                     "clients reconnect to the same server or not at all: " +
                          clients::describe_applications(clients));
       }
       TRY(expect_new_clients(context_, node_, clients, newest_client_));
@@ -273,10 +277,11 @@ class ClientDrain {
 
   static Result<void> check_all_moved(const clients::Arrivals& arrivals, bool is_second_attempt) {
     if (arrivals.returned > 0 && is_second_attempt)
-      return Error(ErrorCode::refused, "that is gentler for clients that return to this server");
+      return Error(ErrorCode::refused,
+                   "this is less disruptive for clients that reconnect to the same server");
     if (arrivals.missing.empty()) return {};
     return Error(ErrorCode::timeout,
-                 "no reconnect yet of " + clients::describe_applications(arrivals.missing));
+                 "not yet reconnected: " + clients::describe_applications(arrivals.missing));
   }
 
   // Notifies all clients, including natsctl's own, which move immediately. Returns them.
@@ -331,7 +336,7 @@ class ClientDrain {
 void add_notes(const Context& context, const DrainResult& drained, const std::string& prefix = {}) {
   if (drained.clients > 0) context.add_note(prefix + drained.text());
   if (!drained.incomplete_reason.empty())
-    context.add_note("remaining clients are disconnected by lame duck mode: " +
+    context.add_note("lame duck mode will disconnect the remaining clients: " +
                      drained.incomplete_reason);
 }
 
@@ -356,7 +361,7 @@ Result<clients::Connections> list_connections(const cluster::Poller& poller,
   clients::Connections connections;
   const auto snapshot = poller.latest();
   const auto servers = responsive_servers(snapshot, skipped_node);
-  auto lists = ask_servers(servers, [&](const std::string& node) {
+  auto lists = query_servers(servers, [&](const std::string& node) {
     const bool is_large = snapshot.find(node)->varz->subscriptions > cluster::kMaxSubscriptions;
     return poller.clients(node, is_large ? cluster::Poller::Subjects::omit : subjects);
   });
@@ -431,7 +436,7 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
     return arrivals.missing.empty() || context_.clock.now() - last_arrival >= kArrivalTimeout;
   };
   TRY(context_.wait_until(
-      {.progress = node + ": waiting for its clients to log in again", .interval = kPollInterval},
+      {.progress = node + ": waiting for clients to reconnect", .interval = kPollInterval},
       has_settled));
   const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
                               clients::are_others_busy(node, before, context_.poller.latest());

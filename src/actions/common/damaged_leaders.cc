@@ -23,7 +23,7 @@ cluster::LeaderMoves moves_to_good_replicas(const Context& context, const cluste
     if (!damage || !damage->is_majority_full() || leader == nullptr ||
         (!damage->lacking.contains(leader->node) && leader->node != leaving))
       continue;
-    for (const auto& node : damage->fullest) {
+    for (const auto& node : damage->complete_nodes) {
       if (node != leaving && group.replica_on(node) && access.check(group)) moves[key] = node;
     }
   }
@@ -39,12 +39,14 @@ std::optional<cluster::Damage> accepted_damage(const Context& context,
   const auto& stream = groups.at(group.stream_key());
   if (!context.plan.policy.accept.covers(cluster::kStreamDamaged.id, stream.path()))
     return std::nullopt;
-  return cluster::judge(now, groups, stream, {&context.plan.policy.accept, &context.before}).damage;
+  return cluster::compare_replicas(
+             now, groups, stream, {&context.plan.policy.accept, &context.before})
+      .damage;
 }
 
 base::Result<void> avoid_damaged_leaders(Context& context) {
   if (!context.plan.policy.accept.mentions(cluster::kStreamDamaged.id)) return {};
-  context.poller.renew_jetstream();
+  context.poller.refresh_jetstream();
   const auto now = context.poller.poll_now();
   const bool are_all_up = std::ranges::all_of(context.plan.nodes, [&](const plan::Node& node) {
     const auto* sample = now.find(node.name);
@@ -52,9 +54,9 @@ base::Result<void> avoid_damaged_leaders(Context& context) {
   });
   if (!are_all_up) return {};
   const auto moves = moves_to_good_replicas(context, now);
-  return give_help(context, {.failure = "a damaged replica may lead", .give = [&] {
-                               return transfer_leaders(context, moves);
-                             }});
+  return run_best_effort(context,
+                         {.failure = "a damaged replica may become the leader",
+                          .attempt = [&] { return transfer_leaders(context, moves); }});
 }
 
 }  // namespace actions

@@ -2,24 +2,27 @@
 #pragma once
 
 #include "actions/action.h"
-#include "cluster/judge.h"
+#include "cluster/replica_comparison.h"
 
 #include <optional>
 
-// If the operator upgrades a cluster with a damaged stream, its damaged replica should not lead. Readers
-// would miss messages, and a replica that catches up from it would lose them, too. The same holds for
-// consumers, whose leader reads from the replica on its own server.
+// Keeps leadership away from damaged replicas when the operator upgrades despite a damaged stream.
+// With a damaged leader, consumers would miss messages, and replicas that catch up from it would
+// lose them too. This also applies to consumer leaders, which read from the stream replica on their
+// own server.
 namespace actions {
 
-// Returns the damage of the group's stream if the operator has accepted it. Other damage stops a run.
+// Returns the damage to the group's stream if the operator has accepted it. Unaccepted damage stops
+// the run.
 std::optional<cluster::Damage> accepted_damage(const Context& context,
                                                const cluster::Snapshot& now,
                                                const cluster::RaftGroups& groups,
                                                const cluster::RaftGroupView& group);
 
-// Moves leaders from damaged replicas to good ones, as help. Before a drain, it also moves them from the
-// step's node, which might otherwise hand over to a damaged one. It does nothing while a member is
-// down, and where it is unknown which replica is good. The only error is ErrorCode::canceled.
+// Moves leaders from damaged replicas to intact ones, on a best-effort basis. Before a drain, it
+// also moves leaders off the step's node, which might otherwise hand over to a damaged replica.
+// Does nothing while a server is down or if it is unclear which replica is intact. The only error
+// is ErrorCode::canceled.
 base::Result<void> avoid_damaged_leaders(Context& context);
 
 }  // namespace actions

@@ -9,26 +9,27 @@
 #include <string>
 #include <vector>
 
-// Concurrency for all that is done per stream or consumer.
+// Runs per-stream and per-consumer work concurrently.
 namespace actions {
 
 using Groups = std::vector<const cluster::RaftGroupView*>;
 
-// How many groups are worked on at a time.
+// How many groups are processed at a time.
 enum class Concurrency : std::size_t {
-  // A server drops requests when 10,000 are pending. It waits 250 ms in each step-down before 2.11.
+  // For API requests. A server drops requests when 10,000 are pending, and before 2.11 each
+  // step-down takes 250 ms.
   // Source: nats-server server/jetstream_api.go
   requests = 64,
-  // Each transfer of messages reads from a disk as fast as it can.
+  // For message transfers, each of which reads from disk at full speed.
   transfers = 4,
 };
 
-// Calls `work` for each group, in their order and on several threads. These have the WaitContext of
-// the caller. Reports a count as progress, such as "backing up streams: 12 of 300". The count also
-// precedes the progress of the calls.
+// Calls `work` for each group, in order, on several threads that inherit the caller's WaitContext.
+// Reports progress such as "backing up streams: 12 of 300", followed by any progress that `work`
+// reports.
 //
-// Begins no further call after an error or a stop request, and waits for those in progress. Returns
-// the first error, or ErrorCode::canceled.
+// After an error or a stop request, starts no new calls and waits for the running ones. Returns the
+// first error, or ErrorCode::canceled.
 base::Result<void> for_each_group(
     const Context& context,
     const std::string& activity,

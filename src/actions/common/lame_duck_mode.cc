@@ -59,7 +59,7 @@ class StrandedClients {
     if (time - *first_closed_ < kStrandedTimeout || std::ssize(closed) < kMinStranded) return false;
     const auto now = list_connections(context_.poller, cluster::Poller::Subjects::omit, node_);
     const auto arrivals = clients::find_arrivals(node_, closed, before_, now ? *now : before_);
-    // Slow logins elsewhere would get worse.
+    // If clients are still authenticating elsewhere, stopping early would add to that load.
     can_be_stranded_ = now && arrivals.moved == 0 && arrivals.logging_in.empty();
     return can_be_stranded_;
   }
@@ -108,7 +108,7 @@ base::Result<void> notify_and_stop(Context& context,
                           kNoticePollInterval},
                          is_notified));
   context.add_note(
-      "no other server can accept its clients: notified them and stopped the server immediately");
+      "no other server can accept the clients; notified them and stopped the server immediately");
   return stop_with_escalation(context, node, id);
 }
 
@@ -124,9 +124,8 @@ bool is_alone(const Context& context, const std::string& node) {
 class GracePeriod {
  public:
   // Must be created before the signal.
-  GracePeriod(const Context& context, const std::string& node)
-      : context_(context), poller_(context.poller), node_(node) {
-    const auto now = poller_.latest();
+  GracePeriod(const Context& context, const std::string& node) : context_(context), node_(node) {
+    const auto now = context_.poller.latest();
     for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
       const auto* sample = now.find(peer->name);
       if (peer->name == node || !sample || !sample->varz) continue;
@@ -143,13 +142,14 @@ class GracePeriod {
   }
 
  private:
-  // Without advertised servers, the closed port and the end of JetStream have to tell. Meanwhile a Service drops the server.
+  // If no servers are advertised, infer the state from the closed port and the JetStream shutdown.
+  // The delay lets a Service drop the endpoint.
   bool has_been_in_lame_duck_mode() {
     if (!since_) {
-      const auto health = poller_.request(node_,
-                                          cluster::MonitoringEndpoint::healthz,
-                                          base::Json::object({{"js-enabled-only", true}}));
-      const auto jsz = poller_.request(node_, cluster::MonitoringEndpoint::jsz, {});
+      const auto health = context_.poller.request(node_,
+                                                  cluster::MonitoringEndpoint::healthz,
+                                                  base::Json::object({{"js-enabled-only", true}}));
+      const auto jsz = context_.poller.request(node_, cluster::MonitoringEndpoint::jsz, {});
       if (!health || (*health)["status"].text() == "ok" || !jsz || !(*jsz)["disabled"].boolean())
         return false;
       since_ = context_.clock.now();
@@ -158,12 +158,11 @@ class GracePeriod {
   }
 
   std::optional<std::size_t> count_advertised() const {
-    const auto varz = poller_.request(peer_, cluster::MonitoringEndpoint::varz, {});
+    const auto varz = context_.poller.request(peer_, cluster::MonitoringEndpoint::varz, {});
     return varz ? std::optional((*varz)["connect_urls"].items().size()) : std::nullopt;
   }
 
   const Context& context_;
-  const cluster::Poller& poller_;
   const std::string node_;
   std::optional<base::Time> since_;
   std::string peer_;

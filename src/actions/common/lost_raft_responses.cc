@@ -81,13 +81,13 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
     if (!lost || !rules::kMayLoseRaftResponses.is_in(lost->version) ||
         rules::kKeepsRaftResponses.is_in(lost->version))
       return {};
-    if (const auto dispensable = context.wait_until_dispensable(); !dispensable) {
+    if (const auto safe = context.wait_until_safe_to_stop(); !safe) {
       context.add_note(
-          fmt::format("{}: restart required, because the JetStream meta leader {} receives no "
-                      "responses from it: {}",
+          fmt::format("{}: needs a restart because the JetStream meta leader {} is not receiving "
+                      "its responses: {}",
                       node.name,
                       lost->leader,
-                      dispensable.error().what));
+                      safe.error().what));
       return {};
     }
     context.add_note(

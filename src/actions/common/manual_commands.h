@@ -11,24 +11,25 @@
 #include <string>
 #include <vector>
 
-// Helpers for the shell commands of a runbook. Pure.
+// Helpers that generate the shell commands of a runbook. No I/O.
 namespace actions {
 
 using platform::Lines;
 
-// What is known about the cluster when its runbook is written.
+// The plan and cluster state from which a runbook is generated.
 struct Manual {
-  const plan::Plan& plan;  // its file exists when the commands run
+  const plan::Plan& plan;  // the plan file must exist when the commands run
   const playbook::Steps& steps;
   const cluster::Snapshot& now;
   cluster::RaftGroups groups = cluster::raft_groups(now);
-  std::vector<std::string> options = {};  // that every natsctl command needs, such as logins
-  std::map<std::string, std::unique_ptr<platform::Runbook>> runbooks = {};  // by member
-  // These two have only what the commands have access to. They refer to `now`.
+  std::vector<std::string> options = {};  // passed to every natsctl command, e.g. credentials
+  std::map<std::string, std::unique_ptr<platform::Runbook>> runbooks = {};  // by node name
+  // `scaled` and `queues` contain only groups that the commands can access. Both point into `now`.
   cluster::RaftGroups scaled = {};  // the streams and consumers that get more replicas
   cluster::RaftGroups queues = {};  // the streams that need an upgraded leader
 
-  // Returns the commands of the platform of the step's node; nullptr if that is no member.
+  // Returns the platform-specific commands for the step's node, or nullptr if the node is not a
+  // cluster member.
   const platform::Runbook* runbook_of(const playbook::Step& step) const;
 
   // Returns a natsctl command whose last argument is the plan.
@@ -41,7 +42,8 @@ struct Manual {
 // Returns the shell functions that await_group() calls. Empty if no command needs them.
 std::string stream_functions(const Manual& manual);
 
-// Returns a command that repeats one of these functions until it succeeds: "await scale APP ORDERS 3".
+// Returns a command that retries one of the stream_functions() until it succeeds, e.g. "await scale
+// APP ORDERS 3".
 std::string await_group(const std::string& function,
                         const cluster::RaftGroupView& group,
                         const std::string& argument = {});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/meta_leader.h"
 
-#include "actions/common/ask_servers.h"
+#include "actions/common/query_servers.h"
 #include "cluster/leader_moves.h"
 
 #include <fmt/core.h>
@@ -25,15 +25,15 @@ constexpr base::nanoseconds kMetaElectionTimeout =
 Result<std::string> meta_leader_now(const Context& context) {
   const auto snapshot = context.poller.latest();
   std::vector<cluster::ServerResponse> responses;
-  Error no_response(ErrorCode::not_found, "no node responds");
+  Error no_response(ErrorCode::not_found, "no server is responding");
   auto members = responsive_servers(snapshot);
-  // A server that leaves is no member, and may still lead.
+  // A server that is being replaced is no longer a member, but may still be the leader.
   const auto& temp = context.plan.temp_node;
   std::erase_if(members, [&](const auto& name) {
     return !context.plan.is_member(name) &&
            (!context.executors.contains(name) || (temp && temp->node.name == name));
   });
-  auto answers = ask_servers(members, [&](const auto& name) {
+  auto answers = query_servers(members, [&](const auto& name) {
     return context.poller.system()->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
   });
   for (std::size_t i = 0; i < members.size(); ++i) {
@@ -60,7 +60,7 @@ Result<bool> wait_for_new_leader(const Context& context, const std::string& node
     return true;
   };
   return context.wait_until(
-      {node + ": waiting for another meta leader", kMetaElectionTimeout, kLeaderPollInterval},
+      {node + ": waiting for a new meta leader", kMetaElectionTimeout, kLeaderPollInterval},
       has_new_leader);
 }
 
@@ -92,7 +92,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
   if (!leader) {
     if (was_leader_in_last_sample(context, node.name)) {
       context.add_note(
-          fmt::format("{}: JetStream meta leadership is transferred by lame duck mode: {}",
+          fmt::format("{}: lame duck mode will transfer the JetStream meta leadership: {}",
                       node.name,
                       leader.error().what));
     }
@@ -108,7 +108,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
     if (TRY(wait_for_new_leader(context, node.name))) return {};
     if (attempt < kMaxMetaStepDowns) continue;
     return Error(ErrorCode::timeout,
-                 fmt::format("{}: still the JetStream meta leader after {} requests{}",
+                 fmt::format("{}: still the JetStream meta leader after {} step-down requests{}",
                              node.name,
                              attempt,
                              requested ? "" : ": " + requested.error().what));
@@ -131,7 +131,7 @@ Result<void> move_meta_leader_to(const Context& context, const std::set<std::str
           kStepDown, cluster::supports_placement(now, leader) ? preferred : base::Json()));
     TRY(wait_for_new_leader(context, leader));
   }
-  return Error(ErrorCode::timeout, "no old server has become the meta leader");
+  return Error(ErrorCode::timeout, "none of the old servers was elected meta leader");
 }
 
 }  // namespace actions

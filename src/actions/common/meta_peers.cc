@@ -15,13 +15,13 @@ base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& g
   const auto request = base::Json::object({{"peer", gone.peer.name}, {"peer_id", gone.peer.peer}});
   // The response may be lost, and the request fails during an election.
   TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {
-    context.poller.renew_jetstream();
+    context.poller.refresh_jetstream();
     const auto later = context.poller.poll_now();
     if (cluster::has_left_meta_group(later, gone.label()) &&
         cluster::has_meta_leader(later, gone.domain))
       return {};
     TRY(system->request("$JS.API.SERVER.REMOVE", request));
-    return Error(ErrorCode::timeout, "it is still a peer");
+    return Error(ErrorCode::timeout, "the server is still a meta group peer");
   }));
   context.add_note("removed " + gone.label());
   return {};

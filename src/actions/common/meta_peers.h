@@ -2,12 +2,12 @@
 #pragma once
 
 #include "actions/action.h"
-#include "cluster/gone_peers.h"
+#include "cluster/offline_peers.h"
 
 namespace actions {
 
-// Removes a server that does not run from its meta group, and waits until the leader no longer lists it. The
-// meta group then places its replicas on other servers, without their data.
+// Removes a stopped server from the meta group, and waits until the meta leader no longer lists it.
+// The server's replicas are then reassigned to other servers, where they start out empty.
 // Source: nats-server server/jetstream_api.go, jsLeaderServerRemoveRequest.
 base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& gone);
 

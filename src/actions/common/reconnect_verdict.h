@@ -5,7 +5,7 @@
 
 namespace actions {
 
-// How an application came back after the action test-reconnect had disconnected it.
+// Whether and how an application reconnected after the test-reconnect action disconnected it.
 struct ReconnectVerdict {
   std::string result;  // "ok", "slow", "same-server", "no-reconnect" or "not-tested"
   std::string detail;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/reconnects.h"
 
-#include "actions/common/ask_servers.h"
+#include "actions/common/query_servers.h"
 #include "actions/common/server.h"
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/log.h"
 #include "canary/analysis.h"
-#include "canary/logins.h"
+#include "canary/locked_out.h"
 #include "cluster/client_library.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
@@ -77,7 +77,7 @@ Result<void> add_clients_of(const Context& context,
   const auto snapshot = context.poller.latest();
   auto servers = responsive_servers(snapshot, node);
   servers.push_back(node);
-  const auto lists = ask_servers(servers, [&](const auto& server) {
+  const auto lists = query_servers(servers, [&](const auto& server) {
     return list_open_clients(context.poller, snapshot, server);
   });
   Connections all;
@@ -111,7 +111,7 @@ Result<void> record_clients_of(const Context& context,
   return save_record(context.run_directory, expected);
 }
 
-// For a record that expects fewer clients, so that the previous one is safe.
+// Use only when fewer clients are expected than before, so that keeping the old file is safe.
 void try_to_save(const base::fs::path& run_directory, const clients::ExpectedClients& expected) {
   if (const auto saved = save_record(run_directory, expected); !saved)
     base::log::warn("{}", saved.error().what);
@@ -136,8 +136,8 @@ Update update_record(const cluster::Poller& poller,
   const auto snapshot = poller.latest();
   const auto servers = responsive_servers(snapshot, stopped_node);
   const auto closed =
-      ask_servers(servers, [&](const auto& server) { return poller.closed_clients(server); });
-  const auto open = ask_servers(
+      query_servers(servers, [&](const auto& server) { return poller.closed_clients(server); });
+  const auto open = query_servers(
       servers, [&](const auto& server) { return list_open_clients(poller, snapshot, server); });
   const auto is_listed = [](const auto& list) { return static_cast<bool>(list); };
   Update update{joined(closed),
@@ -162,12 +162,12 @@ base::Error rejected_logins_error(const Connections& rejected,
   for (const auto& client : rejected)
     names.insert(cluster::instance_name(client));
   base::Error error(base::ErrorCode::refused,
-                    "the servers reject the login of clients that were connected: " +
+                    "previously connected clients are failing to authenticate: " +
                         base::first_few({names.begin(), names.end()}, kMaxNamedApplications));
   if (!auth_callouts.empty()) {
     error.what += fmt::format(
-        "; the auth callout service {} was away or has refused them; see its log, and restart "
-        "the clients that have given up",
+        "; the auth callout service {} was unavailable or rejected them; check its log, and "
+        "restart any clients that have given up",
         base::first_few(auth_callouts, kMaxNamedApplications));
     return error;
   }
@@ -220,8 +220,8 @@ Result<void> confirm_reconnects(const Context& context, const Connections& clien
 }
 
 Connections list_closed_clients(const cluster::Poller& poller) {
-  return joined(ask_servers(responsive_servers(poller.latest()),
-                            [&](const auto& server) { return poller.closed_clients(server); }));
+  return joined(query_servers(responsive_servers(poller.latest()),
+                              [&](const auto& server) { return poller.closed_clients(server); }));
 }
 
 Result<void> expect_new_clients(const Context& context,
@@ -235,7 +235,7 @@ Result<void> expect_new_clients(const Context& context,
 Result<void> DrainRecorder::confirm_stop() {
   if (const auto open = context_.poller.clients(node_.name)) newest_client_ = newest_of(*open, 0);
   TRY(expect_reconnects(context_, node_.name));
-  TRY(context_.wait_until_dispensable());
+  TRY(context_.wait_until_safe_to_stop());
   poll();
   return {};
 }
@@ -293,10 +293,10 @@ Result<void> wait_for_reconnects(const Context& context) {
                 [&](const auto& client) { return !is_newly_rejected(context.before, client); });
   const auto locked_out = expected.find_locked_out(update.closed);
   const bool is_intended = policy.accepts_config_change("authorization");
-  // A reason to stop says more.
+  // Skip the note if the run is about to stop with a more specific message.
   if (is_overdue && (locked_out.empty() || is_intended) &&
       findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
-    context.add_note(fmt::format("continuing without {}, not back after {}",
+    context.add_note(fmt::format("continuing without {}, which did not reconnect within {}",
                                  names,
                                  base::format_duration(kReconnectTimeout)));
   }
@@ -306,7 +306,7 @@ Result<void> wait_for_reconnects(const Context& context) {
   return rejected_logins_error(locked_out, expected.auth_callouts());
 }
 
-Result<void> refuse_if_clients_stay_away(const Context& context) {
+Result<void> refuse_if_clients_missing(const Context& context) {
   auto expected = TRY(load_expected_clients(context.run_directory));
   if (expected.reasons_to_pause().empty()) return {};
   update_record(context.poller, expected);  // the run may have been resumed after a repair
@@ -322,15 +322,15 @@ bool may_apply_config_edits(const playbook::Steps& steps, const findings::Findin
          });
 }
 
-bool are_rejected_logins_explained(const Context& context) {
+bool are_auth_failures_expected(const Context& context) {
   const auto expected = load_expected_clients(context.run_directory);
   return context.plan.policy.accepts_config_change("authorization") ||
          (expected && !expected->auth_callouts().empty());
 }
 
-Result<void> refuse_if_release_rejects_logins(const Context& context) {
+Result<void> refuse_if_release_rejects_clients(const Context& context) {
   if (!context.steps || may_apply_config_edits(*context.steps, *context.found) ||
-      are_rejected_logins_explained(context))
+      are_auth_failures_expected(context))
     return {};
   const auto now = context.poller.poll_now();
   findings::Findings found;
@@ -357,7 +357,9 @@ findings::Findings find_missing_clients(const cluster::Poller& poller,
     return clients::kMissingClients.at("", what, "Check the applications.");
   };
   auto expected = load_expected_clients(run_directory);
-  if (!expected) return {unknown("The clients are unknown: " + expected.error().what + ".")};
+  if (!expected)
+    return {unknown(
+        "Cannot determine which clients should have reconnected: " + expected.error().what + ".")};
   if (!expected->empty()) {
     update_record(poller, *expected);
     try_to_save(run_directory, *expected);

@@ -22,14 +22,12 @@ using base::Result;
 const findings::Kind kRestartRequired(
     {.id = "restart-required",
      .severity = findings::Severity::risk,
-     .why = "A restart disconnects the clients of each server.",
-     .explanation =
-         "A server rejected the reload, because one of the changed keys needs a restart. It keeps "
-         "running with its previous config. natsctl cannot always predict that, for example if it "
-         "does not have the previous files.\n\n"
-         "If you accept this risk, `natsctl reload` restarts every server whose config has "
-         "changed, "
-         "with all the checks of an upgrade."});
+     .why = "A restart disconnects each server's clients.",
+     .explanation = "A server rejected the reload because one of the changed settings requires a "
+                    "restart. The server keeps running with its previous config. natsctl cannot "
+                    "always predict this, for example if it does not have the previous config "
+                    "files.\n\nIf you accept this risk, `natsctl reload` restarts every server "
+                    "whose config has changed, with the same checks as an upgrade."});
 
 namespace {
 
@@ -50,7 +48,7 @@ Result<nats::Varz> wait_for_varz(const Context& context, const plan::Node& node)
           {"waiting for " + node.name + " to respond", context.plan.policy.gates.timeout},
           responds)))
     return *varz;
-  return Error(ErrorCode::inconclusive, node.name + " does not respond");
+  return Error(ErrorCode::inconclusive, node.name + " is not responding");
 }
 
 Result<ReloadObserver> ReloadObserver::start(Context& context,
@@ -111,7 +109,7 @@ Result<void> ReloadObserver::check_for_failure() const {
     auto reason = line.substr(at + kRejection.size());
     reason = reason.substr(0, reason.find(": old="));
     Error error(ErrorCode::refused,
-                node_->name + " rejected the reload, and keeps its config: " + reason);
+                node_->name + " rejected the reload and kept its previous config: " + reason);
     if (reason.starts_with("config reload ")) error.risks = {kRestartRequired.id};
     return error;
   }
@@ -124,7 +122,8 @@ Result<void> ReloadObserver::wait_until_applied() {
   base::Wait wait{"waiting for " + node_->name + " to finish the reload",
                   context_->plan.policy.gates.timeout,
                   kUsualDuration / 10};
-  if (log_.empty()) wait.progress += "; natsctl cannot read its log, which would show a rejection";
+  if (log_.empty())
+    wait.progress += "; natsctl cannot read the server log to check for a rejection";
   const auto is_applied = [&]() -> Result<bool> {
     const auto varz = poll_varz(*context_, *node_);
     if (varz && varz->server_id != varz_.server_id) return crash_error();
@@ -138,12 +137,12 @@ Result<void> ReloadObserver::wait_until_applied() {
   if (TRY(context_->wait_until(wait, is_applied))) return {};
   if (const auto rejection = config::find_rejection(executor(), *node_, server_.binary);
       rejection && !rejection->empty())
-    return Error(ErrorCode::refused, node_->name + " rejects its new config: " + *rejection);
+    return Error(ErrorCode::refused, node_->name + " rejected the new config: " + *rejection);
   return Error(
       ErrorCode::inconclusive,
       fmt::format(
-          "{} has neither applied nor rejected the reload within {}. Check its log. If that says "
-          "`config reload not supported`, abort this run, and reload with --accept {}",
+          "{} neither applied nor rejected the reload within {}. Check the server log. If it "
+          "contains `config reload not supported`, abort this run and reload with --accept {}",
           node_->name,
           base::format_duration(wait.timeout),
           kRestartRequired.id));
@@ -162,7 +161,7 @@ Result<void> ReloadObserver::check_connections() const {
   }
   if (rejected.empty() || context_->plan.policy.accepts_config_change("authorization")) return {};
   Error error(ErrorCode::refused,
-              "the new config rejects the credentials of clients that were connected: " +
+              "the new config rejects the credentials of previously connected clients: " +
                   base::first_few({rejected.begin(), rejected.end()}, kMaxClientNames));
   error.risks = {"config-change:authorization"};
   return error;

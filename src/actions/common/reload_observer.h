@@ -11,19 +11,20 @@ namespace actions {
 
 extern const findings::Kind kRestartRequired;
 
-// Observes one reload of one server (I34). SIGHUP has no response, and a reload can take minutes, because
-// the server authenticates every client again. Each outcome therefore needs evidence of its own:
+// Determines the outcome of a config reload on one server (I34). SIGHUP has no response, and a
+// reload can take minutes because the server re-authenticates every client. Each outcome therefore
+// requires positive evidence:
 //
-//   applied       the same server reports a new config_load_time
-//   rejected      its log has a new error about the reload, or its binary rejects the config
-//   crashed       its process has exited
-//   in progress   none of these, no matter for how long
+//   applied       the same server process reports a new config_load_time
+//   rejected      the log shows a new reload error, or the binary rejects the config
+//   crashed       the process has exited
+//   in progress   none of the above, however long it takes
 //
 // Source: nats-server server/reload.go and server/signal.go.
 class ReloadObserver {
  public:
-  // Records the state of the server. Call it before the files change. `log_file` is that of the config
-  // which the server has loaded. The context and the node must outlive the observer.
+  // Records the server's state. Call it before the config files change. `log_file` is the log path
+  // in the currently loaded config. `context` and `node` must outlive the observer.
   static base::Result<ReloadObserver> start(Context& context,
                                             const plan::Node& node,
                                             std::string log_file);
@@ -32,12 +33,13 @@ class ReloadObserver {
 
   const base::ProcessId& process() const { return server_.id; }
 
-  // Waits until the reload is applied. Errors: ErrorCode::refused if it was rejected, with the risk
-  // restart-required if the server says so; ErrorCode::io if the server crashed; and
-  // ErrorCode::inconclusive if it is still in progress after policy.gates.timeout.
+  // Waits until the reload is applied. Returns ErrorCode::refused if the server rejected it (with
+  // the restart-required risk if a restart is needed), ErrorCode::io if the server crashed, and
+  // ErrorCode::inconclusive if the reload is still in progress after policy.gates.timeout.
   base::Result<void> wait_until_applied();
 
-  // Fails if the reload has locked out clients or removed their subscriptions, unless that is accepted.
+  // Fails if the reload locked out clients or removed their subscriptions, unless that risk is
+  // accepted.
   base::Result<void> check_clients() const;
 
  private:
@@ -55,15 +57,15 @@ class ReloadObserver {
   Context* context_;
   const plan::Node* node_;
   std::string log_file_;
-  // Before the reload:
+  // The server's state before the reload.
   platform::RunningServer server_;
   nats::Varz varz_;
   std::vector<nats::ConnInfo> clients_;
   std::multiset<std::string> log_;
 };
 
-// Waits for the node's /varz, which a busy server may be slow to serve. ErrorCode::inconclusive: it has
-// not responded within policy.gates.timeout.
+// Waits for the node's /varz, which can be slow on a busy server. Returns ErrorCode::inconclusive
+// if there is no response within policy.gates.timeout.
 base::Result<nats::Varz> wait_for_varz(const Context& context, const plan::Node& node);
 
 }  // namespace actions

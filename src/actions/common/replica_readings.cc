@@ -23,7 +23,7 @@ using base::Result;
 
 // ---- comparing readings
 
-// Sequences in ascending ranges, since a replica may lack millions.
+// Sequences stored as ascending ranges, since a replica may be missing millions.
 class SequenceSet {
  public:
   void add(std::uint64_t sequence) {
@@ -106,9 +106,9 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
   const auto& candidate = readings.candidate_after;
   const auto& others = readings.others;
   if (std::ranges::count_if(others, [&](auto& one) { return !is_ahead(candidate, one); }) < needed)
-    return Error(
-        ErrorCode::refused,
-        candidate.node + " has stored more messages than others, so their sequences differ");
+    return Error(ErrorCode::refused,
+                 candidate.node +
+                     " has stored more messages than other replicas, so their sequences differ");
   const auto rare = select_sequences(candidate, [&](std::uint64_t sequence) {
     return sequence > readings.acknowledged &&
            std::ranges::count_if(others, [&](const ReplicaReading& other) {
@@ -128,7 +128,7 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
                            candidate.node,
                            rare.describe(),
                            base::join(lacking, " and "),
-                           lacking.size() == 1 ? "lacks" : "lack"));
+                           lacking.size() == 1 ? "is missing" : "are missing"));
 }
 
 // ---- reading replicas
@@ -183,7 +183,7 @@ class ReplicaReader {
     if (!message && message.error().code == ErrorCode::timeout) return message.error();
     const auto info = TRY(api->request(stream_, "INFO", Json::object({{"deleted_details", true}})));
     if (info["cluster"]["leader"].text() != node)
-      return Error(ErrorCode::timeout, node + " lost the leadership while its replica was read");
+      return Error(ErrorCode::timeout, node + " lost leadership while its replica was being read");
     const auto& state = info["state"];
     ReplicaReading reading{.node = node,
                            .first = state["first_seq"].unsigned_integer(),
@@ -201,7 +201,7 @@ class ReplicaReader {
     const auto listed = reading.last + 1 - reading.first - reading.deleted.size();
     if (listed != state["messages"].unsigned_integer() && reading.first <= reading.last)
       return Error(ErrorCode::protocol,
-                   fmt::format("{} counts {} messages and lists {}",
+                   fmt::format("{} reports {} messages but lists {} sequences",
                                node,
                                state["messages"].unsigned_integer(),
                                listed));
@@ -224,7 +224,7 @@ class ReplicaReader {
   Result<base::WallTime> clock_of(const std::string& node) {
     const auto now = context_.poller.poll_now(node);
     const auto* sample = now.find(node);
-    if (!sample || !sample->varz) return Error(ErrorCode::timeout, node + " does not respond");
+    if (!sample || !sample->varz) return Error(ErrorCode::timeout, node + " is not responding");
     return sample->varz->now;
   }
 
@@ -258,8 +258,8 @@ DroppedMessages find_dropped(const StreamReadings& readings) {
                                   other->node,
                                   candidate.node));
     } else if (const auto more = select_sequences(*other, is_dropped); !more.empty()) {
-      parts.push_back(
-          fmt::format("{} has {} that {} lacks", other->node, more.describe(), candidate.node));
+      parts.push_back(fmt::format(
+          "{} has {} that {} is missing", other->node, more.describe(), candidate.node));
     }
   }
   dropped.description = base::join(parts, ", and ");
@@ -303,13 +303,13 @@ Result<Failures> find_differing_streams(Context& context,
                                patience,
                                [&](const auto& key) { return survivors.contains(key); });
   for (const auto& [key, damage] : comparison.damages)
-    failures[key] = "its replicas differ";
+    failures[key] = "the replicas differ";
   Failures unread;
-  for (const auto& [key, judgment] : comparison.unknown) {
+  for (const auto& [key, compared] : comparison.unknown) {
     const auto& survivor = survivors.at(key);
-    const auto verdict = judgment.replicas.find(survivor);
+    const auto verdict = compared.replicas.find(survivor);
     if (!groups.contains(key) || !groups.at(key).replica_on(survivor) ||
-        (verdict != judgment.replicas.end() && verdict->second == cluster::Verdict::equal))
+        (verdict != compared.replicas.end() && verdict->second == cluster::Verdict::equal))
       continue;
     auto readings = read_replicas(context, groups.at(key), survivor);
     if (!readings) {
@@ -322,7 +322,7 @@ Result<Failures> find_differing_streams(Context& context,
       failures[key] = dropped.description;
   }
   TRY(base::check_canceled());
-  note_failures(context, "its replicas could not be compared", unread);
+  note_failures(context, "could not compare replicas", unread);
   return failures;
 }
 

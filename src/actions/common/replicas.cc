@@ -30,7 +30,7 @@ constexpr base::nanoseconds kStepDownInterval = std::chrono::milliseconds(250);
 
 // Without the data of a server, its groups would appear to be deleted.
 Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
-  context.poller.renew_jetstream();
+  context.poller.refresh_jetstream();
   const auto now = context.poller.poll_now();
   auto jetstream = gates::make_jetstream_context(
       {context.plan, context.step, now, context.before, context.clock.now()});
@@ -105,7 +105,7 @@ class Elections {
     return by_key_.at(group.key()).count > 0;
   }
 
-  // ErrorCode::invalid: the group has had enough.
+  // Returns ErrorCode::invalid once the group has reached its election limit.
   Result<void> request(const Round& round,
                        const cluster::RaftGroupView& group,
                        const std::string& next_leader) {
@@ -113,9 +113,9 @@ class Elections {
       const std::lock_guard lock(mutex_);
       auto& history = by_key_.at(group.key());
       if (history.without_leader >= kMaxTimeWithoutLeader)
-        return Error(ErrorCode::invalid, "its elections leave it without a leader");
+        return Error(ErrorCode::invalid, "elections keep failing to produce a leader");
       if (history.count == max_count_)
-        return Error(ErrorCode::invalid, fmt::format("{} elections have not helped", max_count_));
+        return Error(ErrorCode::invalid, fmt::format("gave up after {} elections", max_count_));
       ++history.count;
       history.requested = context_.clock.now();
     }
@@ -152,7 +152,7 @@ Result<void> repeat_missing_acknowledgments(const Round& round,
     if (reached >= floor.stream_seq) continue;
     floor.stream_seq = std::min(floor.stream_seq, reached + kMaxPerRound);
     TRY(TRY(round.access.api(group))->repeat_acknowledgments(group, reached + 1, floor));
-    return not_yet("the replica on " + replica.node + " lacks acknowledgments");
+    return not_yet("the replica on " + replica.node + " is missing acks");
   }
   return {};
 }
@@ -284,7 +284,7 @@ Result<Failures> retry_for_groups(Context& context,
   Failures failed;
   if (keys.empty()) return failed;
   for (const auto& key : keys)
-    pending[key] = "not tried";
+    pending[key] = "not attempted";
   auto last_progress = context.clock.now();
   base::Wait wait{.interval = kRetryInterval};
   TRY(context.wait_until(wait, [&]() -> Result<bool> {
@@ -321,7 +321,7 @@ Result<Failures> wait_for_replicas(Context& context,
           cluster::is_known_unhealthy(context.plan, group))
         continue;
       if (auto checked = check_replicas_current(jetstream, key); !checked) {
-        const auto prefix = selected == key ? "" : "its consumer " + group.consumer + ": ";
+        const auto prefix = selected == key ? "" : "consumer " + group.consumer + ": ";
         failures.emplace(selected, prefix + checked.error().what);
       }
     }
@@ -347,7 +347,7 @@ Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& ke
       consumers.insert(key);
   }
   return retry_for_groups(
-      context, "comparing acknowledgments", consumers, kPatience, repeat_missing_acknowledgments);
+      context, "comparing acks", consumers, kPatience, repeat_missing_acknowledgments);
 }
 
 Result<std::size_t> request_step_downs(const Context& context,
@@ -391,14 +391,14 @@ Result<Failures> transfer_leaders(Context& context,
     if (accepted && (accepted->lacking.contains(node) || !accepted->is_majority_full()))
       return Error(ErrorCode::invalid, "the replica on " + node + " may be damaged");
     elections.observe(group);
-    auto truncated = cluster::judge(jetstream.samples, *jetstream.groups, group)
+    auto truncated = cluster::compare_replicas(jetstream.samples, *jetstream.groups, group)
                          .damage.value_or(cluster::Damage())
                          .truncated;
     truncated.erase(node);
     TRY(check_replicas_current(jetstream, group.key(), truncated));
     const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);
     TRY(elections.request(round, group, can_choose ? node : ""));
-    return Error(ErrorCode::timeout, node + " has not been elected");
+    return Error(ErrorCode::timeout, node + " has not been elected leader");
   };
   return retry_for_groups(context, "moving leaders", keys_of(node_by_key), patience, transfer);
 }
@@ -422,7 +422,7 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
       return cluster::is_silent(*origin) && with_leader.contains(origin->name);
     };
     if (std::ranges::any_of(followed_origins(before, group), is_lost) &&
-        !cluster::judge(now, groups, group).damage)
+        !cluster::compare_replicas(now, groups, group).damage)
       keys.insert(key);
   }
   return keys;
@@ -443,7 +443,7 @@ Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
     for (const auto* origin : followed_origins(context.before, group)) {
       if (!contacts.is_repeated(
               cluster::source_name(group.key(), *origin), *origin, sample.jsz.now))
-        silence = "it receives nothing from " + origin->name;
+        silence = "not receiving messages from " + origin->name;
       is_first_overdue = is_first_overdue ||
                          (cluster::is_silent(*origin) && origin->active > base::nanoseconds() &&
                           !elections.has_requested(group));

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
-#include "actions/common/help.h"
+#include "actions/common/best_effort.h"
 #include "cluster/io/stream_access.h"
 #include "cluster/leader_moves.h"
 #include "gates/jetstream_context.h"
@@ -12,24 +12,24 @@
 #include <set>
 #include <string>
 
-// Waits for the replicas and leaders of single streams and consumers. Groups are identified by their
-// keys in cluster::RaftGroups.
+// Helpers that wait for replicas and move leaders of individual streams and consumers. Raft groups
+// are identified by their keys in cluster::RaftGroups.
 namespace actions {
 
 // Polls until every JetStream server has reported its state, so that no stream is missing.
 base::Result<cluster::Snapshot> poll_all_streams(Context& context);
 
-// Returns whether no server has the group anymore, which excuses a request that has failed.
-// A group of the same name that was created after the sample of `group` is another one.
+// Returns whether the group has been deleted, in which case a failed request can be ignored. A
+// group that was recreated under the same name after `group` was sampled also counts as deleted.
 bool is_deleted(Context& context, const cluster::RaftGroupView& group);
 
-// Repeats `attempt` until it succeeds, and reports its errors as progress. Returns the last error
-// after `timeout`; ErrorCode::canceled if the run is stopped.
+// Retries `attempt` until it succeeds, reporting its errors as progress. Returns the last error
+// after `timeout`, or ErrorCode::canceled if the run is stopped.
 base::Result<void> retry(Context& context,
                          base::nanoseconds timeout,
                          const std::function<base::Result<void>()>& attempt);
 
-// The data and the connections of one round of retry_for_groups().
+// The monitoring data and connections for one round of retry_for_groups().
 struct Round {
   const gates::JetStreamContext& jetstream;
   cluster::StreamAccess& access;
@@ -37,56 +37,59 @@ struct Round {
 
 using GroupAttempt = std::function<base::Result<void>(const Round&, const cluster::RaftGroupView&)>;
 
-// Repeats `attempt` for each of these groups until it succeeds, fails with ErrorCode::invalid, or the
-// group is deleted. Works in rounds, each with current data, new connections and for_each_group(). The
-// remaining groups have failed if none has been completed for `patience`.
+// Retries `attempt` for each group in `keys` until it succeeds, it fails with ErrorCode::invalid,
+// or the group is deleted. Each round uses fresh data, new connections and for_each_group(). If no
+// group completes within `patience`, all remaining groups are returned as failures.
 //
-// Here and below, the only error is ErrorCode::canceled.
+// This function and the following ones that return Failures fail only with ErrorCode::canceled.
 base::Result<Failures> retry_for_groups(Context& context,
                                         const std::string& activity,
                                         const GroupKeys& keys,
                                         base::nanoseconds patience,
                                         const GroupAttempt& attempt);
 
-// Waits until these groups, and the durable consumers of these streams, have a leader and exactly
-// their configured replicas, all of them current. Ignores groups that were deleted. A stream fails
-// with its consumers.
+// Waits until the given groups, and the durable consumers of the given streams, have a leader and
+// exactly the configured number of replicas, all current. Ignores deleted groups. A consumer
+// failure is reported under its stream.
 base::Result<Failures> wait_for_replicas(Context& context,
                                          const GroupKeys& keys,
                                          base::nanoseconds timeout);
 
-// Transfers the leadership of each group to a node, at moments when all its replicas are current.
-// Before 2.11 that takes several elections. Ignores groups without a replica on their node. A group
-// fails after 30 elections, if they have left it without a leader for 10 s, or if no group has arrived
-// for `patience`. It also fails if its replica there may be damaged (damaged_leaders.h).
+// Transfers leadership of each group to the given node, stepping down only while all replicas are
+// current. Before 2.11, this can take several elections. Ignores groups with no replica on the
+// target node. A group fails after 30 elections, after 10 s without a leader, if no transfer
+// completes within `patience`, or if the target replica may be damaged (damaged_leaders.h).
 base::Result<Failures> transfer_leaders(Context& context,
                                         const std::map<std::string, std::string>& node_by_key,
                                         base::nanoseconds patience = std::chrono::seconds(30));
 
-// Waits until the mirrors and sources of these streams hear from their origins again, if they did at
-// the start of the run. Gives a stream another leader if they do not, up to three times.
+// Waits until the mirrors and sources of the given streams are receiving from their origins again,
+// provided they were at the start of the run. Forces up to three leader elections for a stalled
+// stream.
 //
-// A stream stops receiving if a message arrives while it is scaled up. Its leader stays the same, and
-// so never subscribes again. Source: nats-server server/stream.go, processAllSourceMsgs; seen with
-// 2.10.29 and 2.15.1. With 2.10.29, a later election can stall it, too.
+// A stream stops receiving if a message arrives while it is being scaled up. Its leader stays the
+// same, and so never resubscribes. Source: nats-server server/stream.go, processAllSourceMsgs; seen
+// with 2.10.29 and 2.15.1. With 2.10.29, a later election can also stall it.
 base::Result<Failures> ensure_flow(Context& context, const GroupKeys& keys);
 
-// Returns the streams for which that is worth an election: they have no publishers of their own, and
-// have heard nothing for seconds from an origin that has a leader. Their consumer there has probably
-// ended with its server, which they notice after 10 to 20 s. Pure.
+// Returns the stalled mirrors and sourcing streams that are worth passing to ensure_flow(): they
+// have no direct publishers, and have not heard for several seconds from an origin that has a
+// leader. Their consumer on the origin was probably lost with its server, which takes them 10 to 20
+// s to notice. No I/O.
 GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now);
 
-// Gives the replicas of these consumers, and of those of these streams, the acknowledgments that only
-// their leader has. The next leader would deliver those messages again.
+// Resends acks that only the consumer leader has, so that the next leader does not redeliver those
+// messages. Applies to the consumers in `keys` and to all consumers of the streams in `keys`.
 //
-// A consumer that is scaled up sends its state to the new replicas, and replicates acknowledgments from a
-// moment later on. Those in between are confirmed and never replicated. Seen with 2.10.29 and 2.12.15.
-// Work queues and interest streams are left out: an acknowledgment removes their message for good.
+// When a consumer is scaled up, it sends its state to the new replicas and starts replicating acks
+// slightly later. Acks in that window are confirmed but never replicated. Seen with 2.10.29 and
+// 2.12.15. Work queue and interest streams are skipped, because an ack removes their message
+// permanently.
 base::Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys);
 
-// Requests each of the step-downs once, those of streams first, and does not wait for the elections.
-// Skips the groups to which natsctl has no access, and damaged ones. Returns the number of accepted
-// requests; an error if one gets no response.
+// Requests each step-down once, streams first, without waiting for the elections. Skips damaged
+// groups and groups that natsctl cannot access. Returns the number of accepted requests, or an
+// error if a request times out.
 base::Result<std::size_t> request_step_downs(const Context& context,
                                              const cluster::RaftGroups& groups,
                                              const cluster::LeaderMoves& moves);

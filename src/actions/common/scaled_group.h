@@ -14,8 +14,9 @@ namespace actions {
 // The original state of a stream or consumer whose replica count a run changes. Journaled before
 // the change (I16).
 struct ScaledGroup {
-  cluster::RaftGroupView group;  // only its names
-  // When it was recorded, by the clocks of the servers. A stream that was created later is another one.
+  cluster::RaftGroupView group;  // only the name fields are set
+  // Server time when this state was recorded. A stream created later is a different stream with the
+  // same name.
   base::WallTime recorded{};
   int replicas = 1;
   std::string leader;
@@ -24,18 +25,18 @@ struct ScaledGroup {
   bool has_grown() const { return scaled_to > replicas; }
 };
 
-using ScaledGroups = std::map<std::string, ScaledGroup>;  // by the key of cluster::RaftGroups
+using ScaledGroups = std::map<std::string, ScaledGroup>;  // keyed like cluster::RaftGroups
 
-// Returns whether a group has fewer replicas than it should.
+// Returns whether any group was scaled below its original replica count.
 bool has_shrunk(const ScaledGroups& scaled);
 
-// Each group is an array, since there may be thousands:
+// Serializes each group as a compact array, since there may be thousands:
 // [domain, account, stream, consumer, recorded, replicas, leader, scaled_to]
 base::Json scaled_groups_to_json(const ScaledGroups& scaled);
 ScaledGroups scaled_groups_from_json(const base::Json& json);
 
-// Returns the commands that restore the original replica counts, in one line. If there are many, writes
-// them to a file in the directory of the run, and names that.
+// Returns one line with the commands that restore the original replica counts. If there are many,
+// writes them to a file in the run directory and refers to that file instead.
 std::string restore_commands(const ScaledGroups& scaled,
                              const std::filesystem::path& run_directory);
 

@@ -40,7 +40,7 @@ Result<bool> may_scale(const ScaledGroup& original, Count count, const base::Jso
   if (count == &ScaledGroup::replicas) return replicas == original.scaled_to;
   if (original.scaled_to > 1) return replicas == original.replicas;
   if (info["cluster"]["leader"].text() == original.leader) return true;
-  return Error(ErrorCode::invalid, original.leader + " has lost the leadership");
+  return Error(ErrorCode::invalid, original.leader + " is no longer the leader");
 }
 
 Result<Failures> set_counts(Context& context,
@@ -56,12 +56,13 @@ Result<Failures> set_counts(Context& context,
     if (!TRY(may_scale(original, count, info))) return {};
     return TRY(round.access.api(group))->set_replicas(group, info["config"], original.*count);
   };
-  const bool is_back = count == &ScaledGroup::replicas;
-  auto failures = TRY(retry_for_groups(context,
-                                       is_back ? "restoring replicas" : "changing replicas",
-                                       keys,
-                                       kScaleRequestTimeout,
-                                       scale));
+  const bool is_restore = count == &ScaledGroup::replicas;
+  auto failures =
+      TRY(retry_for_groups(context,
+                           is_restore ? "restoring replicas" : "changing replica counts",
+                           keys,
+                           kScaleRequestTimeout,
+                           scale));
   failures.merge(TRY(wait_for_replicas(context, without_failed(context, keys, failures), timeout)));
   return failures;
 }
@@ -142,7 +143,7 @@ Result<Failures> compare_grown_streams(Context& context) {
 // Source: nats-server server/jetstream_cluster.go, `clseq` in processClusteredInboundMsg. With a busy
 // publisher, 2.10.27 reset 11 of 20 streams that were scaled up after 0.3 s, and none of 20 after 10 s.
 Result<void> wait_for_publishers(Context& context) {
-  const base::Wait wait{"waiting for publishers to repeat unconfirmed messages",
+  const base::Wait wait{"waiting for publishers to retry unacked messages",
                         std::chrono::seconds(10)};
   TRY(context.wait_until(wait, [] { return false; }));
   return {};
@@ -208,13 +209,13 @@ Result<Failures> return_counts(Context& context,
     for (const auto& [key, reason] : Failures(failures)) {
       const auto stream = context.scaled.at(key).group.stream_key();
       if (keys.contains(stream) && context.scaled.at(stream).has_grown())
-        failures.emplace(stream, "a consumer keeps its replicas");
+        failures.emplace(stream, "one of its consumers could not be scaled down");
     }
     failures.merge(TRY(set_counts(
         context, without_failed(context, some, failures), &ScaledGroup::replicas, timeout)));
   }
   const auto restored = without_failed(context, keys, failures);
-  if (!restored.empty()) context.add_note("previous replica count: " + name_groups(restored));
+  if (!restored.empty()) context.add_note("replica count restored: " + name_groups(restored));
   std::erase_if(context.scaled, [&](const auto& one) { return restored.contains(one.first); });
   TRY(context.record_scaled(context.scaled));
   return failures;
@@ -230,8 +231,9 @@ Result<Failures> restore_groups(Context& context) {
   forget_changed_groups(context, now);
   auto failures = TRY(compare_grown_streams(context));
   const auto remaining = [&] { return without_failed(context, keys_of(context.scaled), failures); };
-  note_failures(
-      context, "not on its previous server", TRY(return_leaders(context, remaining(), now)));
+  note_failures(context,
+                "not moved back to the original server",
+                TRY(return_leaders(context, remaining(), now)));
   failures.merge(TRY(ensure_flow(context, remaining())));
   auto grown = remaining();
   std::erase_if(grown, [&](const auto& key) { return !context.scaled.at(key).has_grown(); });

@@ -2,44 +2,47 @@
 #pragma once
 
 #include "actions/action.h"
-#include "actions/common/help.h"
+#include "actions/common/best_effort.h"
 #include "plan/cluster_view.h"
 
-// Changes the replica counts of streams and consumers for a while, as Context::scaled says. Record an
-// entry before its change. Only the count is changed, in a config that is read directly before, so that
-// the changes of others remain.
+// Temporarily changes the replica counts of the streams and consumers in Context::scaled. Callers
+// must record an entry before scaling its group. The config is re-read just before each update and
+// only the replica count is changed, which preserves changes made by others.
 namespace actions {
 
-// Returns the entry for a group as it is now.
+// Returns a ScaledGroup that captures the group's current state.
 ScaledGroup original_state_of(const cluster::RaftGroupView& group);
 
-// Returns the groups that have not failed, and whose stream has not.
+// Returns `keys` without the groups in `failures` and the consumers of failed streams.
 GroupKeys without_failed(const Context& context, GroupKeys keys, const Failures& failures);
 
-// Returns how long to wait for new replicas that copy this much.
+// Returns how long to wait for new replicas to copy the given amount of data.
 base::nanoseconds copy_timeout(const Context& context, const plan::Replication& copied);
 
-// Gives the groups the count `scaled_to`, and waits up to `timeout` until their replicas are current.
+// Scales each group to its `scaled_to` count, and waits up to `timeout` for the replicas to become
+// current.
 base::Result<Failures> scale_groups(Context& context,
                                     const GroupKeys& keys,
                                     base::nanoseconds timeout);
 
-// Call it between scaling a stream down and up. Waits ten seconds, in which most publishers retry.
+// Waits ten seconds, long enough for most publishers to retry. Call it after scaling a stream down
+// and before scaling it back up.
 base::Result<void> wait_for_publishers(Context& context);
 
-// Makes the recorded servers the leaders, whose replicas remain if a group is scaled down.
+// Moves each group's leader back to the recorded server. Scaling down keeps the leader's replica.
 base::Result<Failures> return_leaders(Context& context,
                                       const GroupKeys& keys,
                                       const cluster::Snapshot& now);
 
-// Gives the groups their original counts and forgets them, except for `failures`. Returns all that remain.
+// Restores the original replica counts and removes the groups from Context::scaled, skipping those
+// in `failures`. Returns `failures` plus any new failures.
 base::Result<Failures> return_counts(Context& context,
                                      const GroupKeys& keys,
                                      const cluster::Snapshot& now,
                                      Failures failures);
 
-// Does both for all entries. Replicas are removed only while a complete one leads. They are added only
-// after wait_for_publishers().
+// Restores the leaders and replica counts of all groups in Context::scaled. Removes replicas only
+// while the leader has all messages, and adds replicas only after wait_for_publishers().
 base::Result<Failures> restore_groups(Context& context);
 
 }  // namespace actions

@@ -65,7 +65,7 @@ Context context_for(const Context& context, const playbook::Step& part) {
           .temp_node_expected = context.temp_node_expected,
           .add_note = context.add_note,
           .record_findings = context.record_findings,
-          .wait_until_dispensable = context.wait_until_dispensable,
+          .wait_until_safe_to_stop = context.wait_until_safe_to_stop,
           .steps = context.steps,
           .run_directory = context.run_directory};
 }
@@ -99,7 +99,7 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
     return Error(
         ErrorCode::refused,
         fmt::format(
-            "{}: cannot verify that process {} is this server: monitoring does not respond ({})",
+            "{}: cannot verify that process {} is this server: monitoring is not responding ({})",
             node.name,
             running.id.pid,
             sample ? sample->error : "not monitored"));
@@ -112,10 +112,11 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   const auto& ports = running.listens;
   const bool listens = std::find(ports.begin(), ports.end(), node.client.port) != ports.end();
   if (!listens && !is_managed) {
-    return Error(
-        ErrorCode::refused,
-        fmt::format(
-            "{}: process {} does not listen on {}", node.name, running.id.pid, node.client.text()));
+    return Error(ErrorCode::refused,
+                 fmt::format("{}: process {} is not listening on {}",
+                             node.name,
+                             running.id.pid,
+                             node.client.text()));
   }
   const auto before = context.before.find(node.name);
   const bool known =
@@ -143,7 +144,7 @@ Result<void> wait_for_exit(Context& context,
     const auto snapshot = context.poller.latest();
     const auto* sample = snapshot.find(node.name);
     connected = sample && sample->varz ? cluster::describe_clients(*sample)
-                                       : std::string("monitoring does not respond");
+                                       : std::string("monitoring is not responding");
     wait.progress = fmt::format("{}: waiting for the server to exit: {}", node.name, connected);
     wait.interval = growing_interval(context.clock.now() - started);
     return should_give_up && should_give_up();
@@ -186,7 +187,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
     const auto* sample = snapshot.find(node.name);
     if (!TRY(executor->runs(id))) {
       return Error(ErrorCode::io,
-                   fmt::format("{}: the server exited after its start{}",
+                   fmt::format("{}: the server exited during startup{}",
                                node.name,
                                platform::last_output_of(*executor, id)));
     }
@@ -195,9 +196,9 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
     if (config::has_same_digest({node, *sample->varz, *executor}).value_or(true)) return true;
     return Error(
         ErrorCode::refused,
-        fmt::format("{}: its running config differs from {}", node.name, node.config.string()));
+        fmt::format("{}: the running config differs from {}", node.name, node.config.string()));
   };
-  // What start() has learned of the process holds as long as that runs, so this needs no new look.
+  // The facts cached by start() stay valid while the process runs, so do not refresh them.
   auto surroundings = base::wait_context();
   surroundings.clock = &context.clock;
   surroundings.stop = context.stop;

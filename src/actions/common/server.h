@@ -10,42 +10,40 @@
 // Helpers shared by the actions that start, stop and identify servers.
 namespace actions {
 
-// Returns the node of the step; an error if the step has none or the plan does not contain it.
+// Returns the step's node, or an error if the step has no node or the plan does not contain it.
 base::Result<const plan::Node*> node_of(const Context& context);
 
 base::Result<platform::Executor*> executor_of(const Context& context, const std::string& node);
 
-// Returns the context for a part of the step that concerns another node, which `part` names.
+// Returns a context for running the sub-step `part`, which may target a different node.
 Context context_for(const Context& context, const playbook::Step& part);
 
-// Returns the state of the node's host. For the node of the step it is cached until adopt() changes
-// it; this is safe because a process is identified by PID and start time, which every operation
-// verifies.
+// Returns the state of the node's host. For the step's own node, the result is cached until adopt()
+// changes it. Caching is safe because every operation verifies the PID and start time of the
+// process.
 base::Result<platform::Facts> facts_of(Context& context, const plan::Node& node);
 
-// Returns the node's running server after verifying that name, cluster, server ID, client port and
-// process match (I2). Unresponsive monitoring is tolerated for a process that natsctl manages,
-// since its PID and start time are known. ErrorCode::not_found: no server is running;
-// ErrorCode::refused: a mismatch, which the message describes.
+// Returns the node's running server after verifying its name, cluster, server ID, client port and
+// process (I2). Unresponsive monitoring is tolerated for a process that natsctl manages, since its
+// PID and start time are known. Returns ErrorCode::not_found if no server is running, and
+// ErrorCode::refused on a mismatch.
 base::Result<platform::RunningServer> verified_server(Context& context, const plan::Node& node);
 
-// Returns what the node runs now, by new data.
+// Polls the node and returns its current ServerState.
 base::Result<ServerState> observe_server(Context& context, const plan::Node& node);
 
-// Waits until the process has exited; reports the remaining clients when they change.
-// ErrorCode::timeout, with the remaining clients, after `timeout` or as soon as `should_give_up`
-// returns true; ErrorCode::canceled if a stop is requested.
+// Waits for the process to exit, reporting the remaining clients as progress. Returns
+// ErrorCode::timeout after `timeout` or as soon as `should_give_up` returns true, and
+// ErrorCode::canceled if a stop is requested.
 base::Result<void> wait_for_exit(Context& context,
                                  const plan::Node& node,
                                  const base::ProcessId& id,
                                  base::nanoseconds timeout,
                                  const std::function<bool()>& should_give_up = nullptr);
 
-// Ensures that a server runs (Executor::start()), and waits until its monitoring responds.
-// Returns an error with the
-// server's last output as soon as the process exits, or an error if its config differs from the
-// plan's. If the server does not respond in time, returns successfully and leaves the check to the
-// gate.
+// Starts the server if necessary (Executor::start()), and waits for its monitoring to respond.
+// Fails with the server's last output if the process exits, and also fails if its config differs
+// from the plan's. A timeout is not an error; the health gate handles that case.
 base::Result<void> start_and_wait(Context& context, const plan::Node& node);
 
 // Sends SIGINT, SIGTERM and SIGKILL in this order, and waits for the process to exit after each.
@@ -63,9 +61,9 @@ base::Result<void> adopt(Context& context, const plan::Node& node);
 // Returns the number of consumers in the node's baseline.
 std::int64_t count_consumers_before(const Context& context, const plan::Node& node);
 
-// Returns the max duration of the node's lame duck mode: the larger of the plan's duration and the
-// server's own. The latter is nats-server's default if the config does not set it or cannot be
-// read. Adds the time that the server needs to close its `consumers`.
+// Returns how long lame duck mode may take on the node: the longer of the plan's drain duration and
+// the server's lame duck duration, plus the time to shut down `consumers` consumers. Uses the
+// nats-server default if the config sets no duration or cannot be read.
 base::nanoseconds drain_limit(const plan::Plan& plan,
                               const plan::Node& node,
                               std::int64_t consumers = 0);

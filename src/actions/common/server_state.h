@@ -8,17 +8,18 @@
 
 namespace actions {
 
-// What a node runs now, compared with its baseline.
+// What is running on a node now, compared with the baseline from the start of the run.
 enum class ServerState {
-  original,    // the process of the baseline, which is yet to be replaced
-  restarting,  // the platform is replacing a process
-  target,      // the run's release; in another process if the run changes no release
-  previous,    // the previous release, in another process
-  other,       // neither of these releases
+  original,    // still the baseline process
+  restarting,  // the platform is restarting the server
+  target,      // a new process that runs the target version
+  previous,    // a new process that runs the previous version
+  other,       // a new process that runs some other version
   down,
 };
 
-// `sample` may be null, or lack its data. Pure.
+// Classifies a node from its host facts and monitoring sample. `sample` may be null or empty. No
+// I/O.
 ServerState server_state(const std::string& target,
                          const cluster::NodeBaseline& before,
                          const platform::Facts& facts,

@@ -13,13 +13,13 @@ bool has_two_samples(const Snapshot& now) {
   });
 }
 
-// Returns whether a replica lacks messages in both.
+// Returns whether the same replica is missing messages in both results.
 bool has_lasted(const Damage& earlier, const Damage& later) {
   return std::ranges::any_of(earlier.lacking,
                              [&](const auto& one) { return later.lacking.contains(one.first); });
 }
 
-// Keeps the streams that are not decided as equal, with their later answer.
+// Keeps the streams not yet known to be equal, updated with their latest result.
 void merge_later(Comparison& comparison, const Comparison& later) {
   Comparison merged;
   const auto keep = [&](const std::string& key, const Damage* earlier) {
@@ -36,8 +36,8 @@ void merge_later(Comparison& comparison, const Comparison& later) {
   };
   for (const auto& [key, damage] : comparison.damages)
     keep(key, &damage);
-  for (const auto& [key, judgment] : comparison.unknown)
-    keep(key, judgment.damage ? &*judgment.damage : nullptr);
+  for (const auto& [key, compared] : comparison.unknown)
+    keep(key, compared.damage ? &*compared.damage : nullptr);
   comparison = std::move(merged);
 }
 
@@ -46,17 +46,17 @@ void merge_later(Comparison& comparison, const Comparison& later) {
 Comparison compare_streams(Poller& poller,
                            const RunKnowledge& run,
                            base::nanoseconds patience,
-                           const std::function<bool(const std::string&)>& is_meant) {
+                           const std::function<bool(const std::string&)>& is_selected) {
   // A busy server may be slow to apply its log.
   constexpr base::nanoseconds kPatienceWithStopped = std::chrono::seconds(5);
   constexpr base::nanoseconds kPatienceWithUnknown = base::milliseconds(900);
   const auto poll = [&] {
-    poller.renew_jetstream();
+    poller.refresh_jetstream();
     return poller.poll_now();
   };
   const auto latest = poller.latest();
   auto comparison = compare_streams(has_two_samples(latest) ? latest : poll(), run);
-  const auto is_not_meant = [&](const auto& one) { return is_meant && !is_meant(one.first); };
+  const auto is_not_meant = [&](const auto& one) { return is_selected && !is_selected(one.first); };
   std::erase_if(comparison.damages, is_not_meant);
   std::erase_if(comparison.unknown, is_not_meant);
   const auto started = base::current_clock().now();
@@ -78,7 +78,7 @@ Comparison compare_streams(Poller& poller,
     if (!std::exchange(is_first, false)) merge_later(comparison, compare_streams(poll(), run));
     return is_decided();
   };
-  // If the wait is canceled or over, the last poll counts.
+  // On cancellation or timeout, the last poll decides.
   static_cast<void>(base::wait_until({.timeout = 2 * std::max(patience, kPatienceWithStopped),
                                       .interval = base::milliseconds(300)},
                                      polls_until_decided));

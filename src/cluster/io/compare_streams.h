@@ -6,12 +6,13 @@
 
 namespace cluster {
 
-// Polls until each stream is decided, and so returns at once for most healthy clusters. A stream is equal
-// if one poll shows that. It is damaged if every poll shows that for `patience`, and for five seconds if
-// a replica has only stopped. `is_meant` selects streams by their key; empty: all.
+// Polls until the replica comparison is conclusive for every stream, which is immediate for most
+// healthy clusters. A single matching poll shows that replicas are equal. A stream counts as
+// damaged if its replicas differ in every poll for `patience`, or for five seconds if a replica has
+// merely stopped advancing. `is_selected` optionally filters the streams by key.
 Comparison compare_streams(Poller& poller,
                            const RunKnowledge& run = {},
                            base::nanoseconds patience = base::milliseconds(1500),
-                           const std::function<bool(const std::string&)>& is_meant = {});
+                           const std::function<bool(const std::string&)>& is_selected = {});
 
 }  // namespace cluster

@@ -141,7 +141,7 @@ Result<Interest> fetch_interest(MonitoringClient& server) {
   for (const auto& account : accountz["accounts"].texts()) {
     if (account != accountz["system_account"].text()) interest.accounts.insert(account);
   }
-  // Each request has a result of its own, or fills other fields than the rest.
+  // No two requests write to the same result or field.
   std::vector<std::function<Result<void>()>> requests;
   std::map<std::string, Interest> of_accounts;
   for (const auto& account : interest.accounts)

@@ -6,7 +6,7 @@
 
 namespace cluster {
 
-// Queries the interest of one server.
+// Fetches a server's subscription interest from its monitoring endpoints.
 base::Result<Interest> fetch_interest(MonitoringClient& server);
 
 }  // namespace cluster

@@ -80,7 +80,7 @@ net::HttpClient::Server monitoring_server(const plan::Node& node, const plan::Au
   net::HttpClient::Server server{
       .host = address.host, .port = address.port, .max_response_bytes = kMaxResponseBytes};
   if (node.monitor_tls) {
-    // The check of the logins reports a context that cannot be read.
+    // The credentials check reports an unreadable context.
     const auto complete = plan::with_context(auth);
     server.tls = complete ? *complete : auth;
   }

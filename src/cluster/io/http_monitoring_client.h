@@ -12,14 +12,14 @@
 
 namespace cluster {
 
-// Reads the HTTP monitoring endpoints of one server: /varz, /connz, /routez, /healthz, /jsz and
-// similar. Keeps as many connections as it has needed at the same time.
+// Reads a server's HTTP monitoring endpoints, such as /varz, /connz, /routez, /healthz and /jsz.
+// Connections are pooled, and the pool grows to the peak number of concurrent requests.
 //
-// Errors: ErrorCode::refused if the dialer (net/dialer.h) finds that nothing listens, which means that
-// the server is not running. Responses larger than 32 MiB are an error; for /jsz, 512 MiB.
+// Returns ErrorCode::refused if the dialer (net/dialer.h) finds the port closed, which means that
+// the server is not running. Responses are limited to 32 MiB, or 512 MiB for /jsz.
 class HttpMonitoringClient final : public MonitoringClient {
  public:
-  // `auth` verifies a monitoring port with TLS.
+  // `auth` supplies the TLS settings for an HTTPS monitoring port.
   HttpMonitoringClient(const plan::Node& node, const plan::Auth& auth);
   explicit HttpMonitoringClient(const plan::Address& address);
 

@@ -80,15 +80,15 @@ JetStreamApi JetStreamApi::of_every_account(const SystemSettings& access) {
 }
 
 JetStreamApi JetStreamApi::of_some_accounts(const std::vector<std::string>& servers,
-                                            std::map<std::string, plan::Auth> logins) {
+                                            std::map<std::string, plan::Auth> credentials) {
   JetStreamApi api;
   api.servers_ = servers;
-  api.logins_ = std::move(logins);
+  api.credentials_ = std::move(credentials);
   return api;
 }
 
 Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& account) {
-  if (!access_ && logins_.empty()) return connections_.at("").get();
+  if (!access_ && credentials_.empty()) return connections_.at("").get();
   const std::lock_guard lock(*mutex_);
   auto& connection = connections_[account];
   if (connection) return connection.get();
@@ -97,10 +97,10 @@ Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& acco
     settings = settings_for(access_->servers, access_->auth);
     settings.auth.user = access_user_of(account);
     settings.generated = TRY(access_->generated());
-  } else if (logins_.contains(account)) {
-    settings = settings_for(servers_, logins_.at(account));
+  } else if (credentials_.contains(account)) {
+    settings = settings_for(servers_, credentials_.at(account));
   } else {
-    return Error(ErrorCode::refused, "no credentials file belongs to it");
+    return Error(ErrorCode::refused, "there is no credentials file for this account");
   }
   connection = TRY(net::NatsConnection::open(settings));
   return connection.get();
@@ -128,7 +128,7 @@ Result<Json> JetStreamApi::send(const std::string& account,
 }
 
 Result<bool> JetStreamApi::has(const RaftGroupView& stream) {
-  if (access_ || !logins_.empty()) {
+  if (access_ || !credentials_.empty()) {
     TRY(connection_to(stream.account));
     return true;
   }

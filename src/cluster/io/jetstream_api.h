@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
-// JetStream API client. With the credentials of the plan's `auth` it sees the streams and consumers
-// of that user's account only, or of those of a directory of credentials; through a temporary node that gives access (temp_node_access.h),
-// those of every account.
+// JetStream API client. With the plan's `auth`, it can access only that user's account, or the
+// accounts covered by a credentials directory. Through a temporary node that provides access
+// (temp_node_access.h), it can access every account.
 //
 // Errors: not_found if the account has no such stream or consumer; refused if the server rejects
-// the request; timeout and io if there is no response. Thread-safe.
+// the request; timeout or io if there is no response. Thread-safe.
 // Source: nats-server server/jetstream_api.go;
 // docs.nats.io/reference/reference-protocols/nats_api_reference
 namespace cluster {
@@ -30,21 +30,22 @@ class JetStreamApi {
   static base::Result<JetStreamApi> open(const std::vector<std::string>& servers,
                                          const plan::Auth& auth);
 
-  // Connects to one of the servers at the first request for each account that has a login.
+  // Returns a client for the accounts with the given credentials. Each account connects to one of
+  // the servers on first use.
   static JetStreamApi of_some_accounts(const std::vector<std::string>& servers,
-                                       std::map<std::string, plan::Auth> logins);
+                                       std::map<std::string, plan::Auth> credentials);
 
-  // Connects to the temporary node that gives access, at the first request for each account.
+  // Returns a client for all accounts. Each account connects to the temporary node on first use.
   static JetStreamApi of_every_account(const SystemSettings& access);
 
   bool has_every_account() const { return access_.has_value(); }
 
-  // Returns whether this client has a user in the account of the stream. Another account may have a
-  // stream with the same name.
+  // Returns whether this client has a user in the stream's account. A matching stream name is not
+  // enough, since names are unique only within an account.
   base::Result<bool> has(const RaftGroupView& stream);
 
-  // Requests a leadership transfer. `to`: the new leader, which servers before 2.11 ignore; empty:
-  // the servers choose one.
+  // Requests a leadership transfer to the server `to`. The servers choose the new leader themselves
+  // if `to` is empty or they are older than 2.11.
   base::Result<void> step_down(const RaftGroupView& group, const std::string& to = {});
 
   // Requests $JS.API.STREAM.<verb>.<stream>, or its equivalent for a consumer.
@@ -52,10 +53,11 @@ class JetStreamApi {
                                    const std::string& verb,
                                    const base::Json& payload = {});
 
-  // Changes the replica count. `config`: from StreamAccess::verified_info(). Its other settings are kept.
+  // Changes the replica count and preserves the rest of `config`, which must come from
+  // StreamAccess::verified_info().
   base::Result<void> set_replicas(const RaftGroupView& group, base::Json config, int replicas);
 
-  // Acknowledges the messages from `first` up to the consumer's ack `floor` once more.
+  // Resends the acks for the messages from `first` up to the consumer's ack `floor`.
   base::Result<void> repeat_acknowledgments(const RaftGroupView& consumer,
                                             std::uint64_t first,
                                             const nats::SequencePair& floor);
@@ -65,16 +67,17 @@ class JetStreamApi {
                                const std::string& subject,
                                std::function<void(const net::Message&)> handler);
 
-  // Returns all streams that the meta group has assigned, whether or not a server runs them.
+  // Returns all streams that the meta group has assigned, whether or not a running server hosts
+  // them.
   base::Result<std::vector<std::string>> stream_names(const std::string& account);
 
   // Returns the account's usage and limits.
   base::Result<base::Json> account_info(const std::string& account);
 
-  // Passes a snapshot of the stream and its consumers to `write`, in pieces and on the calling
-  // thread; an error of `write` ends it. The server first verifies the checksums of the messages.
+  // Takes a snapshot of the stream and its consumers, and passes it to `write` in chunks on the
+  // calling thread. Stops if `write` fails. The server verifies the message checksums first.
   // Returns {"config": …, "state": …}. The caller must verify that the snapshot is complete. Each
-  // call leaves a subscription until this object is destroyed.
+  // call leaves a subscription open until this object is destroyed.
   base::Result<base::Json> snapshot(
       const RaftGroupView& stream,
       const std::function<base::Result<void>(std::string_view)>& write,
@@ -89,12 +92,12 @@ class JetStreamApi {
                                 const base::Json& payload,
                                 base::nanoseconds timeout);
 
-  // Without `access_` and `logins_`, one connection serves every request.
+  // If neither `access_` nor `credentials_` is set, a single connection serves every request.
   std::optional<SystemSettings> access_;
-  std::map<std::string, plan::Auth> logins_;                                 // by account
-  std::vector<std::string> servers_;                                         // for these
+  std::map<std::string, plan::Auth> credentials_;  // by account
+  std::vector<std::string> servers_;               // used with credentials_
   std::map<std::string, std::unique_ptr<net::NatsConnection>> connections_;  // by account
-  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();       // for connections_
+  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();  // protects connections_
 };
 
 }  // namespace cluster

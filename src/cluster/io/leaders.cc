@@ -30,19 +30,21 @@ std::string account_in(const plan::fs::path& creds) {
 }
 
 // Monitoring names an account by its key or by the name in its JWT, depending on the release.
-std::map<std::string, plan::Auth> logins_by_account(const plan::Auth& auth, const Snapshot& now) {
-  std::map<std::string, plan::Auth> logins;
+std::map<std::string, plan::Auth> credentials_by_account(const plan::Auth& auth,
+                                                         const Snapshot& now) {
+  std::map<std::string, plan::Auth> credentials;
   for (const auto& file : plan::creds_files(auth)) {
-    if (const auto [login, is_new] = logins.try_emplace(account_in(file), auth); is_new)
+    if (const auto [login, is_new] = credentials.try_emplace(account_in(file), auth); is_new)
       login->second.creds = file;
   }
   for (const auto& [node, sample] : now.nodes) {
     if (!sample.jetstream) continue;
     for (const auto& account : sample.jetstream->jsz.account_details) {
-      if (logins.contains(account.id)) logins.try_emplace(account.name, logins.at(account.id));
+      if (credentials.contains(account.id))
+        credentials.try_emplace(account.name, credentials.at(account.id));
     }
   }
-  return logins;
+  return credentials;
 }
 
 }  // namespace
@@ -93,9 +95,9 @@ base::Result<JetStreamApi> open_api(const plan::Plan& plan,
     if (sample && sample->varz && domain_of(*sample) == domain)
       servers.push_back(net::client_url(node));
   }
-  if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no node responds");
+  if (servers.empty()) return base::Error(base::ErrorCode::not_found, "no server is responding");
   if (plan::creds_files(plan.auth).size() <= 1) return JetStreamApi::open(servers, plan.auth);
-  return JetStreamApi::of_some_accounts(servers, logins_by_account(plan.auth, snapshot));
+  return JetStreamApi::of_some_accounts(servers, credentials_by_account(plan.auth, snapshot));
 }
 
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys) {

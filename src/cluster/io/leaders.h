@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-// Finds the leaders of JetStream groups, and the API with which they can be moved.
+// Finds the leaders of JetStream Raft groups, and opens the API client used to move them.
 namespace cluster {
 
 // The leaders of all groups with more than one replica.
@@ -22,20 +22,20 @@ struct LeaderOverview {
 
 LeaderOverview find_leaders(Poller& poller);
 
-// The temporary node has no JetStream, and reaches the domain of its cluster's members.
+// Returns whether the temporary node can reach this JetStream domain. The node does not run
+// JetStream itself, so it reaches the domain of the cluster that it joins.
 bool is_domain_of_temp_node(const plan::Plan& plan,
                             const Snapshot& snapshot,
                             const std::string& domain);
 
-// Returns access to the streams of every account in the JetStream domain, if the temporary node
-// gives it. Otherwise connects to a member of the domain, with the credentials of
-// the plan's `auth`.
+// Opens an API client for the JetStream domain. Uses the temporary node if it provides access to
+// every account. Otherwise connects to a server in the domain with the plan's `auth` credentials.
 base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const Poller& poller,
                                     const Snapshot& snapshot,
                                     const std::string& domain);
 
-// "12 streams and 3 consumers"
+// Returns a count such as "12 streams and 3 consumers".
 std::string count_of_groups(const LeaderOverview& leaders, const std::vector<std::string>& keys);
 
 }  // namespace cluster

@@ -16,11 +16,12 @@ namespace {
 const findings::Kind kMissingSubscription(
     {.id = "missing-subscription",
      .severity = findings::Severity::note,
-     .why = "These messages are lost, although every health check succeeds.",
-     .explanation = "Each server must know the subscriptions of the others, in its cluster and "
-                    "behind gateways. A server can miss one after a route has reconnected. During "
-                    "a run, natsctl repairs the subscriptions of streams by moving their leader. "
-                    "For those of clients and leaf nodes, it pauses until they have reconnected.",
+     .why = "These messages are lost even though all health checks pass.",
+     .explanation = "Every subscription must propagate to the other servers in the cluster and "
+                    "across gateways. A server can miss a subscription after a route reconnects. "
+                    "During a run, natsctl restores a stream's subscriptions by moving the stream "
+                    "leader. If the subscription belongs to a client or leaf node, the run pauses "
+                    "until that subscriber has reconnected.",
      .source = "seen with 2.10.27"});
 
 constexpr base::nanoseconds kInterestPollInterval = std::chrono::milliseconds(500);
@@ -63,7 +64,7 @@ findings::Finding missing_subscription(const Poller& poller,
   const auto& [account, subject] = missing.subscription;
   return kMissingSubscription.at(
       missing.unknown_to,
-      fmt::format("Messages published there to '{}' (account {}) do not reach {} on {}.",
+      fmt::format("Messages published on this server to '{}' (account {}) do not reach {} on {}.",
                   subject,
                   account,
                   stream ? stream->name() : describe_subscriber(poller, missing),
@@ -96,19 +97,18 @@ Subscriptions fetch_subscriptions(const Poller& poller,
     const std::lock_guard guard(mutex);
     if (!interest) {
       subscriptions.unchecked[node.name] = fmt::format(
-          "no response: {}; subscriptions known to it were not checked", interest.error().what);
+          "no response: {}; the server's subscriptions were not checked", interest.error().what);
       subscriptions.failed.insert(node.name);
       return;
     }
     if (interest->is_too_large) {
       subscriptions.unchecked[node.name] = fmt::format(
-          "subscriptions known to it were not checked: it has more than {}", kMaxSubscriptions);
+          "subscriptions were not checked: the server has more than {}", kMaxSubscriptions);
       return;
     }
     if (interest->hides_gateways)
       subscriptions.unchecked[node.name] =
-          "subscriptions behind its gateways were not checked: releases before 2.10.26 do not list "
-          "them";
+          "gateway subscriptions were not checked: versions before 2.10.26 do not list them";
     subscriptions.servers[node.name] = *std::move(interest);
   });
   return subscriptions;

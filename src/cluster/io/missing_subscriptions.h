@@ -14,30 +14,31 @@
 #include <utility>
 #include <vector>
 
-// Asks the servers for their interest (interest.h), and finds the subscriptions that some of them
-// do not know. The check before a run reports them, and the action compare-interest repairs them.
+// Fetches each server's interest (interest.h) and finds subscriptions that have not propagated
+// everywhere. A preflight check reports them, and the compare-interest action repairs them.
 namespace cluster {
 
-// Returns the members, and the excluded servers that the plan describes.
+// Returns the cluster members, plus any excluded servers that the plan describes.
 std::vector<const plan::Node*> comparable_servers(const plan::Plan& plan);
 
 struct Subscriptions {
   std::map<std::string, Interest> servers;
   std::map<std::string, std::string> unchecked;  // by node: what was not checked, and why
-  std::set<std::string> failed;                  // those of them whose requests failed
+  std::set<std::string> failed;                  // unchecked nodes whose requests failed
 };
 
 Subscriptions fetch_subscriptions(const Poller& poller,
                                   const std::vector<const plan::Node*>& members);
 
-// Returns the subscriptions that are missing at every poll for a few seconds, and the last poll.
-// `node`: only those between it and other servers; empty: all. Fails only if it is canceled.
+// Returns the subscriptions that stay missing for a few seconds, along with the data from the last
+// poll. If `node` is not empty, considers only subscriptions between that node and other servers.
+// Fails only if canceled.
 base::Result<std::pair<std::set<MissingInterest>, Subscriptions>> find_missing_subscriptions(
     const Poller& poller, const std::vector<const plan::Node*>& members, const std::string& node);
 
 struct Causes {
   findings::Findings findings;             // for the first few subscriptions
-  std::set<const RaftGroupView*> streams;  // all that own a missing one; they point into `leaders`
+  std::set<const RaftGroupView*> streams;  // owners of missing subscriptions, in `leaders`
 };
 
 Causes find_causes(const Poller& poller,

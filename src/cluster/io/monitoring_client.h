@@ -60,8 +60,9 @@ class MonitoringClient {
  public:
   virtual ~MonitoringClient() = default;
 
-  // `options` are those of the system account: {"limit":256}, {"accounts":true}, {"state":1} for
-  // closed connections. A /healthz status other than "ok" is a result, not an error.
+  // Queries an endpoint. `options` uses the system account's request format, e.g. {"limit":256},
+  // {"accounts":true}, or {"state":1} for closed connections. A /healthz status other than "ok" is
+  // a result, not an error.
   virtual base::Result<base::Json> request(MonitoringEndpoint endpoint,
                                            const base::Json& options,
                                            base::nanoseconds timeout) = 0;

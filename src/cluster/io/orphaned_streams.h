@@ -7,11 +7,12 @@ namespace cluster {
 
 struct OrphanedStreams {
   std::vector<std::string> names;
-  bool is_complete = false;  // natsctl could ask in every account
+  bool is_complete = false;  // true if natsctl was able to query every account
 };
 
-// Returns the streams that the meta group knows and no server of `now` has. Monitoring does not show
-// them, so this asks the JetStream API of the accounts to which natsctl has access.
+// Returns the streams that are registered in the meta group but not hosted by any server in `now`.
+// Monitoring endpoints do not list them, so this queries the JetStream API of each account that
+// natsctl can access.
 OrphanedStreams find_orphaned_streams(const plan::Plan& plan,
                                       const Poller& poller,
                                       const Snapshot& now,

@@ -198,12 +198,13 @@ struct Poller::State {
     return nullptr;
   }
 
-  void renew_jetstream() {
+  void refresh_jetstream() {
     for (auto& [node, poller] : pollers)
       poller->needs_jetstream = true;
   }
 
-  // /jsz cannot be limited to the groups that are behind, and slows their recovery. /healthz of their server tells when it ends.
+  // /jsz cannot be limited to lagging groups, and slows their recovery. /healthz shows when
+  // recovery is complete.
   bool is_any_recovering() const {
     return std::ranges::any_of(pollers, [](const auto& entry) {
       const auto& sample = entry.second->latest;
@@ -215,7 +216,7 @@ struct Poller::State {
     const auto requested = poller.requested;
     poller.is_polling = true;
     if (requested != poller.completed && !is_any_recovering())
-      poller.history.hurry_jetstream(clock.now());
+      poller.history.expedite_jetstream(clock.now());
     if (std::exchange(poller.needs_jetstream, false)) poller.history.expire_jetstream();
     ++busy;
     add_thread_if_needed();
@@ -233,7 +234,7 @@ struct Poller::State {
     // A started server has caught up. The gates need to know what its leaders report now.
     const bool is_healthy = sample.healthz && sample.healthz->ok();
     if (is_healthy && !std::exchange(poller.has_been_healthy, true) && poller.latest)
-      renew_jetstream();
+      refresh_jetstream();
     auto& earlier = poller.earlier;
     if (poller.latest && kept_for > base::nanoseconds())
       earlier.push_back(*std::move(poller.latest));
@@ -339,9 +340,9 @@ void Poller::ignore_jetstream(bool is_ignored) {
   state_->ignores_jetstream = is_ignored;
 }
 
-void Poller::renew_jetstream() {
+void Poller::refresh_jetstream() {
   const std::lock_guard lock(state_->mutex);
-  state_->renew_jetstream();
+  state_->refresh_jetstream();
 }
 
 base::Result<base::Json> Poller::request(const std::string& node,

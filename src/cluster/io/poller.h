@@ -15,11 +15,11 @@
 
 namespace cluster {
 
-// Polls every node once per second, and whenever a caller waits for a sample. Servers of large
-// clusters are polled less often. Uses HTTP for nodes with a monitoring port, else the system account.
+// Polls every node once per second, and on demand. Large clusters are polled less often. Uses HTTP
+// for nodes with a monitoring port, and the system account otherwise.
 //
-// A node that does not respond has a Sample with the error and without data of earlier polls. A
-// slow node delays the others by at most 10 ms.
+// The Sample of an unresponsive node contains the error and no data from earlier polls. A slow node
+// delays the others by at most 10 ms.
 //
 // Thread-safe.
 class Poller {
@@ -29,8 +29,8 @@ class Poller {
 
   static constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
 
-  // The clock must outlive the poller. `system`: access to the system account, if any.
-  // `auth` verifies monitoring ports with TLS.
+  // `clock` must outlive the poller. `system` optionally provides system account access. `auth`
+  // supplies the TLS settings for HTTPS monitoring ports.
   explicit Poller(base::Clock& clock,
                   std::optional<SystemSettings> system = {},
                   plan::Auth auth = {});
@@ -42,29 +42,30 @@ class Poller {
   // Returns the latest samples. The caller checks their age (policy.gates.max_sample_age).
   Snapshot latest() const;
 
-  // Returns what latest() was at that time, without the nodes for which that is no longer known.
+  // Returns what latest() would have returned at `time`. Omits nodes whose samples from that time
+  // have been discarded.
   Snapshot latest_at(base::Time time) const;
   void keep_samples_for(base::nanoseconds duration);  // for latest_at(); the default is zero
 
-  // Polls every node now; blocks until each has responded or failed. If the WaitContext of the thread
-  // is canceled, returns the latest samples at once.
-  // With `only`, polls just that node and returns the latest samples of the others.
+  // Polls every node now, and blocks until each has responded or failed. If the thread's
+  // WaitContext is canceled, returns the latest samples immediately. If `only` is set, polls just
+  // that node and returns the latest samples for the others.
   Snapshot poll_now(const std::string& only = {});
 
-  // Makes the next poll of every node include its JetStream state. Otherwise that may be older if
-  // the server has many streams and consumers (take_sample.h). Happens by itself when an added node
-  // becomes healthy for the first time.
-  void renew_jetstream();
+  // Forces the next poll of every node to refresh its JetStream state, which is otherwise fetched
+  // less often from servers with many streams and consumers (take_sample.h). This also happens
+  // automatically when a newly added node first becomes healthy.
+  void refresh_jetstream();
 
   // While this is set, new samples show the servers as if they had no JetStream.
   // See playbook::Steps::toggles_jetstream.
   void ignore_jetstream(bool is_ignored);
 
-  // Queries all clients of a polled node. A sample contains the first ones only.
+  // Fetches all clients of a polled node. A sample contains only the first few.
   base::Result<std::vector<nats::ConnInfo>> clients(const std::string& node,
                                                     Subjects subjects = Subjects::omit) const;
 
-  // Queries the connections that were closed last, up to 1,024.
+  // Fetches up to 1,024 of the most recently closed connections.
   base::Result<std::vector<nats::ConnInfo>> closed_clients(const std::string& node) const;
 
   // Queries a monitoring endpoint of a polled node; see MonitoringClient::request().
@@ -76,11 +77,11 @@ class Poller {
   // Queries the account names of a polled node.
   base::Result<std::vector<std::string>> accounts(const std::string& node) const;
 
-  // Queries the subscriptions of the node's clients and those that it knows of other servers.
+  // Fetches the node's local subscriptions and the subscriptions it has learned from other servers.
   base::Result<Interest> interest(const std::string& node) const;
 
-  // Returns the system account client; nullptr if there is no access. Access through a temporary
-  // node begins when that node responds for the first time.
+  // Returns the system account client, or nullptr if natsctl has no access. Access through a
+  // temporary node becomes available once that node first responds.
   SystemAccount* system() const;
 
  private:

@@ -10,7 +10,7 @@ namespace cluster {
 
 namespace {
 
-// A response has the release of its server among the metadata. Source: ADR-44.
+// The response metadata includes the server version. Source: ADR-44.
 base::Json settings_in(const base::Json& info) {
   auto metadata = info["config"]["metadata"].fields();
   std::erase_if(metadata, [](const auto& field) { return field.first.starts_with("_nats."); });
@@ -77,7 +77,8 @@ base::Result<base::Json> StreamAccess::verified_info(const RaftGroupView& group)
     return shown->second;
   return base::Error(
       base::ErrorCode::timeout,
-      "the JetStream API reports another config or leader than the monitoring of " + replica.node);
+      "the config or leader reported by the JetStream API differs from the monitoring data of " +
+          replica.node);
 }
 
 base::Result<void> StreamAccess::check(const RaftGroupView& group) {

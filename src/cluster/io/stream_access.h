@@ -12,10 +12,10 @@
 #include <string>
 #include <utility>
 
-// Access to single streams and consumers, in whichever account they are.
+// Access to individual streams and consumers in any account.
 namespace cluster {
 
-// The JetStream API of each domain, opened at its first use; see open_api(). Thread-safe.
+// Holds a JetStream API client for each domain, opened on first use; see open_api(). Thread-safe.
 class StreamAccess {
  public:
   StreamAccess(const plan::Plan& plan, const Poller& poller) : plan_(plan), poller_(poller) {}
@@ -25,15 +25,16 @@ class StreamAccess {
   // Returns the response to an INFO request.
   base::Result<base::Json> info(const RaftGroupView& group);
 
-  // Returns the config and the Raft group of a snapshot's stream or consumer, for a change with natsctl's
-  // rights. Any client of the account may answer an INFO request, so the result is what the monitoring of
-  // the leader shows. That is requested once for each server and account. ErrorCode::timeout if the
-  // response to INFO differs, which is forged or newer. Try again with another object then.
+  // Returns a trustworthy config and Raft group for a stream or consumer from a snapshot. Use it
+  // before making a change with natsctl's privileges. Any client in the account can answer an INFO
+  // request, so the result comes from the leader's monitoring data, which is cached per server and
+  // account. Returns ErrorCode::timeout if the INFO response differs, meaning that it is forged or
+  // newer. In that case, retry with a new StreamAccess.
   base::Result<base::Json> verified_info(const RaftGroupView& group);
 
-  // Returns an error unless natsctl has a user in the account of the group, which is one of a
-  // snapshot. Remembers the answer for each stream. For an account, it remembers that it has a user,
-  // or that the request has failed.
+  // Returns an error unless natsctl has a user in the group's account. The group must come from a
+  // snapshot. The result is cached per stream; a success or a failed request is cached for the
+  // whole account.
   base::Result<void> check(const RaftGroupView& group);
 
  private:
@@ -53,8 +54,8 @@ class StreamAccess {
       details_;  // by node and account
 };
 
-// Returns whether the servers can take a snapshot of the stream. Before 2.15 they cannot if it is in
-// memory.
+// Returns whether the servers can take a snapshot of the stream. Memory streams require 2.15 or
+// later.
 bool supports_backup(const RaftGroupView& stream, const Snapshot& now);
 
 }  // namespace cluster

@@ -105,11 +105,11 @@ struct SystemAccount::State {
   }
 };
 
-base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp) {
+base::Result<net::GeneratedCredentials> read_access_credentials(const plan::TempNode& temp) {
   const auto file = temp.config_file();
   const auto read = platform::reader_for(temp.node);
   const auto text = TRY(read(file));
-  // The file belongs to the server's user, so it gets no variable and no file of this host.
+  // The server's user owns the file, so it must not be able to read this host's variables or files.
   const auto config = nats::parse_config(text, file, platform::ServerContext().variables(), read);
   const auto* login = config ? config->find("authorization") : nullptr;
   const auto* users = login ? login->find("users") : nullptr;
@@ -117,8 +117,8 @@ base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp) 
     const auto* password = user.find("password");
     const auto* name = user.find("user");
     if (!password || !name || name->as_text() != access_user_of(nats::kGlobalAccount)) continue;
-    net::GeneratedLogin generated{.password = password->as_text()};
-    if (config->find("tls")) generated.authority = TRY(read(access_certificate_file(temp)));
+    net::GeneratedCredentials generated{.password = password->as_text()};
+    if (config->find("tls")) generated.ca_pem = TRY(read(access_certificate_file(temp)));
     return generated;
   }
   return Error(ErrorCode::not_found, file.string() + ": no user for natsctl");
@@ -127,7 +127,7 @@ base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp) 
 SystemSettings temp_node_settings(const plan::TempNode& temp) {
   return {.servers = {net::client_url(temp.node)},
           .auth = {.user = kAccessUser},
-          .generated = [temp] { return read_access_login(temp); },
+          .generated = [temp] { return read_access_credentials(temp); },
           .temp_node = temp};
 }
 
@@ -158,10 +158,9 @@ Result<void> SystemAccount::verify() {
   const bool no_responses =
       responses ? responses->empty() : responses.error().code == ErrorCode::not_found;
   if (no_responses) {
-    return Error(
-        ErrorCode::refused,
-        "the system account: logged in, but no server responds; specify a user of the servers' "
-        "system account in `system_auth`");
+    return Error(ErrorCode::refused,
+                 "the system account: authenticated, but no server responded; set `system_auth` to "
+                 "a user in the servers' system account");
   }
   if (!responses) return std::move(responses).error();
   return {};
@@ -226,7 +225,7 @@ Result<ServerIdentity> SystemAccount::find(const std::string& name, base::nanose
     if (responses.size() < max_responses) break;
   }
   return Error(ErrorCode::not_found,
-               fmt::format("no server named '{}' responds in the system account", name));
+               fmt::format("no server named '{}' is responding in the system account", name));
 }
 
 void SystemAccount::avoid(const std::string& server) {

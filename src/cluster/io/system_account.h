@@ -13,16 +13,16 @@
 #include <string>
 #include <vector>
 
-// Client of the system account. It queries any server of the cluster and sends the requests that
-// HTTP does not support (JetStream leader step-down, kicking a client).
+// System account client. It can query any server in the cluster, and sends the requests that HTTP
+// monitoring does not support (JetStream leader step-down, kicking a client).
 //
 //   SystemAccount system(system_settings(plan));
 //   const auto server = TRY(system.find("A"));
 //   const auto varz = TRY(system.request_server(server.id, "VARZ", {}));
 //   TRY(system.request("$JS.API.META.LEADER.STEPDOWN", {}));
 //
-// Has one connection at a time, to any server of the cluster, which is opened by the first request.
-// If that server is lost or enters lame duck mode, the next request uses another server.
+// The first request opens a single connection to any server in the cluster. If that server
+// disconnects or enters lame duck mode, the next request uses another server.
 //
 // Source: nats-server server/events.go;
 // docs.nats.io/running-a-nats-service/configuration/sys_accounts
@@ -30,19 +30,21 @@ namespace cluster {
 
 struct SystemSettings {
   std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
-  plan::Auth auth;                   // credentials of a user of the system account
-  // Set if the access is through a temporary node (temp_node_access.h): returns what natsctl has
-  // generated for it.
-  std::function<base::Result<net::GeneratedLogin>()> generated = nullptr;
-  std::optional<plan::TempNode> temp_node = {};  // of the plan
+  plan::Auth auth;                   // credentials of a system account user
+  // Returns the credentials that natsctl generated for the temporary node. Set only when connecting
+  // through that node (temp_node_access.h).
+  std::function<base::Result<net::GeneratedCredentials>()> generated = nullptr;
+  std::optional<plan::TempNode> temp_node = {};  // copied from the plan
 };
 
-// With `system_auth`, the servers are the nodes of the plan, followed by the temporary node; the CA
-// is that of `auth` unless `system_auth` specifies one. Without, the access is through the
-// temporary node, if the plan has one that may be used. Returns nothing if there is neither.
+// Returns the settings for connecting to the system account. With `system_auth`, the servers are
+// the plan's nodes followed by the temporary node, and the CA defaults to the one in `auth`.
+// Otherwise natsctl connects through the temporary node, if the plan has a usable one. Returns
+// nullopt if neither is available.
 std::optional<SystemSettings> system_settings(const plan::Plan& plan);
 
-// Returns the access through a temporary node that accepts no clients but natsctl.
+// Returns the settings for connecting through an access-only temporary node, which accepts only
+// natsctl as a client.
 SystemSettings temp_node_settings(const plan::TempNode& temp);
 
 // Identity of a server, from the `server` object of each response.
@@ -76,9 +78,10 @@ class SystemAccount {
   // Returns the ID of the connected server.
   base::Result<std::string> connected_server();
 
-  // Sends a request and returns the response unchanged. A response with an `error` object becomes
-  // an Error with its description. ErrorCode::not_found if there are no responders: the server is
-  // not running, or its release does not support the request. `payload` null: empty request.
+  // Sends a request and returns the raw response. A response with an `error` object is converted to
+  // an Error. Returns ErrorCode::not_found if there are no responders, meaning that the server is
+  // not running or its version does not support the request. A null `payload` sends an empty
+  // request.
   base::Result<base::Json> request(const std::string& subject,
                                    const base::Json& payload,
                                    base::nanoseconds timeout = kRequestTimeout);
@@ -102,9 +105,9 @@ class SystemAccount {
   base::Result<ServerIdentity> find(const std::string& name,
                                     base::nanoseconds timeout = kRequestTimeout);
 
-  // Avoids connections to a server that is about to disconnect its clients. If connected there, the
-  // next request uses another server, if one is available. Replaces the previously avoided server;
-  // empty: none.
+  // Avoids a server that is about to disconnect its clients. If the client is connected to that
+  // server, the next request switches to another one if possible. Only one server is avoided at a
+  // time; an empty string clears the setting.
   void avoid(const std::string& server);
 
  private:
@@ -112,8 +115,8 @@ class SystemAccount {
   std::unique_ptr<State> state_;
 };
 
-// Reads the password of natsctl's users and the authority from the temporary node's files, the only place where
-// they are stored. ErrorCode::not_found if its config has no user.
-base::Result<net::GeneratedLogin> read_access_login(const plan::TempNode& temp);
+// Reads natsctl's password and the CA certificate from the temporary node's files, which hold the
+// only copy. Returns ErrorCode::not_found if the node's config has no natsctl user.
+base::Result<net::GeneratedCredentials> read_access_credentials(const plan::TempNode& temp);
 
 }  // namespace cluster

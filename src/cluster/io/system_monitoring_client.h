@@ -10,12 +10,12 @@
 
 namespace cluster {
 
-// Monitors a server without a monitoring port through the system account. The server is identified
-// by its name; its ID is queried again after each restart.
+// Uses the system account to monitor a server that has no monitoring port. The server is identified
+// by name, and its ID is looked up again after each restart.
 //
-// A missing response does not prove that the server has stopped: it may have lost its routes. It
-// counts as stopped if, in addition, its route port refuses connections (a server in lame duck mode
-// still listens there) or, without a route port, its client port does.
+// A missing response does not prove that the server has stopped, since it may only have lost its
+// routes. The server counts as stopped only if its route port, which stays open in lame duck mode,
+// also refuses connections. If there is no route port, the client port is checked instead.
 class SystemMonitoringClient final : public MonitoringClient {
  public:
   // The account must outlive the client.

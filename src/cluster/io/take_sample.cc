@@ -28,7 +28,8 @@ constexpr int kMaxClients = 256;  // limit of connz; its total includes all clie
 constexpr int kClosedClientsPerSample = 256;  // closed connections, latest first
 
 constexpr int kAccountsPerPage = 256;  // page size of jsz, which never splits an account
-// Of one page. It grows with the subscriptions, of which each stream and consumer has several.
+// Timeout per page. It grows with the subscription count, since each stream and consumer has
+// several.
 constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);
 constexpr base::nanoseconds kJszTimeoutPerSubscription = std::chrono::microseconds(50);
 // For each stream or consumer, a server spends 35 µs on a response, and 120 µs per second on its
@@ -57,17 +58,17 @@ Result<Clients> fetch_clients(MonitoringClient& server) {
 
 // Verified with 2.9.10, 2.10.27 and 2.15.1: sorting by "stop" returns the latest first, and rejected
 // connections include name and user.
-Result<Logins> fetch_logins(MonitoringClient& server) {
+Result<AuthResults> fetch_logins(MonitoringClient& server) {
   const auto closed = Json::object({{"state", kClosedConnections},
                                     {"sort", "stop"},
                                     {"auth", true},
                                     {"limit", kClosedClientsPerSample}});
   const auto connz = TRY(fetch_endpoint<nats::Connz>(server, MonitoringEndpoint::connz, closed));
-  Logins logins;
+  AuthResults logins;
   for (const auto& client : connz.connections) {
     if (is_rejected(client)) {
       logins.rejected[instance_name(client)] = application_name(client);
-    } else if (has_tried_login(client)) {
+    } else if (has_attempted_auth(client)) {
       logins.accepted.insert(application_name(client));
       const bool has_worked = client.stop &&
                               *client.stop - client.start > std::chrono::seconds(2) &&
@@ -264,7 +265,7 @@ class Poll {
 
   bool read_logins() {
     if (!sample_.varz || !outline_.has_new_logins) return true;
-    std::optional<Logins> logins;
+    std::optional<AuthResults> logins;
     const bool is_responding = store(logins, logins_.get());
     history_.store_logins(std::move(logins));
     return is_responding;
@@ -290,7 +291,7 @@ class Poll {
     data->directly_read = history_.directly_read;
     data->healthz = sample_.healthz;
     history_.store_jetstream(*std::move(data),
-                             std::min(interval, kMaxJszInterval) * SampleHistory::kHurry);
+                             std::min(interval, kMaxJszInterval) * SampleHistory::kExpediteFactor);
   }
 
   Result<JetStreamSample> fetch_jetstream() const {
@@ -299,7 +300,7 @@ class Poll {
     return JetStreamSample{requested, clock_.now(), std::move(jsz)};
   }
 
-  // What was sent ahead may have reached the previous process.
+  // Requests that were sent early may have reached the previous process.
   void discard_responses() {
     const auto discard = [](auto&... queries) { (queries.discard(), ...); };
     discard(clients_, routez_, healthz_, logins_, gatewayz_, leafz_, jetstream_);
@@ -317,7 +318,7 @@ class Poll {
   Query<Clients> clients_{[this] { return fetch_clients(server_); }};
   Query<nats::RoutePeers> routez_ = query<nats::RoutePeers>(MonitoringEndpoint::routez);
   Query<nats::Healthz> healthz_ = query<nats::Healthz>(MonitoringEndpoint::healthz);
-  Query<Logins> logins_{[this] { return fetch_logins(server_); }};
+  Query<AuthResults> logins_{[this] { return fetch_logins(server_); }};
   Query<nats::Gatewayz> gatewayz_ = query<nats::Gatewayz>(MonitoringEndpoint::gatewayz);
   Query<nats::Leafz> leafz_ = query<nats::Leafz>(MonitoringEndpoint::leafz);
   Query<JetStreamSample> jetstream_{[this] { return fetch_jetstream(); }};

@@ -12,19 +12,19 @@ namespace cluster {
 
 enum class Connections { one, several };
 
-// Polls one node once: varz, connz, routez and healthz; gatewayz, leafz and jsz if the server uses
-// these features.
+// Polls a node once: varz, connz, routez and healthz, plus gatewayz, leafz and jsz if the server
+// uses those features.
 //
-// A response that is invalid or does not arrive within a second leaves its part of the sample empty
-// and sets `error`. If the server does not respond at all, the remaining endpoints are skipped.
-// Blocks for about three seconds at most, plus the time of a large jsz.
+// A response that is invalid or takes more than a second leaves its part of the sample empty and
+// sets `error`. If the server does not respond at all, the remaining endpoints are skipped. Blocks
+// for at most about three seconds, plus the time needed to fetch a large jsz.
 //
-// jsz lists every stream and consumer, page by page, and is expensive for the server. A small
-// response is fetched with every poll. One with 2,000 consumers is fetched every eight seconds, or
-// every two seconds while a caller waits (SampleHistory::hurry_jetstream).
+// jsz lists every stream and consumer, and is expensive for the server. A small response is fetched
+// on every poll. With 2,000 consumers it is fetched every eight seconds, or every two seconds while
+// a caller is waiting (SampleHistory::expedite_jetstream).
 //
-// With several connections, a distant server gets its requests at the same time. A poll then takes
-// one round trip if the server was healthy at the previous one.
+// With Connections::several, requests to a high-latency server are sent concurrently. A poll then
+// takes one round trip, provided that the server was healthy in the previous poll.
 Sample take_sample(MonitoringClient& server,
                    const std::string& node,
                    SampleHistory& history,

@@ -6,12 +6,13 @@
 
 namespace cluster {
 
-// Monitors the temporary node in either of its roles. If it takes clients, it has a monitoring port
-// like a member. If it only gives access, it has none, because such a port asks for no login. It is
-// then monitored through its client port, with the login that natsctl has generated for it.
+// Monitors the temporary node in either of its roles. A node that accepts clients has a monitoring
+// port, like any cluster member. An access-only node does not, because monitoring ports are
+// unauthenticated. It is monitored through its client port instead, using the credentials that
+// natsctl generated for it.
 class TempNodeMonitoringClient final : public MonitoringClient {
  public:
-  // `auth` verifies a monitoring port with TLS.
+  // `auth` supplies the TLS settings for an HTTPS monitoring port.
   TempNodeMonitoringClient(const plan::TempNode& temp, const plan::Auth& auth);
 
   base::Result<base::Json> request(MonitoringEndpoint endpoint,
@@ -23,7 +24,7 @@ class TempNodeMonitoringClient final : public MonitoringClient {
   HttpMonitoringClient over_http_;
   SystemAccount account_;
   SystemMonitoringClient over_account_;
-  bool uses_account_ = false;  // the last response came that way
+  bool uses_account_ = false;  // the last response came through the system account
 };
 
 }  // namespace cluster

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-// Finds servers of a cluster that are not polled. A cluster is a full mesh, so every server has a
-// route to them. Their identity comes from the system account or from the INFO of their client
-// ports, whose addresses are gossiped (connect_urls).
+// Finds cluster members that natsctl is not polling. A cluster is a full mesh, so every server has
+// a route to them. They are identified through the system account, or from the INFO message on
+// their gossiped client addresses (connect_urls).
 namespace cluster {
 
 struct UnlistedServer {
@@ -19,16 +19,17 @@ struct UnlistedServer {
   std::string version = {};
   std::string cluster = {};
   std::string ip = {};        // as reported by its peers
-  plan::Address client = {};  // without a port: unknown
+  plan::Address client = {};  // has no port if the address is unknown
 
-  // Returns its name in a plan's `excluded_servers`: the server name, else the ID.
+  // Returns the name to use in a plan's `excluded_servers`: the server name if known, otherwise the
+  // ID.
   const std::string& label() const { return name.empty() ? id : name; }
 
   std::string text() const;  // "n2 (127.0.0.12:4222, 2.9.10)"
 };
 
-// Returns every server to which a sample has a route and that is not in the snapshot. Queries them
-// for a few seconds at most. `system_auth` may be null.
+// Returns every route peer that is not itself in the snapshot. Spends at most a few seconds
+// querying these servers. `system` may be null.
 std::vector<UnlistedServer> find_unlisted_servers(const Snapshot& now, SystemAccount* system);
 
 }  // namespace cluster

@@ -155,7 +155,7 @@ class ImageSearch {
       if (offset != std::string::npos && file->text.compare(offset, value.size(), value) == 0)
         return Written({.value = value, .key = "image", .file = path, .offset = offset});
       return Error(ErrorCode::invalid,
-                   fmt::format("line {} of {} has an unusual notation",
+                   fmt::format("line {} of {} uses unsupported syntax",
                                image.place().line,
                                path.filename().string()));
     }
@@ -220,7 +220,7 @@ class ImageSearch {
     if (!rest.value.empty()) parts.push_back(std::move(rest));
     for (const auto& part : parts) {
       if (part.value.find('$') != std::string::npos)
-        return Error(ErrorCode::invalid, "the image has nested variables");
+        return Error(ErrorCode::invalid, "the image name uses nested variables");
     }
     return parts;
   }
@@ -255,7 +255,7 @@ Result<std::string> value_for_image(const ImageSource& source, const std::string
   for (const auto& [service, own_image] : source.services) {
     if (repository_of(own_image) == repository_of(source.image())) continue;
     return Error(ErrorCode::refused,
-                 fmt::format("{} also selects the image of service {}", source.key, service));
+                 fmt::format("{} also sets the image of service {}", source.key, service));
   }
   // Podman reports "nats" as "docker.io/library/nats". The file keeps its own spelling.
   const auto respelled = repository_of(source.image()) + image.substr(repository_of(image).size());

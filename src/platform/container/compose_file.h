@@ -11,47 +11,49 @@
 #include <utility>
 #include <vector>
 
-// Finds the text that selects the image of a Compose service, and replaces it. Pure.
+// Locates and replaces the value that sets a Compose service's image. All I/O goes through
+// ComposeInput.
 //
 // The search follows override files, anchors, `extends`, `include` and variables, as Compose does.
 // Source: compose-spec, 05-services.md (extends), 12-interpolation.md, 13-merge.md, 14-include.md.
 namespace platform {
 
-// Access to the host of a project's files.
+// Callbacks for reading a project's files and environment.
 struct ComposeInput {
-  // Returns ErrorCode::not_found for a missing file.
+  // Reads a file. Returns ErrorCode::not_found if it does not exist.
   std::function<base::Result<std::string>(const plan::fs::path&)> read;
-  // Returns a variable of the environment in which Compose runs.
+  // Looks up a variable in the environment that Compose runs in.
   std::function<std::optional<std::string>(const std::string&)> variable;
 };
 
-// The part of an image reference that has its tag. For `image: nats:${TAG}-alpine` and the line
-// `TAG=2.9.10` in .env, it is "2.9.10" in that file, between "nats:" and "-alpine".
+// Where an image's tag is defined. Given `image: nats:${TAG}-alpine` and `TAG=2.9.10` in .env,
+// `value` is "2.9.10", `file` is .env, `before` is "nats:" and `after` is "-alpine".
 struct ImageSource {
   std::string value;
   std::string key = {};      // "image", or the name of a variable
-  plan::fs::path file = {};  // empty for a variable of the environment
-  std::size_t offset = 0;    // of the value in the file, in bytes
+  plan::fs::path file = {};  // empty for an environment variable
+  std::size_t offset = 0;    // byte offset of the value in the file
   std::string before = {};
   std::string after = {};
-  // The images of all services with this source, by service.
+  // The (service, image) pairs of all services that share this source.
   std::vector<std::pair<std::string, std::string>> services = {};
 
   std::string image() const { return before + value + after; }
 };
 
-// Fails if the service has no image, or if its notation is not understood.
+// Locates the definition of the service's image. Fails if the service has no image or uses
+// unsupported syntax.
 base::Result<ImageSource> find_image_source(const ComposeService& service,
                                             const ComposeInput& input);
 
-// Returns the value with which the source selects `image`. Fails if there is none, or if the change
-// would also affect a service that has another image.
+// Returns the value that `source` must have to produce `image`. Fails if no value would, or if the
+// change would also affect a service with an unrelated image.
 base::Result<std::string> value_for_image(const ImageSource& source, const std::string& image);
 
-// Returns the text of the source's file with another value. All other bytes stay.
+// Returns `text` with the value at `source` replaced. All other bytes are preserved.
 std::string with_value(std::string text, const ImageSource& source, const std::string& value);
 
-// Returns a shell command with the effect of with_value().
+// Returns a shell command that makes the same edit as with_value().
 std::string edit_command(const std::string& text,
                          const ImageSource& source,
                          const std::string& value);

@@ -12,46 +12,49 @@
 
 namespace platform {
 
-// The host with the files of a Compose project, on which natsctl runs Compose. That is the engine's
-// host, or this one if only it has the files, and its `docker` command uses that engine. With `sudo` in the
-// spec, an operation for which the user lacks the permission is repeated as root.
+// The host that holds a Compose project's files, where natsctl runs Compose. This is normally the
+// engine's host. It is the local host if the files exist only locally and the local `docker` CLI
+// points at the remote engine. If the spec enables `sudo`, operations that fail with a permission
+// error are retried as root.
 //
 // Not thread-safe.
 class ComposeHost {
  public:
-  // Does no I/O.
+  // The constructor does no I/O.
   ComposeHost(plan::ExecutorSpec spec, ComposeService service);
 
-  // Returns ErrorCode::not_found for a missing file.
+  // Reads a file. Returns ErrorCode::not_found if it does not exist.
   base::Result<std::string> read(const plan::fs::path& file);
 
-  // Read-only.
+  // Returns whether write() has permission to change the file. Read-only.
   bool may_write(const plan::fs::path& file);
 
-  // Replaces the text of a file, and keeps its owner, its mode and the links to it. This is atomic if
-  // the user owns the file and may write to its directory.
+  // Replaces a file's contents, preserving its owner, its mode and any symlinks to it. Atomic if
+  // the user owns the file and can write to its directory.
   base::Result<void> write(const plan::fs::path& file, const std::string& text);
 
-  // Returns a variable of the environment in which Compose runs.
+  // Looks up a variable in the environment that Compose runs in.
   std::optional<std::string> variable(const std::string& name);
 
-  // Runs Compose with the name, the directory and the files with which the project was started.
-  // `overrides` is a YAML map with keys of the service that replace those in the files, or empty. Fails
-  // with the last line of the output if Compose fails or is missing.
+  // Runs Compose with the project's original name, directory and files. `overrides` is an optional
+  // YAML map of service keys that take precedence over the files. If Compose fails or is not
+  // installed, the error contains the last line of output.
   base::Result<base::CommandResult> compose(const std::vector<std::string>& arguments,
                                             const std::string& overrides = {});
 
-  // Returns that command for a script on this host. Other users of the host can see `overrides`.
+  // Returns the command that compose() would run, for use in a script on the Compose host.
+  // `overrides` is visible to other users of the host.
   std::vector<std::string> compose_command(const std::vector<std::string>& arguments,
                                            const std::string& overrides);
 
-  // Returns whether compose() has needed root.
+  // Returns whether any compose() call had to run as root.
   bool compose_needs_root() const { return compose_needs_root_; }
 
-  // Returns whether natsctl reaches this host over ssh.
+  // Returns whether the Compose host is reached over ssh.
   bool is_remote();
 
-  // Returns the same command, or any other one, as the operator would enter it on this machine.
+  // These functions format a Compose command or an arbitrary command as the operator would type it
+  // locally.
   std::string compose_line(const std::vector<std::string>& arguments);
   std::string command_line(const std::string& command);
 
@@ -62,11 +65,11 @@ class ComposeHost {
   plan::ExecutorSpec spec_;
   ComposeService service_;
   std::optional<bool> is_remote_;
-  bool ran_as_root_ = false;  // the last command
+  bool ran_as_root_ = false;  // whether the last command ran as root
   bool compose_needs_root_ = false;
 };
 
-// Returns the options of Compose that select a project: its name, its directory and its files. Pure.
+// Returns the Compose options that select a project's name, directory and files.
 std::vector<std::string> project_options(const ComposeService& service);
 
 }  // namespace platform

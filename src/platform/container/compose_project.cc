@@ -28,39 +28,37 @@ constexpr std::size_t kMaxServiceNames = 4;
 const findings::Kind kComposeUnavailable(
     {.id = "compose-unavailable",
      .severity = findings::Severity::risk,
-     .why = "natsctl then copies the containers, and the next `compose up` recreates all at once.",
+     .why = "natsctl will copy the containers, and the next `compose up` will recreate them all at "
+            "once.",
      .explanation =
-         "natsctl lets Compose recreate one service at a time, so that a later `docker compose "
-         "up` has nothing to change. That needs Compose 2.19 or later on the host of the "
-         "project's files, read access to these files, and one container for each service. The "
-         "project must have been started by Compose 2 or later, and its networks and volumes must "
-         "be as the files describe them.\n\n"
-         "Otherwise natsctl replaces each container by a copy with the new image, and still edits "
-         "the image in the files if it can. Compose takes the copies for outdated. The last lines "
-         "of the run have the commands that recreate them one at a time."});
+         "natsctl has Compose recreate one service at a time, so that a later `docker compose up` "
+         "changes nothing. This requires Compose 2.19 or later on the host with the project's "
+         "files, read access to those files, and one container per service. The project must have "
+         "been started by Compose 2 or later, and its networks and volumes must match the "
+         "files.\n\nOtherwise, natsctl replaces each container with a copy that uses the new "
+         "image, and still updates the image in the files if it can. Compose treats these copies "
+         "as outdated. The run summary lists the commands to recreate them one at a time."});
 
 const findings::Kind kComposePending(
     {.id = "compose-pending",
      .severity = findings::Severity::risk,
-     .why = "The server gets the settings of the file untested, and a rollback keeps them.",
-     .explanation =
-         "Compose creates the new container from the project's files as they are now. They were "
-         "edited after the container was created, a variable has another value than it had then, "
-         "or the container was changed by hand. natsctl's other checks see only the running "
-         "container. `docker compose config SERVICE` prints what the new one will get.\n\n"
-         "If the change is intended, accept the risk. `natsctl restart` applies it to one server "
-         "at a time, without a change of the release."});
+     .why = "The file's settings will be applied untested, and a rollback won't undo them.",
+     .explanation = "Compose creates the new container from the current project files. Since the "
+                    "container was created, the files were edited, a variable changed, or the "
+                    "container was modified manually. natsctl's other checks cover only the "
+                    "running container. Run `docker compose config SERVICE` to see the new "
+                    "container's settings.\n\nIf the change is intended, accept the risk. `natsctl "
+                    "restart` applies it to one server at a time without changing the version."});
 
 const findings::Kind kComposeImage(
     {.id = "compose-image",
      .severity = findings::Severity::risk,
-     .why = "Until you edit it, `docker compose up` brings back the old release.",
+     .why = "Until you edit the file, `docker compose up` will revert to the old version.",
      .explanation =
-         "natsctl changes the text that selects a service's image, and nothing else. That text can "
-         "be in a Compose file or in an env file. natsctl needs the permission to write that file, "
-         "or --sudo. It does not change a variable that also selects the image of another "
-         "program.\n\n"
-         "The upgrade also works without the edit. The last lines of the run then show it."});
+         "natsctl edits only the value that sets a service's image, which can be in a Compose file "
+         "or an env file. This requires write access to the file, or --sudo. natsctl does not "
+         "change a variable that also sets the image of another application.\n\nThe upgrade works "
+         "without this edit. In that case, the run summary shows the edit for you to make."});
 
 bool is_of_service(const Json& listed, const ComposeService& service) {
   const auto& labels = listed["Labels"];
@@ -117,7 +115,7 @@ ComposeProject::ComposeProject(const plan::Node& node, Container container, Json
 // ---- the files
 
 Result<ImageSource> ComposeProject::image_source() {
-  if (service_.files.empty()) return Error(ErrorCode::not_found, "its path is unknown");
+  if (service_.files.empty()) return Error(ErrorCode::not_found, "the file's path is unknown");
   // The search visits every service, and many have the same variables.
   std::map<std::string, std::optional<std::string>> variables;
   std::map<plan::fs::path, Result<std::string>> files;
@@ -154,14 +152,14 @@ findings::Findings ComposeProject::audit_image(const std::string& image) {
   return {kComposeImage.at(
       node_.name,
       fmt::format("natsctl cannot change the image in the Compose file: {}.", edit.error().what),
-      "Correct that, or make the edit that the last lines of the run show.")};
+      "Fix the cause, or make the edit yourself as shown in the run summary.")};
 }
 
 std::string ComposeProject::describe_edit(const std::string& image) {
   const auto edit = plan_edit(image);
   if (!edit) return fmt::format("you must set the image {} in the Compose file afterwards", image);
   const auto& source = edit->source;
-  if (edit->value == source.value) return "the Compose file has the image " + image + " already";
+  if (edit->value == source.value) return "the Compose file already specifies the image " + image;
   std::vector<std::string> services;
   for (const auto& [service, own_image] : source.services)
     services.push_back(service);
@@ -183,7 +181,7 @@ Result<void> ComposeProject::set_image(const std::string& image, Direction direc
   const auto text = TRY(host_.read(source.file));
   if (text.size() < source.offset ||
       text.compare(source.offset, source.value.size(), source.value) != 0)
-    return Error(ErrorCode::refused, source.file.string() + " is being edited by another writer");
+    return Error(ErrorCode::refused, source.file.string() + " was modified concurrently");
   config_.reset();
   return host_.write(source.file, with_value(text, source, edit.value));
 }
@@ -237,7 +235,7 @@ Result<ComposeEffect> ComposeProject::dry_run(const std::string& image, Dependen
 // Fails unless Compose can replace the container without an effect on others.
 Result<void> ComposeProject::check_recreation() {
   const auto refuse = [](std::string why) { return Error(ErrorCode::refused, std::move(why)); };
-  if (service_.files.empty()) return refuse("its labels name no Compose file");
+  if (service_.files.empty()) return refuse("its labels do not reference a Compose file");
   TRY(host_.read(service_.files.front()));
   if (!is_from_compose_v2(container_)) return refuse("it was not created by Compose 2 or later");
   if (count_replicas(containers_, service_) > 1) return refuse("its service has several replicas");
@@ -264,7 +262,7 @@ findings::Findings ComposeProject::audit() {
     return {kComposeUnavailable.at(
         node_.name,
         fmt::format("Compose cannot recreate the container: {}.", usable.error().what),
-        "Correct that on the host of the project's files.")};
+        "Fix the problem on the host that has the project's files.")};
   }
   auto keys = manual_settings(*config_, container_);
   if (has_pending_changes()) {
@@ -276,7 +274,7 @@ findings::Findings ComposeProject::audit() {
   return {kComposePending.at(
       node_.name,
       fmt::format("The Compose file differs from the container ({}).", base::join(keys, ", ")),
-      "Make the file describe the container, unless you intend the change.")};
+      "Unless the change is intended, update the file to match the container.")};
 }
 
 Result<RestartJob> ComposeProject::plan_recreation(const std::string& image) {
@@ -304,9 +302,9 @@ std::string ComposeProject::edit_by_hand(const std::string& image) {
     return "run: " + host_.command_line(sudo + edit_command(*text, *source, *value));
   }
   const auto where = source && source->file.empty() ? "the variable " + source->key
-                     : service_.files.empty()       ? std::string("its Compose file")
+                     : service_.files.empty()       ? std::string("the Compose file")
                                                     : service_.files.back().string();
-  return fmt::format("select the image {} for service {} in {}.", image, service_.service, where);
+  return fmt::format("set the image {} for service {} in {}.", image, service_.service, where);
 }
 
 std::vector<std::string> ComposeProject::manual_follow_ups(
@@ -323,7 +321,7 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
   if (is_selected ? count_image(others, image) < others.size()
                   : count_image(newer_images, selected) > 0) {
     return {
-        fmt::format("The Compose file has {} also for servers that do not run it. Upgrade "
+        fmt::format("The Compose file specifies {} for servers that do not run it yet. Upgrade "
                     "them before the next `docker compose up`, which would not drain them.",
                     selected)};
   }
@@ -336,8 +334,9 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
                           ? dry_run(image, Dependencies::included)
                           : ComposeEffect();
   if (is_copy || (effect && effect->recreates)) {
-    sentences.push_back("Compose would recreate the container. Do that for one server at a time: " +
-                        host_.compose_line({"up", "-d", "--no-deps", service_.service}));
+    sentences.push_back(
+        "Compose would recreate the container. Recreate the containers one server at a time: " +
+        host_.compose_line({"up", "-d", "--no-deps", service_.service}));
   }
   return sentences;
 }

@@ -15,51 +15,53 @@
 
 namespace platform {
 
-// The Compose project of a container. It keeps the project's files and the container in agreement
-// (I26): natsctl edits the image in the files, and Compose creates the container.
+// Keeps a container in sync with its Compose project (I26): natsctl edits the image in the
+// project's files, and Compose recreates the container.
 //
-// An object serves one operation of an executor, because it remembers what it has read. All functions
-// but set_image() are read-only. Not thread-safe.
+// An instance caches what it reads, so use it for a single executor operation. All methods except
+// set_image() are read-only. Not thread-safe.
 class ComposeProject {
  public:
-  // `container` must have Compose's labels. `containers` is the response of /containers/json?all=1.
+  // `container` must have Compose labels. `containers` is the response to /containers/json?all=1.
   ComposeProject(const plan::Node& node, Container container, base::Json containers);
 
   // Reports why Compose cannot recreate the container, or what it would change besides the image.
   findings::Findings audit();
 
-  // Reports why the files cannot be changed to this image.
+  // Reports problems that prevent setting `image` in the project's files.
   findings::Findings audit_image(const std::string& image);
 
-  // Returns "compose.yaml: image nats:2.9.10 → nats:2.10.27", or what happens instead.
+  // Describes the planned edit, such as "compose.yaml: image nats:2.9.10 → nats:2.10.27", or
+  // explains that natsctl will not make one.
   std::string describe_edit(const std::string& image);
 
-  // Several services can take their image from one anchor or variable. That value changes with the
-  // first service that gets a newer release, and with the last one that gets an older release. So the
-  // files never name an older release than a server runs.
+  // Several services can share an image through a YAML anchor or a variable. The shared value is
+  // updated when the first service is upgraded or the last one is downgraded, so the files never
+  // specify an older version than any server is running.
   enum class Direction { newer, older };
 
-  // Makes the files select the image for the service. Idempotent.
+  // Sets the service's image in the project's files. Idempotent.
   base::Result<void> set_image(const std::string& image, Direction direction);
 
   // Returns whether the files have changed since the container was created, apart from the image.
   bool has_pending_changes();
 
-  // Returns the job in which Compose replaces the container by one with this image, whatever image the
-  // files select. It touches no other container. Fails if Compose cannot do that.
+  // Returns a job that has Compose recreate the container with `image`, overriding the project's
+  // files if necessary. Fails if Compose cannot do this without affecting other containers.
   base::Result<RestartJob> plan_recreation(const std::string& image);
 
-  // Returns what the operator must do or know before the next `docker compose up`; empty if that
-  // leaves the container alone. `newer_images` are those of the releases that it has yet to get.
+  // Returns what the operator must do or know before the next `docker compose up`. Empty if that
+  // command would not affect the container. `newer_images` lists the staged images that are newer
+  // than the running one.
   std::vector<std::string> manual_follow_ups(const std::vector<std::string>& newer_images);
 
  private:
   enum class Dependencies { included, omitted };
 
-  // A change of the files that natsctl can make.
+  // An edit to the project's files that natsctl is able to make.
   struct Edit {
     ImageSource source;
-    std::string value;  // equals that of the source if they select the image already
+    std::string value;  // equals source.value if no change is needed
   };
 
   base::Result<ImageSource> image_source();
@@ -79,7 +81,7 @@ class ComposeProject {
   ComposeService service_;
   base::Json containers_;
   ComposeHost host_;
-  std::optional<base::Json> config_;  // of `docker compose config`; absent until it is needed
+  std::optional<base::Json> config_;  // output of `docker compose config`; loaded lazily
 };
 
 }  // namespace platform

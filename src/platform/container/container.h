@@ -10,24 +10,24 @@
 #include <string>
 #include <vector>
 
-// Container and image data reported by a container engine. Pure.
+// Container and image data reported by a container engine. No I/O.
 //
 // These types normalize the differences between Docker and Podman. Podman reports StopSignal 12
-// instead of SIGUSR2, reports a container that it is stopping as not running, adds its own
-// environment variables, returns null for empty lists, and never reports whether an address was
-// requested explicitly.
+// instead of SIGUSR2, reports a stopping container as not running, adds its own environment
+// variables, returns null for empty lists, and never reports whether an address was requested
+// explicitly.
 namespace platform {
 
-// Response of /containers/NAME/json.
+// A container, parsed from the response to /containers/NAME/json.
 struct Container {
   std::string id;
   std::string name = {};                  // without the leading slash
   std::string image = {};                 // image ID: "sha256:5f0c…"
-  std::string image_name = {};            // as it was requested: "nats:2.10.27"
+  std::string image_name = {};            // image reference as requested: "nats:2.10.27"
   bool running = false;                   // has a process, even if it is exiting
   bool stopping = false;                  // Podman is stopping it and will not restart it
   int restarts = 0;                       // number of automatic restarts by the engine
-  int pid = 0;                            // PID of the first process on the engine's host
+  int pid = 0;                            // host PID of the container's init process
   std::uint64_t started = 0;              // start time in ns since 1970
   std::string started_text = {};          // start time as text
   std::vector<std::string> command = {};  // binary and arguments
@@ -39,17 +39,18 @@ struct Container {
 
 Container read_container(const base::Json& response);
 
-// A container inherits the labels of its image (/images/ID/json). This removes them, so that the author
-// of an image cannot name a unit or a Compose file for natsctl to change (I30).
+// Removes the labels that the container inherited from `image` (/images/ID/json), so that an image
+// author cannot trick natsctl into modifying a unit or a Compose file (I30).
 Container without_image_labels(Container container, const base::Json& image);
 
-// Returns the value of a label; empty if the container lacks it.
+// Returns the value of a label, or an empty string if it is not set.
 std::string label_of(const Container& container, const std::string& name);
 
-// Identifies the first process by the container's start time, because PIDs are reused.
+// Returns the ID of the container's init process. The ID includes the start time because PIDs are
+// reused.
 base::ProcessId process_of(const Container& container);
 
-// A published port, and the address at which the plan reaches it.
+// A container port and the host address that it is published on.
 struct PublishedPort {
   int container_port = 0;
   plan::Address host_address;  // bind address: "0.0.0.0" for all interfaces
@@ -61,7 +62,8 @@ std::vector<PublishedPort> published_ports(const Container& container);
 // container is not running.
 std::vector<std::string> addresses_of(const Container& container);
 
-// Returns the address of the engine's host in the first of these networks; empty if there is none.
+// Returns the address of the engine's host in the container's first network, or an empty string if
+// there is none.
 std::string gateway_of(const Container& container);
 
 // Returns the IPv4 addresses, by network, that can be assigned to a replacement container. This is
@@ -70,17 +72,17 @@ std::map<std::string, std::string> addresses_by_network(const Container& contain
 
 bool has_host_network(const Container& container);
 
-// Returns whether a network is user-defined, so that containers can request addresses in it. The
-// engine's own networks are "bridge", "host", "none", "podman", …
+// Returns whether a network is user-defined, and so supports static addresses. Built-in networks
+// include "bridge", "host", "none" and "podman".
 bool is_user_defined_network(const std::string& name);
 
-// Normalizes the stop signal: "12" -> "SIGUSR2", "USR2" -> "SIGUSR2". Empty selects the engine's
-// default, SIGTERM.
+// Returns the normalized stop signal: "12" and "USR2" both become "SIGUSR2". Defaults to SIGTERM.
 std::string stop_signal_of(const Container& container);
 
-// {"Name": "always", "MaximumRetryCount": 0}; the name is "no" if there is no policy.
+// Returns the restart policy, such as {"Name": "always", "MaximumRetryCount": 0}. The name is "no"
+// if none is set.
 base::Json restart_policy_of(const Container& container);
-bool has_restart_policy(const Container& container);  // other than "no"
+bool has_restart_policy(const Container& container);  // true unless the policy is "no"
 
 // Returns the mount points of volumes and host directories. All other files are deleted with the
 // container.
@@ -90,15 +92,15 @@ std::vector<std::string> persistent_directories(const Container& container);
 // Source: podman-generate-systemd(1), podman-systemd.unit(5).
 std::string unit_of(const Container& container);
 
-// The Compose service of a container; empty if it does not belong to a Compose project.
+// The Compose service that a container belongs to, according to its labels.
 // Source: compose-spec labels, pkg/api/labels.go.
 struct ComposeService {
   std::string project;
   std::string service;
-  // How the project was started. The paths are absolute.
+  // The directory and files that the project was started with, as absolute paths.
   plan::fs::path directory = {};
-  std::vector<plan::fs::path> files = {};      // later ones override earlier ones; empty: unknown
-  std::vector<plan::fs::path> env_files = {};  // of --env-file; empty: .env in the directory
+  std::vector<plan::fs::path> files = {};      // later files take precedence; empty if unknown
+  std::vector<plan::fs::path> env_files = {};  // from --env-file; if empty, .env is used
 };
 
 std::optional<ComposeService> compose_of(const Container& container);

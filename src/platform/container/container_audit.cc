@@ -19,26 +19,25 @@ constexpr base::nanoseconds kStopTimeout =
 const findings::Kind kContainerUnsupported(
     {.id = "container-unsupported",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot drain this container and replace it safely.",
+     .why = "natsctl cannot safely drain and replace this container.",
      .explanation =
-         "natsctl drains the server, and creates the new container from the stopped one. The "
-         "container must therefore outlive its process, and have a "
-         "network of its own or that of the host. Podman restarts a container that has a restart "
-         "policy unless Podman itself stops it, so its stop signal must be SIGUSR2 or SIGTERM. "
-         "Recreating a container by hand disconnects its clients, so do that one server at a "
-         "time."});
+         "natsctl drains the server and creates the new container from the stopped one. The "
+         "container must therefore still exist after its process exits, and must use either its "
+         "own network or the host's. Podman restarts a container that has a restart policy unless "
+         "Podman itself stopped it, so the stop signal must be SIGUSR2 or SIGTERM. Recreating a "
+         "container manually disconnects its clients, so do it one server at a time."});
 
 const findings::Kind kContainerPaused(
     {.id = "container-paused",
      .severity = findings::Severity::error,
-     .why = "Its server can neither serve clients nor be drained.",
-     .explanation = "The processes of a paused container are frozen. natsctl does not unpause it, "
-                    "because somebody may have paused it on purpose."});
+     .why = "A paused server cannot serve clients or be drained.",
+     .explanation = "All processes in a paused container are frozen. natsctl does not unpause the "
+                    "container, because it may have been paused on purpose."});
 
 const findings::Kind kSharedNetwork(
     {.id = "shared-network",
      .severity = findings::Severity::note,
-     .why = "They lose their network when the container is replaced.",
+     .why = "These containers lose their network when the server's container is replaced.",
      .explanation = "A container that was started with --network container:NAME stays attached to "
                     "the old container. Exporters and other sidecars are often run in this way."});
 
@@ -47,8 +46,8 @@ const findings::Kind kContainerArguments(
      .severity = findings::Severity::note,
      .why = "A container keeps its own command, so the plan's arguments have no effect.",
      .explanation =
-         "natsctl changes only the image of a container. It uses `config` and `args` of "
-         "the plan for its checks, which are meaningful only if both match the container."});
+         "natsctl changes only a container's image. The preflight checks use `config` and `args` "
+         "from the plan, so their results are only meaningful if both match the container."});
 
 std::string network_mode(const Container& container) {
   return container.response["HostConfig"]["NetworkMode"].text();
@@ -62,13 +61,13 @@ void check_lifecycle(AuditReport& report,
   if (container.response["HostConfig"]["AutoRemove"].boolean() && unit.empty()) {
     report.add(kContainerUnsupported,
                "The container was started with --rm, so it is deleted when the server exits.",
-               "Recreate it without --rm.");
+               "Recreate the container without --rm.");
   }
   const auto mode = network_mode(container);
   if (mode.starts_with("container:") || mode.starts_with("ns:")) {
     report.add(kContainerUnsupported,
                "The container uses the network of another container or pod.",
-               "Recreate it with a network of its own, or with host networking.");
+               "Recreate the container with its own network or with host networking.");
   }
   if (container.response["State"]["Status"].text() == "paused")
     report.add(kContainerPaused,
@@ -76,8 +75,9 @@ void check_lifecycle(AuditReport& report,
                fmt::format("Run `{} unpause CONTAINER`.", executor.type));
   if (unit == executor.service) return;
   if (unit.empty()) {
-    report.add(
-        kExecutorMismatch, "No systemd unit creates the container.", "Remove executor.service.");
+    report.add(kExecutorMismatch,
+               "The container is not managed by a systemd unit.",
+               "Remove executor.service.");
   } else {
     report.add(
         kExecutorMismatch,
@@ -104,7 +104,8 @@ void check_address(AuditReport& report, const Container& container, const plan::
         (is_podman && is_user_defined_network(name)))
       continue;
     report.add(kUnstableAddress,
-               fmt::format("The plan uses the address {}, which the engine has assigned.", address),
+               fmt::format("The plan uses the address {}, which the engine assigned dynamically.",
+                           address),
                fmt::format("Use the container's name: {}.", base::join(suggestions, ", ")));
   }
 }
@@ -123,7 +124,7 @@ void check_dependent_containers(AuditReport& report,
   if (names.empty()) return;
   report.add(kSharedNetwork,
              fmt::format("Other containers use the server's network: {}.", base::join(names, ", ")),
-             "Restart them after the upgrade.");
+             "Restart these containers after the upgrade.");
 }
 
 void check_stop(AuditReport& report, const Container& container, const plan::Node& node) {
@@ -131,17 +132,20 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
   // see restart.sh
   const bool is_supported = signal == "SIGUSR2" || signal == "SIGTERM";
   if (!is_supported && node.executor.type == "podman" && has_restart_policy(container)) {
-    report.add(kContainerUnsupported,
-               fmt::format("The container has a restart policy in Podman, and the stop signal {}.",
-                           signal),
-               "Recreate it with --stop-signal SIGUSR2, or with stop_signal in its Compose file.");
+    report.add(
+        kContainerUnsupported,
+        fmt::format("The Podman container combines a restart policy with the stop signal {}.",
+                    signal),
+        "Recreate the container with --stop-signal SIGUSR2, or set stop_signal in its Compose "
+        "file.");
     return;
   }
   // A plain `compose up` would recreate all changed containers at once.
-  const auto* remedy = compose_of(container)
-                           ? "Set stop_signal: SIGUSR2 and stop_grace_period: 150s in the Compose "
-                             "file, and run `natsctl restart`."
-                           : "Recreate it with --stop-signal SIGUSR2 --stop-timeout 150.";
+  const auto* remedy =
+      compose_of(container)
+          ? "Set stop_signal: SIGUSR2 and stop_grace_period: 150s in the Compose "
+            "file, and run `natsctl restart`."
+          : "Recreate the container with --stop-signal SIGUSR2 --stop-timeout 150.";
   if (signal != "SIGUSR2") {
     report.add(kAbruptStop, fmt::format("The container's stop signal is {}.", signal), remedy);
     return;
@@ -173,7 +177,7 @@ void check_command(AuditReport& report, const Container& container, const plan::
     require(argument);
   if (missing.empty()) return;
   report.add(kContainerArguments,
-             fmt::format("The plan has `{}`, but the container runs `{}`.",
+             fmt::format("The plan specifies `{}`, but the container runs `{}`.",
                          base::join(missing, " "),
                          base::join(words, " ")),
              "Use the container's arguments in the plan.");
@@ -187,10 +191,10 @@ findings::Findings audit_container(const Container& container,
   AuditReport report{node.name};
   check_lifecycle(report, container, node.executor);
   if (!context.has_program) {
-    report.add(
-        kContainerUnsupported,
-        fmt::format("The container's host lacks `{}`, `setsid` or `timeout`.", node.executor.type),
-        "Install them there. The script that restarts the container needs them.");
+    report.add(kContainerUnsupported,
+               fmt::format("The container's host is missing `{}`, `setsid` or `timeout`.",
+                           node.executor.type),
+               "Install these tools on the host. natsctl needs them to restart the container.");
   }
   check_address(report, container, node);
   check_dependent_containers(report, container, context.containers);

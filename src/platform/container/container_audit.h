@@ -3,13 +3,13 @@
 
 #include "platform/container/container.h"
 
-// Checks the configuration of a container that runs a NATS server. Pure.
+// Checks the configuration of a container that runs a NATS server. No I/O.
 namespace platform {
 
-// Input of the checks in addition to the container itself.
+// Additional inputs to audit_container().
 struct AuditContext {
   base::Json containers = {};  // /containers/json?all=1
-  bool has_program = true;     // its host has the engine's command line program
+  bool has_program = true;     // the engine's CLI is installed on the host
 };
 
 findings::Findings audit_container(const Container& container,

@@ -47,8 +47,10 @@ Result<void> choose_engine(plan::ExecutorSpec& spec) {
     return {};
   }
   if (address.empty()) return {};
-  return Error(ErrorCode::invalid,
-               address + ": natsctl needs the engine's socket; name its host with --ssh");
+  return Error(
+      ErrorCode::invalid,
+      address +
+          ": natsctl needs access to the engine's socket; specify the engine's host with --ssh");
 }
 
 // Returns the TCP ports that a container declares, with or without a listener.
@@ -156,7 +158,7 @@ Candidate candidate_of(const Container& container,
           .is_server = runs_nats_server(container)};
 }
 
-// Returns the container under its own name, also if it is stopped or being replaced.
+// Returns the container under its permanent name, even if it is stopped or being replaced.
 Result<Container> find_container(Engine& engine, plan::ExecutorSpec spec, const std::string& name) {
   spec.container = name;
   auto found = TRY(inspect_member(engine, name));
@@ -167,7 +169,7 @@ Result<Container> find_container(Engine& engine, plan::ExecutorSpec spec, const 
   if (!found) {
     return Error(
         ErrorCode::not_found,
-        fmt::format("no container has the name {}; list them with `{} ps -a`", name, spec.type));
+        fmt::format("no container named {}; list the containers with `{} ps -a`", name, spec.type));
   }
   found->name = member_name(found->name);
   return *std::move(found);

@@ -7,8 +7,8 @@
 
 namespace platform {
 
-// Returns the containers that the search names, on this host or on each of its hosts. Of a Compose project,
-// it returns the running containers and the stopped servers, sorted by name.
+// Returns the containers that match the search, either locally or on each of `search.hosts`. For a
+// Compose project, returns all running containers plus any stopped NATS servers, sorted by name.
 base::Result<std::vector<Candidate>> find_containers(const Search& search);
 
 }  // namespace platform

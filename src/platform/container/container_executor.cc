@@ -32,7 +32,7 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// Returns the activation, unless the container has got another image since.
+// Returns the activation, unless the container's image has changed since.
 std::optional<Activation> activation_of(const std::optional<Container>& current,
                                         const RestartState& state) {
   const auto& activation = state.activation;
@@ -45,7 +45,7 @@ bool awaits_other_image(const Container& current, const RestartState& state) {
   return activation && activation->image_id != current.image;
 }
 
-// Returns whether an operation has failed for another cause than its subject.
+// Returns whether an operation was interrupted rather than rejected.
 bool is_interruption(const Error& error) {
   return error.code == ErrorCode::timeout || error.code == ErrorCode::canceled;
 }
@@ -67,7 +67,7 @@ bool is_older_release(const std::string& one, const std::string& other) {
 
 // The server controls these paths, and the engine would follow them as root.
 Error not_changed(const plan::fs::path& file) {
-  return {ErrorCode::refused, file.string() + ": natsctl changes no file in a container"};
+  return {ErrorCode::refused, file.string() + ": natsctl does not change files inside a container"};
 }
 
 Result<void> call_engine_host(const plan::Node& node, const HostCall& call) {
@@ -121,7 +121,7 @@ std::vector<int> ContainerExecutor::listening_ports(const Container& container,
   if (ports) return to_plan_ports(container, ports->numbers, node_.client.host);
   // The container cannot be inspected from here, so assume the ports of the plan.
   std::vector assumed = {node_.route.port, node_.monitor.port};
-  if (!state.is_under_way) assumed.push_back(node_.client.port);
+  if (!state.is_in_progress) assumed.push_back(node_.client.port);
   std::erase(assumed, 0);
   return assumed;
 }
@@ -158,7 +158,7 @@ Result<Facts> ContainerExecutor::facts() {
   facts.free_bytes = host.free_bytes;
   facts.may_write = host.may_write;
   facts.busy_ports = host.busy_ports;
-  facts.is_restarting = state.is_under_way;
+  facts.is_restarting = state.is_in_progress;
   const auto activation = activation_of(found, state);
   if (activation) facts.active_release = activation->version;
   facts.persistent_directories = persistent_directories(current);
@@ -231,7 +231,8 @@ Result<std::optional<ComposeProject>> ContainerExecutor::compose_project() {
 
 // ---- activation and restart
 
-// Tells the owner of the container. The audit and manual_follow_ups() name a file that cannot be edited.
+// Sets the image in the unit or the Compose file. The audit and manual_follow_ups() report files
+// that cannot be edited.
 Result<void> ContainerExecutor::select_image(const Activation& activation) {
   const auto record = TRY(this->record());
   if (unit_) {
@@ -248,7 +249,8 @@ Result<void> ContainerExecutor::select_image(const Activation& activation) {
   auto edited =
       project->set_image(activation.image, is_newer ? Direction::newer : Direction::older);
   if (edited || is_interruption(edited.error())) return edited;
-  base::log::debug("{}: the image is not edited: {}", name_, edited.error().what);
+  base::log::debug(
+      "{}: could not update the image in the Compose file: {}", name_, edited.error().what);
   return {};
 }
 
@@ -274,7 +276,7 @@ Result<void> ContainerExecutor::rename(const Container& container, const std::st
   return {};
 }
 
-// Removes the containers that have or had the node's name only for a replacement.
+// Removes leftover containers with temporary names.
 Result<void> ContainerExecutor::remove_others(const std::string& kept_id) {
   const auto containers = TRY(engine_->get("/containers/json?all=1"));
   const auto is_other = [&](const std::string& name) {
@@ -287,7 +289,8 @@ Result<void> ContainerExecutor::remove_others(const std::string& kept_id) {
   return {};
 }
 
-// Returns the ID of the next container. A recovery gets the original, in case its copy lacks something.
+// Returns the ID of the replacement container. Recovery reuses the original, in case the clone is
+// missing a setting.
 Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
                                                     const Activation& activation) {
   const auto name = new_container_name(name_);
@@ -340,7 +343,7 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
     TRY(remove_others(label_of(*current, kSourceLabel)));
     auto job = project->plan_recreation(next.image);
     if (job || is_interruption(job.error())) return job;
-    base::log::debug("{}: Compose is not used: {}", name_, job.error().what);
+    base::log::debug("{}: not using Compose: {}", name_, job.error().what);
   }
   RestartJob job{current};
   if (changes_image) job.next = TRY(prepare_copy(*current, next));
@@ -356,7 +359,7 @@ Result<void> ContainerExecutor::restart(const RestartSpec& spec) {
   const auto state = TRY(restart_.state());
   const auto found = TRY(running());
   if (!found || process_of(*found) != spec.server) return not_running(spec.server);
-  if (state.is_under_way) return {};
+  if (state.is_in_progress) return {};
   auto job = TRY(prepare(found, state));
   job.stop = spec;
   const bool needs_client =
@@ -379,7 +382,7 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
   }
   if (state.failure.empty() && current && current->running) return process_of(*current);
   const auto cause = state.failure.empty() ? "the server exited immediately"
-                                           : "the next container did not start: " + state.failure;
+                                           : "the new container failed to start: " + state.failure;
   return Error(ErrorCode::io,
                fmt::format("{}: {}{}", node_.name, cause, format_last_lines(last_output(5))));
 }
@@ -399,12 +402,12 @@ void ContainerExecutor::end_change() {
   const auto clean_up = [&]() -> Result<void> {
     const auto state = TRY(restart_.state());
     const auto found = TRY(running());
-    if (state.is_under_way || !found || awaits_other_image(*found, state)) return {};
+    if (state.is_in_progress || !found || awaits_other_image(*found, state)) return {};
     TRY(remove_others());
     return restart_.reset(std::nullopt);
   };
   if (const auto cleaned = clean_up(); !cleaned)
-    base::log::warn("{}.natsctl-*: not removed: {}", name_, cleaned.error().what);
+    base::log::warn("failed to remove {}.natsctl-*: {}", name_, cleaned.error().what);
 }
 
 Result<void> ContainerExecutor::forget() {
@@ -448,13 +451,13 @@ Result<findings::Findings> ContainerExecutor::audit_release(const plan::Release&
 
 std::vector<std::string> ContainerExecutor::describe_change(const plan::Release& release) {
   if (release.image.empty()) return {};
-  if (unit_) return {"a drop-in of each unit selects the image " + release.image};
+  if (unit_) return {"a systemd drop-in switches each unit to the image " + release.image};
   if (auto project = compose_project(); project && *project)
     return {(*project)->describe_edit(release.image)};
   return {"each container is replaced by a copy with the image " + release.image};
 }
 
-// The engine has no logins for registries. Its command line program has those of the user.
+// The engine has no registry credentials, but its CLI can use the user's.
 Result<void> ContainerExecutor::fetch(const plan::Release& release) {
   auto fetched = images_.fetch(release);
   if (fetched || !release.image_archive.empty()) return fetched;
@@ -470,7 +473,7 @@ Result<void> ContainerExecutor::fetch(const plan::Release& release) {
                                            "--",
                                            release.image},
                                   .timeout = kImagePullTimeout,
-                                  .progress = "waiting for the download of " + release.image});
+                                  .progress = "pulling " + release.image});
   return pulled && pulled->ok() ? Result<void>() : fetched;
 }
 
@@ -582,7 +585,8 @@ Result<void> ContainerExecutor::change_files(FileOperation operation, const File
   const auto current = TRY(container());
   const auto on_host =
       TRY(ContainerFiles(*engine_, *host_, current).on_host(change.files, node_, change.id));
-  return call_engine_host(node_, call_to_change(operation, change, on_host, node_, current.pid));
+  return call_engine_host(node_,
+                          make_change_files_call(operation, change, on_host, node_, current.pid));
 }
 
 Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
@@ -593,7 +597,7 @@ Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
       (spec.type == "podman" ? "--url=unix://" : "--host=unix://") + engine_socket(spec).string();
   return call_engine_host(
       node_,
-      call_to_follow(
+      make_route_watch_call(
           node_, current.pid, ports, {spec.type, engine, "kill", "-s", "HUP", current.id}));
 }
 

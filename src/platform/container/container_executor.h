@@ -15,21 +15,22 @@
 #include <optional>
 #include <string>
 
-// Executor for servers in Docker or Podman containers, on this host or on one behind ssh. A release
-// is an image. If the container belongs to a Compose project, changing the release edits the image in
-// the project's files and lets Compose recreate the container (compose_project.h). Any other container
-// is replaced by a copy with the new image (container_spec.h). If a systemd unit creates a Podman
-// container, a drop-in selects the image (container_unit.h). In each case a detached script stops the
-// server and starts the next one (container_restart.h).
+// Executor for servers in Docker or Podman containers, either local or reached over ssh. A release
+// is an image. For a Compose service, natsctl edits the image in the project's files and lets
+// Compose recreate the container (compose_project.h). For a Podman container created by a systemd
+// unit, a drop-in selects the image (container_unit.h). Any other container is replaced by a clone
+// with the new image (container_spec.h). In all cases, a detached script stops the old server and
+// starts the new one (container_restart.h).
 //
-// A container keeps its command line. The arguments in the plan are only compared with it (audit()).
-// It also keeps its image, so `docker start` and the restart policy ignore an activation.
+// A container keeps its command line; audit() only compares it with the arguments in the plan. A
+// container's image is fixed too, so activate() does not affect `docker start` or the restart
+// policy.
 //
-// Paths below the node's directory refer to the engine's host, which is accessed through `host`. All
-// other paths refer to the container, and are only read. run() with an image as the first word uses a
-// temporary container (container_images.h).
+// Paths under the node's directory refer to the engine's host, which is accessed through `host`.
+// All other paths refer to the container and are read-only. If argv[0] is an image, run() uses a
+// short-lived container (container_images.h).
 //
-// If the engine restarts during a call, the call returns an error and can be repeated.
+// If the engine restarts during a call, the call returns an error and can be retried.
 namespace platform {
 
 class ContainerExecutor final : public Executor {
@@ -73,7 +74,8 @@ class ContainerExecutor final : public Executor {
 
  private:
   base::Result<std::optional<Container>> running();
-  base::Result<std::optional<Container>> member();  // absent only while its unit is stopped
+  base::Result<std::optional<Container>>
+  member();  // nullopt only while the container's unit is stopped
   base::Result<Container> container();
   base::Result<ContainerRecord> record();
   base::Result<void> write_record(const ContainerRecord& record);
@@ -81,7 +83,7 @@ class ContainerExecutor final : public Executor {
   base::Result<void> fetch(const plan::Release& release);
   std::string name_of(const ContainerRecord::Staged& staged);
 
-  // absent for a container that Compose does not manage
+  // Returns the container's Compose project, or nullopt if Compose does not manage it.
   base::Result<std::optional<ComposeProject>> compose_project();
 
   base::Result<void> select_image(const Activation& activation);
@@ -108,8 +110,8 @@ class ContainerExecutor final : public Executor {
   std::unique_ptr<ContainerUnit> unit_;  // nullptr if the engine starts the container itself
 };
 
-// Returns an executor for the host of a container engine. It provides files, ports and commands,
-// but no server.
+// Returns an executor for accessing files, ports and commands on the container engine's host. It
+// does not manage a server.
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node);
 
 }  // namespace platform

@@ -80,8 +80,10 @@ Result<std::vector<HostFile>> ContainerFiles::on_host(const Files& files,
     const auto mounted = host_path(container_, file);
     if (mounted.empty())
       return Error(ErrorCode::refused, file.string() + " is not mounted into the container");
-    found.push_back(
-        {mounted, text, copy_of(node, change, file), is_mount_point(container_, file.string())});
+    found.push_back({mounted,
+                     text,
+                     backup_path(node, change, file),
+                     is_mount_point(container_, file.string())});
   }
   return found;
 }
@@ -89,7 +91,8 @@ Result<std::vector<HostFile>> ContainerFiles::on_host(const Files& files,
 Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
   const auto found = TRY(read_archived_file(engine_, container_, file));
   // The engine reports the modification time only, which a replaced file can have kept.
-  const Error unknown(ErrorCode::io, file.string() + ": the time of its last change is unknown");
+  const Error unknown(ErrorCode::io,
+                      file.string() + ": cannot determine when the file last changed");
   for (const auto& path : {file.string(), found.name}) {
     const auto mounted = host_path(container_, path);
     if (mounted.empty()) continue;

@@ -10,9 +10,9 @@
 
 namespace platform {
 
-// The files in a container, which need not be running. They are read through the engine's archive
-// API, and where that is not enough, through the container's mounts on `host`. The operations have the
-// contracts of those in executor.h. `engine` and `host` must outlive this object.
+// Reads files from a running or stopped container. Uses the engine's archive API where possible,
+// and otherwise the container's mounts on `host`. The methods follow the HostAccess contracts.
+// `engine` and `host` must outlive this object.
 class ContainerFiles {
  public:
   ContainerFiles(Engine& engine, Executor& host, Container container);
@@ -20,7 +20,8 @@ class ContainerFiles {
   base::Result<std::string> read(const plan::fs::path& file);
   base::Result<base::WallTime> change_time(const plan::fs::path& file);
 
-  // Returns the same files on the engine's host. Fails if the container does not mount one of them.
+  // Maps container paths to the corresponding files on the engine's host. Fails if any file is not
+  // on a mount.
   base::Result<std::vector<HostFile>> on_host(const Files& files,
                                               const plan::Node& node,
                                               const std::string& change) const;

@@ -66,19 +66,18 @@ Result<void> ContainerImages::fetch(const plan::Release& release) {
     request.type = "application/x-tar";
   }
   const auto from =
-      release.image_archive.empty() ? std::string("its registry") : release.image_archive.string();
+      release.image_archive.empty() ? std::string("the registry") : release.image_archive.string();
   const auto response = engine_.request(request);
   if (!response) return Error(response.error()).in(fmt::format("{} from {}", release.image, from));
   const auto failure = find_engine_error(*response);
   if (failure.empty()) return {};
-  return Error(
-      ErrorCode::not_found,
-      fmt::format(
-          "{} from {}: {}; pull it manually, or set release.image_archive to a file from `{} save`",
-          release.image,
-          from,
-          failure,
-          node_.executor.type));
+  return Error(ErrorCode::not_found,
+               fmt::format("{} from {}: {}; pull it manually, or set release.image_archive to a "
+                           "file created by `{} save`",
+                           release.image,
+                           from,
+                           failure,
+                           node_.executor.type));
 }
 
 Result<findings::Findings> ContainerImages::audit(const Json& image,
@@ -88,8 +87,11 @@ Result<findings::Findings> ContainerImages::audit(const Json& image,
   const auto id = image_id(image["Id"].text());
   if (!release.image_id.empty() && id != "sha256:" + release.image_id) {
     report.add(kWrongRelease,
-               fmt::format("{} has the ID {}, not sha256:{}.", release.image, id, release.image_id),
-               "Correct release.image or release.image_id.");
+               fmt::format("{} has image ID {}, but the plan expects sha256:{}.",
+                           release.image,
+                           id,
+                           release.image_id),
+               "Check release.image and release.image_id.");
     return report.found;
   }
   const auto engine = TRY(engine_.version());
@@ -105,14 +107,14 @@ Result<findings::Findings> ContainerImages::audit(const Json& image,
     return report.found;
   }
   const auto trial = run({{id, "-v"}, kImageTrialTimeout}, model);
-  if (trial && version_in(trial->output) == release.version) return report.found;
+  if (trial && parse_version_output(trial->output) == release.version) return report.found;
   report.add(kWrongRelease,
-             trial ? fmt::format("{} reports the version '{}', not {}.",
+             trial ? fmt::format("{} reports version '{}', not {}.",
                                  release.image,
                                  base::trim(trial->output).substr(0, 100),
                                  release.version)
                    : fmt::format("{} cannot be run: {}.", release.image, trial.error().what),
-             "Correct release.version or release.image.");
+             "Check release.version and release.image.");
   return report.found;
 }
 

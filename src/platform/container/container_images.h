@@ -12,33 +12,34 @@
 
 namespace platform {
 
-// An image of 20 MiB over a slow connection.
+// Long enough to pull a 20 MiB image over a slow connection.
 inline constexpr base::nanoseconds kImagePullTimeout = std::chrono::minutes(10);
 
-// The images of a node's container engine. `engine` must outlive this object.
+// Fetches, verifies and runs images on a node's container engine. `engine` must outlive this
+// object.
 class ContainerImages {
  public:
   ContainerImages(Engine& engine, plan::Node node);
 
-  // Returns the engine's data about an image; ErrorCode::not_found if it does not have the image.
+  // Returns an image's metadata, or ErrorCode::not_found if the engine does not have the image.
   base::Result<base::Json> inspect(const std::string& name);
 
   // Pulls the release's image, or loads it from its archive.
   base::Result<void> fetch(const plan::Release& release);
 
-  // Checks that an image from inspect() is the release, and that it runs on the engine's host. An
-  // image with the wrong ID is not run.
+  // Checks that an image returned by inspect() matches `release` and runs on the engine's host. An
+  // image with the wrong ID is never run.
   base::Result<findings::Findings> audit(const base::Json& image,
                                          const plan::Release& release,
                                          const Container& model);
 
-  // Runs the image that is the first word of the command in a temporary container without a
-  // network. That container has the restrictions of `model`, and its mounts read-only.
+  // Runs the image named by argv[0] in a short-lived container with no network. The container uses
+  // the security restrictions and mounts (read-only) of `model`.
   base::Result<base::CommandResult> run(const base::Command& command,
                                         const Container& model,
                                         const Files& files = {});
 
-  // Creates a container from this request, passes its name to `use`, and removes it.
+  // Creates a container from `spec`, calls `use` with its name, and then removes the container.
   base::Result<void> with_trial(const base::Json& spec,
                                 const std::function<base::Result<void>(const std::string&)>& use);
 

@@ -10,37 +10,38 @@
 #include <optional>
 #include <string>
 
-// Resolves container names in plan addresses: "shop-a-1:4222" is that port of the container
-// shop-a-1 at its current address. The address can change at each start unless a fixed one was
-// requested.
+// Resolves container names in plan addresses: "shop-a-1:4222" means port 4222 at the current IP
+// address of container shop-a-1. Unless the address is static, it can change on every start.
 //
 // Thread-safe.
 namespace platform {
 
-// An engine cannot exchange two names atomically. While the container NAME is replaced, there are also:
+// Engines cannot swap two container names atomically, so these names also exist while container
+// NAME is being replaced:
 //
-//   NAME.natsctl-new        the next container, until it gets the name
-//   OLD-ID_NAME             the same, if Compose creates it
-//   NAME.natsctl-previous   the model of a copy, stopped; kept for a recovery until the run stops
+//   NAME.natsctl-new        the replacement, until it is renamed
+//   OLD-ID_NAME             the replacement, if Compose creates it
+//   NAME.natsctl-previous   the stopped original, kept for recovery until the run stops
 std::string new_container_name(const std::string& name);
 std::string previous_container_name(const std::string& name);
 
-// Returns NAME for each of these names.
+// Strips any temporary prefix or suffix from a container name: "NAME.natsctl-new" -> "NAME".
 std::string member_name(const std::string& name);
 
-// The label of a copy, with the ID of its model.
+// The label on a cloned container that holds the ID of the original.
 inline constexpr const char* kSourceLabel = "natsctl.made-after";
 
-// Returns the route to a host name of the container that `spec` names: its own name, or that of its
-// engine's host. Does no I/O.
+// Returns the dialer's route to `host`, which is either the name of the container in `spec` or the
+// engine's host. No I/O.
 net::Route container_route(const plan::ExecutorSpec& spec, const std::string& host);
 
-// Returns the container with exactly this name or ID; nothing if there is none. Engines also accept
-// a prefix of an ID, so while "a" or "db" is being replaced they may respond with any other container.
-// The result lacks the labels of its image.
+// Returns the container with exactly this name or ID, or nullopt. Ignores matches on an ID prefix,
+// which engines may return for names such as "a" or "db" while the container is being replaced.
+// Labels inherited from the image are omitted.
 base::Result<std::optional<Container>> inspect_container(Engine& engine, const std::string& name);
 
-// As above, but between two renames it returns the complete container that stands for the name.
+// Like inspect_container(), but also finds a fully created container under its temporary name
+// during a swap.
 base::Result<std::optional<Container>> inspect_member(Engine& engine, const std::string& name);
 
 }  // namespace platform

@@ -34,8 +34,8 @@ std::unique_ptr<Executor> make_container_executor(const plan::Node& node) {
 
 findings::Finding container_not_running(const plan::Node& node) {
   return kExecutorMismatch.at(node.name,
-                              "A server responds, but the node's container is not running.",
-                              "Correct executor.container, or the node's addresses.");
+                              "A server is responding, but the node's container is not running.",
+                              "Check executor.container and the node's addresses in the plan.");
 }
 
 // The command line of a container names the binary, but not always with its directory, and may name

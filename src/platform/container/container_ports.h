@@ -9,31 +9,33 @@
 #include <string>
 #include <vector>
 
-// The TCP ports of a container's server.
+// The TCP ports that a containerized server listens on.
 namespace platform {
 
 struct ContainerPorts {
   std::vector<int> numbers;
-  // The container has the network of its host, and these are the ports of all programs there.
+  // True if the container uses host networking and `numbers` includes the ports of other processes
+  // on the host.
   bool include_others = false;
 };
 
-// Returns the ports that the container listens on in its own network, read from /proc. Only root may
-// see which sockets its processes have. For other users, all listeners of that network count. Returns
-// nothing if /proc does not show the container, as with an engine in a virtual machine.
+// Returns the ports that the container listens on in its network namespace, read from /proc. Only
+// root can attribute sockets to processes, so other users get all listeners in the namespace.
+// Returns nullopt if the container is not visible in /proc, for example if the engine runs in a
+// virtual machine.
 std::optional<ContainerPorts> container_listening_ports(const Container& container);
 
-// As above, for a container on the host `host`.
+// Returns the listening ports of a container on a remote host, using `host` to run commands.
 std::optional<ContainerPorts> container_listening_ports(const Container& container, Executor& host);
 
-// Selects the container's ports from /proc/PID/net/tcp and tcp6. `sockets` has the inodes of its
-// sockets, and is empty if they are hidden. Pure.
+// Extracts the container's ports from the contents of /proc/PID/net/tcp and tcp6. `sockets` holds
+// the container's socket inodes, or is empty if they are not readable.
 ContainerPorts select_ports(const Container& container,
                             const std::string& tables,
                             const std::set<std::uint64_t>& sockets);
 
-// Maps ports of the container to those that the plan uses at `host`: the published ports, or the
-// container's own if they are not published or if `host` is one of its addresses. Pure.
+// Maps container ports to the ports at which the plan reaches them on `host`. A port maps to its
+// published port, unless it is unpublished or `host` is one of the container's own addresses.
 std::vector<int> to_plan_ports(const Container& container,
                                const std::vector<int>& container_ports,
                                const std::string& host);

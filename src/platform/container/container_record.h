@@ -7,20 +7,20 @@
 #include <map>
 #include <string>
 
-// DIR/container.json: the images that this operator has verified. Another operator can do without it.
-// Replaced atomically. Pure.
+// The contents of DIR/container.json, which lists the images that this operator has verified. Other
+// operators do not need the file. It is replaced atomically.
 namespace platform {
 
 struct ContainerRecord {
   struct Staged {
     std::string id;     // image ID
-    std::string image;  // its name in the plan, or in the adopted container
+    std::string image;  // image name, from the plan or the adopted container
 
     bool operator==(const Staged&) const = default;
   };
 
   std::map<std::string, Staged> releases;        // by version
-  std::map<std::string, std::string> addresses;  // of the adopted container, by network
+  std::map<std::string, std::string> addresses;  // the adopted container's IPs, by network
 
   // Returns the version of an image; empty if it is not staged.
   std::string release_of(const std::string& image_id) const;

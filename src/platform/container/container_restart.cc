@@ -110,17 +110,17 @@ Result<bool> ContainerRestart::is_alive(const std::string& script) {
 
 Result<RestartState> ContainerRestart::state() {
   auto found = TRY(notes());
-  const bool is_under_way = TRY(is_alive(found["restart"]));
+  const bool is_in_progress = TRY(is_alive(found["restart"]));
   // The script may have failed just now.
-  if (!is_under_way && !found["restart"].empty()) found = TRY(notes());
-  return RestartState{parse_activation(found["next"]), is_under_way, found["failure"]};
+  if (!is_in_progress && !found["restart"].empty()) found = TRY(notes());
+  return RestartState{parse_activation(found["next"]), is_in_progress, found["failure"]};
 }
 
 Result<RestartState> ContainerRestart::wait() {
   RestartState last;
   const auto has_ended = [&]() -> Result<bool> {
     last = TRY(state());
-    return !last.is_under_way;
+    return !last.is_in_progress;
   };
   TRY(base::wait_until({"waiting for the restart of container " + spec_.container}, has_ended));
   return last;

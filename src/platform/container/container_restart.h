@@ -11,58 +11,62 @@
 
 namespace platform {
 
-// The release of a container's next start.
+// The release selected for a container's next start.
 struct Activation {
   std::string version;
-  std::string image;  // a name of `image_id`
+  std::string image;  // a reference that resolves to `image_id`
   std::string image_id;
-  std::string replaces;                               // the container's image ID at that time
-  std::map<std::string, std::string> addresses = {};  // the container's at that time, by network
+  std::string replaces;  // the container's image ID at activation
+  std::map<std::string, std::string> addresses =
+      {};  // the container's IPs at activation, by network
 };
 
 struct RestartState {
   std::optional<Activation> activation;
-  bool is_under_way = false;
-  std::string failure;  // why the last script could not start the next container
+  bool is_in_progress = false;
+  std::string failure;  // why the last restart failed to start the new container
 };
 
-// The work of one script. At most one of `next` and `command` is set. Without both, `old` starts again.
+// The parameters for one run of the restart script. At most one of `next` and `command` is set. If
+// neither is set, `old` is restarted.
 struct RestartJob {
-  std::optional<Container> old;           // absent if its unit has removed it
-  std::optional<RestartSpec> stop = {};   // absent if no server needs a signal
-  std::string next = {};                  // ID of the container that gets the name
+  std::optional<Container> old;           // unset if systemd has removed the container
+  std::optional<RestartSpec> stop = {};   // unset if there is no server to stop
+  std::string next = {};                  // ID of the replacement container
   std::vector<std::string> command = {};  // Compose with its arguments, or `systemctl` for a unit
-  bool needs_this_machine = false;        // the engine's host lacks the files for `command`
-  bool needs_root =
-      false;  // for `command`; the whole script runs as root, since it has no password
+  bool needs_this_machine = false;  // the files for `command` are local, not on the engine's host
+  bool needs_root = false;          // `command` needs root, so the whole script runs as root
 };
 
-// The restarts of one container. A detached script (restart.sh) does each of them with the engine's
-// command line program. Their state is in the engine, where every operator finds it. The labels of a
-// container cannot change, so each note is the label of an empty volume:
+// Restarts a container using a detached script (restart.sh) that calls the engine's CLI. The
+// restart state is stored in the engine, so that it is visible to every operator. Container labels
+// are immutable, so each piece of state (a "note") is a label on an empty volume:
 //
-//   NAME.natsctl-next      the activation
-//   NAME.natsctl-restart   the boot ID, PID and start time of the script
-//   NAME.natsctl-failure   its error
+//   NAME.natsctl-next      the Activation
+//   NAME.natsctl-restart   the script's boot ID, PID and start time
+//   NAME.natsctl-failure   the script's error message
 class ContainerRestart {
  public:
   // `engine` must outlive this object. Does no I/O.
   ContainerRestart(Engine& engine, plan::ExecutorSpec spec);
 
-  // A script that was killed is not under way. Read-only.
+  // Returns the current restart state. A restart whose script was killed does not count as in
+  // progress. Read-only.
   base::Result<RestartState> state();
 
-  // Returns the state once no restart is under way. The script has its own time limits. Read-only.
+  // Waits until no restart is in progress and returns the state. The script enforces its own
+  // timeouts. Read-only.
   base::Result<RestartState> wait();
 
-  // Replaces or removes the activation. No restart may be under way.
+  // Replaces or clears the stored activation. Must not be called during a restart.
   base::Result<void> reset(const std::optional<Activation>& activation);
 
-  // Starts the script, and returns when the server has its signal. No restart may be under way.
+  // Starts the restart script and returns once the server has been signaled. Must not be called
+  // during a restart.
   base::Result<void> launch(const RestartJob& job);
 
  private:
-  base::Result<std::map<std::string, std::string>> notes();  // by the last word of their names
+  base::Result<std::map<std::string, std::string>> notes();  // keyed by volume name suffix
   base::Result<void> remove_note(const std::string& kind);
   base::Result<bool> is_alive(const std::string& script);
 

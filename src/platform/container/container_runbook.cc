@@ -21,8 +21,8 @@ namespace {
 using base::Json;
 using base::shell_word;
 
-// Adds the filters of jq that make `to` of `from`. They have only what differs, and so none of the
-// secrets that variables, arguments and labels may contain.
+// Appends the jq filters that transform `from` into `to`. They contain only the differences, so
+// secrets in variables, arguments and labels are not exposed.
 void add_jq_edits(const std::string& path, const Json& from, const Json& to, Lines& edits) {
   const auto is_empty = [](const Json& value) {
     return value.is_null() || value == Json::array() || value == Json::object();
@@ -186,7 +186,8 @@ class ContainerRunbook final : public Runbook {
         there(compose.command + " config --format json"),
         compose.service,
         shell_word(edit ? edit->image : image));
-    if (!edit) return {"# First set this image in the files of the project.", selected, "selected"};
+    if (!edit)
+      return {"# First set this image in the project's Compose files.", selected, "selected"};
     return {selected,
             fmt::format("selected || {{ {} && selected; }}", there(sudo() + edit->command))};
   }
@@ -212,7 +213,7 @@ class ContainerRunbook final : public Runbook {
   // Neither CLI can copy a container with all its settings, so this uses the engine's API.
   Lines create_copy(const std::string& image) const {
     const auto next = new_container_name(spec().container);
-    // The defaults of an image that is not pulled yet may be any others.
+    // The defaults of an image are unknown until it has been pulled.
     const auto unknown = Json::object({{"User", "?"}, {"WorkingDir", "?"}});
     const auto& known = image == release().image ? next_image_ : model_image_;
     CopyOptions options{
@@ -221,7 +222,7 @@ class ContainerRunbook final : public Runbook {
     const auto copy = copy_container_spec(model_, model_image_, options);
     auto present = model_.response["Config"];
     present.set("HostConfig", model_.response["HostConfig"]);
-    present.set("Image", "");  // the container has another one when the operator goes back
+    present.set("Image", "");  // the image will have changed by the time of a rollback
     Lines edits = {".Config + {HostConfig}"};
     add_jq_edits("", present, without_source_label(copy.body), edits);
     Lines lines = {
@@ -240,7 +241,7 @@ class ContainerRunbook final : public Runbook {
     return lines;
   }
 
-  // The model of a copy by hand is removed, so that a recovery cannot return to it.
+  // A manual upgrade removes the original container, so recovery must not try to return to it.
   static Json without_source_label(Json body) {
     auto labels = body["Labels"].fields();
     std::erase_if(labels, [](const Json::Field& label) { return label.first == kSourceLabel; });
@@ -276,8 +277,8 @@ class ContainerRunbook final : public Runbook {
     return on_host(fmt::format(
                "{} show -p SourcePath,FragmentPath {}", systemctl(), shell_word(spec().service))) +
            fmt::format(
-               "   # in the first of these files, set the image {}, then run {} daemon-reload",
-               image.empty() ? "of the previous release" : base::quoted(image),
+               "   # in the first of these files, set the image to {}, then run {} daemon-reload",
+               image.empty() ? "the previous version" : base::quoted(image),
                systemctl());
   }
 

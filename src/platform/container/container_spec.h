@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
-// Builds the request for a copy of a container with another image. Pure.
+// Builds the engine requests that clone a container with a different image. No I/O.
 namespace platform {
 
-// Requests to the engine: /containers/create with `body`, then /networks/NAME/connect for each
-// further network. Engines before API 1.44 accept only one network in the body.
+// The requests that create a container: /containers/create with `body`, then /networks/NAME/connect
+// for each additional network. Engines older than API 1.44 accept only one network in the body.
 struct ContainerSpec {
   base::Json body;
   std::vector<std::pair<std::string, base::Json>> networks;
@@ -21,9 +21,10 @@ struct ContainerSpec {
 
 struct CopyOptions {
   std::string image;         // image name or ID of the copy
-  std::string image_id;      // its ID
+  std::string image_id;      // ID of `image`
   base::Json defaults = {};  // default configuration of the image ("Config")
-  // Addresses to request, by network, if the model does not show whether they were requested.
+  // IP addresses to request, by network. Used when the engine does not report whether the original
+  // container's addresses are static.
   std::map<std::string, std::string> addresses = {};
 };
 
@@ -35,8 +36,9 @@ ContainerSpec copy_container_spec(const Container& model,
                                   const base::Json& old_image,
                                   const CopyOptions& options);
 
-// Returns the request for a temporary container that runs the image's binary with some arguments
-// ("-v"). It has the user and the restrictions of `model`, its mounts (read-only), and no network.
+// Returns the request for a short-lived container that runs the image's binary with `args`, such as
+// "-v". The container has no network, and uses the user, security restrictions and mounts
+// (read-only) of `model`.
 base::Json trial_container_spec(const Container& model,
                                 const base::Json& image,
                                 const std::vector<std::string>& args);

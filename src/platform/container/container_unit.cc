@@ -66,9 +66,9 @@ Result<std::string> drop_in_for(const std::string& unit,
         image,
         command.substr(at));
   }
-  return Error(
-      ErrorCode::not_found,
-      fmt::format("its ExecStart= contains none of the images {}", base::join(known_images, ", ")));
+  return Error(ErrorCode::not_found,
+               fmt::format("the unit's ExecStart= contains none of the images {}",
+                           base::join(known_images, ", ")));
 }
 
 ContainerUnit::ContainerUnit(const plan::ExecutorSpec& spec)
@@ -95,8 +95,8 @@ std::string ContainerUnit::manual_follow_ups(const std::string& image) {
   const auto unit = run_host_script(*transport_, spec_, {"unit-files", spec_.service});
   if (!unit || unit->value("drop-in").empty()) return {};
   return fmt::format(
-      "{0}: change its image to {1} in {2}, then {3}rm {4} && {5} daemon-reload; until then, that "
-      "drop-in selects the image",
+      "{0}: change the image to {1} in {2}, then run {3}rm {4} && {5} daemon-reload; until then, "
+      "the drop-in overrides the image",
       spec_.service,
       image,
       unit->value("file"),

@@ -126,14 +126,14 @@ class SocketEngine final : public Engine {
   Error connection_error(const net::HttpResponse& response, const EngineRequest& request) const {
     if (!forwarding_ && ::access(address_.c_str(), W_OK) != 0 && errno == EACCES) {
       return {ErrorCode::refused,
-              fmt::format("{}: permission denied; join the group of this socket, for Docker with "
-                          "`sudo usermod -aG docker $USER`, and log in again",
+              fmt::format("{}: permission denied; add your user to the socket's group (for Docker, "
+                          "`sudo usermod -aG docker $USER`) and log in again",
                           address_)};
     }
     if (is_unavailable(response)) {
       return {ErrorCode::refused,
-              fmt::format("no container engine responds at {}; start it, or set executor.socket; "
-                          "this user needs access to the socket",
+              fmt::format("no container engine is responding at {}; start the engine or set "
+                          "executor.socket, and make sure that your user can access the socket",
                           address_)};
     }
     const bool is_lost = response.failure == Failure::lost;

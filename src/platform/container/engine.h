@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-// Client for the HTTP API of Docker or Podman, over the engine's socket on this host or on one
-// behind ssh. Both support Docker's API; the parsers of the responses handle the differences
-// (container.h).
+// Client for the Docker or Podman HTTP API, using the engine's socket either locally or over ssh.
+// Both engines support the Docker API; the response parsers in container.h handle their
+// differences.
 // Source: docs.docker.com/engine/api (v1.41), docs.podman.io/en/latest/_static/api.html (compat).
 namespace platform {
 
@@ -40,7 +40,8 @@ class Engine {
   base::Result<base::Json> post(const std::string& path, const base::Json& body = {});
   base::Result<void> remove(const std::string& path);  // sends DELETE; idempotent
 
-  // Returns /version. Cached, because Podman on Debian searches all packages for each response.
+  // Returns the response to /version. Cached, because Podman on Debian scans all installed packages
+  // on every request.
   base::Result<base::Json> version();
 
   // Returns /images/ID/json; null if the image is gone. Cached, so its tags may be outdated.
@@ -54,21 +55,22 @@ class Engine {
 // Creates a client for the engine of a container executor. Does no I/O. Not thread-safe.
 std::unique_ptr<Engine> make_engine(const plan::ExecutorSpec& spec);
 
-// Returns the path of the engine's socket on its host: from the spec, or the default.
+// Returns the path of the engine's socket on its host, or the default path if `spec` does not set
+// one.
 std::filesystem::path engine_socket(const plan::ExecutorSpec& spec);
 
 // Returns the address of a remote engine for the `docker` command: "ssh://h1".
 std::string ssh_url(const plan::ExecutorSpec& spec);
 
-// Returns the address of the engine that `docker` or `podman` would use on the host of the spec, such as
-// "unix:///run/user/1000/docker.sock" or "ssh://h1". Empty: the default.
+// Returns the engine address that the `docker` or `podman` CLI would use on the node's host, such
+// as "unix:///run/user/1000/docker.sock" or "ssh://h1". An empty string means the default address.
 base::Result<std::string> preferred_engine(const plan::ExecutorSpec& spec);
 
-// Runs a shell script on the host of the spec, with the engine's type as its argument. Returns the last
-// line of its output.
+// Runs a shell script on the engine's host with "docker" or "podman" as its argument, and returns
+// the last line of output.
 base::Result<std::string> ask_engine_host(const plan::ExecutorSpec& spec, const char* script);
 
-// "/containers/NAME"
+// Returns the API path of a container: "/containers/NAME".
 std::string container_path(const std::string& name);
 
 }  // namespace platform

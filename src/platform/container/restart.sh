@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Stops the server of a container and starts the next one. It runs in a session of its own, and needs natsctl no further (I27).
+# Stops a container's server and starts its replacement. Runs in its own session, independently of natsctl (I27).
 # container_restart.cc sets the variables. The arguments are the command that recreates a Compose service, or else `systemctl`
 # with its options. The script prints "taken" when the server has its signal, and is silent from then on.
 : "${program:?}" "${address:?}" "${name:?}" "${old?}" "${old_pid?}" "${signal?}" "${stop_signal?}" "${seconds:?}" "${next?}" "${policy?}"
@@ -44,7 +44,7 @@ wait_for_exit() {
   done
 }
 
-# Podman does not respond while the server keeps exiting. natsctl judges the server, so that is no failure here.
+# Podman does not respond while the server keeps exiting. natsctl checks the server's health, so this is not a failure here.
 start() { timeout 15 "$program" "$address" start "$1" || [ $? = 124 ]; }
 
 # The previous container has the server's volumes, so it must not start after a reboot. Podman before 5.1 cannot change a policy.
@@ -89,7 +89,7 @@ start_next() {
   fi
 }
 
-# A volume keeps the labels of its first creator, so only one script goes on.
+# A volume keeps the labels of its first creator, so only one script proceeds.
 note=$name.natsctl-restart
 self="$(cat /proc/sys/kernel/random/boot_id) $$ $(cut -d' ' -f22 /proc/$$/stat)"
 engine volume create --label "natsctl.container=$name" --label "natsctl.note=$self" "$note" >/dev/null

@@ -3,7 +3,7 @@
 # STORE OPERATION CHANGE SERVER TRUST:FILE...: a separate script, because it may need sudo. stdin has a line "HOW COPY BASE64" for each
 # file, and then the line "end". TRUST is "all", "paths" if the server has not chosen that path, or "none". SERVER is USER:GROUP.
 #
-# Others may control the directories. So the script enters each one, judges where it has arrived, and follows no link from there. New
+# Others may control the directories. So the script enters each one, verifies where it is, and follows no further symlinks. New
 # files are prepared in STORE, which only natsctl's user can enter. A change named undo-* deletes no older copies, since it needs them.
 change_script='set -u
   store=$1 operation=$2 change=$3 server=$4
@@ -12,17 +12,17 @@ change_script='set -u
   enter() {
     trust=${1%%:*}
     set -- "${1#*:}"
-    cd -P "${1%/*}/" 2>/dev/null || refuse "${1%/*} does not exist, or cannot be entered"
+    cd -P "${1%/*}/" 2>/dev/null || refuse "${1%/*} does not exist or is not accessible"
     name=./${1##*/} here=$(pwd -P)
     [ ! -L "$name" ] || refuse "$1 is a symlink to $(readlink -m "$name")"
     [ -f "$name" ] || [ ! -e "$name" ] || refuse "$1 is not a regular file"
     [ -w . ] && { [ ! -e "$name" ] || [ -O "$name" ] || [ "$(id -u)" = 0 ]; } || refuse "$1: Permission denied"
     [ ! -e "$name" ] || [ "$(id -u)" = 0 ] || id -G | grep -qw "$(stat -c %g "$name")" ||
-      refuse "$1 belongs to the group $(stat -c %G "$name"), which only root or a member can keep; see chgrp"
+      refuse "$1 belongs to the group $(stat -c %G "$name"), which only root or a group member can preserve; change it with chgrp"
     [ "$trust" = all ] || { [ "$trust" = paths ] && [ "${here%/}" = "${1%/*}" ]; } && return
-    [ "$trust" = none ] || refuse "the path of $1 has a symbolic link that others control"
+    [ "$trust" = none ] || refuse "the path to $1 contains a symlink that other users control"
     stat -c %u . "$name" 2>/dev/null | grep -qx "${server%:*}" ||
-      refuse "the user of the server does not own $1, and could have chosen that path"
+      refuse "refusing to write $1: the server user can influence the path but does not own the file"
   }
   for file; do enter "$file"; done
   [ "$operation" != try ] || exit 0

@@ -37,10 +37,10 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
 Result<findings::Findings> HostExecutor::audit(const ConfigSummary& /*config*/) {
   const auto& unit = node_.executor.service;
   const auto server = unit.empty() ? TRY(facts()).running : std::nullopt;
-  if (is_looking() && (server || !unit.empty())) {
+  if (is_caching_facts() && (server || !unit.empty())) {
     TRY(run_verbs({server_search_arguments("directory"),
-                   server ? Question{"supervisor", std::to_string(server->id.pid)}
-                          : Question{"unit", unit}}));
+                   server ? HostQuery{"supervisor", std::to_string(server->id.pid)}
+                          : HostQuery{"unit", unit}}));
   }
   auto found = TRY(audit_directory());
   if (!unit.empty()) findings::append(found, TRY(audit_unit_and_directory()));
@@ -79,29 +79,29 @@ Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
   return found;
 }
 
-Result<UnitProgram> HostExecutor::unit_program(const std::string& planned_version) {
-  return UnitProgram::read(
+Result<UnitBinary> HostExecutor::unit_binary(const std::string& planned_version) {
+  return UnitBinary::read(
       TRY(run_script({"program", dir_.string(), node_.executor.service, planned_version})));
 }
 
 Result<findings::Findings> HostExecutor::audit_release(const plan::Release& release) {
   if (node_.executor.service.empty()) return findings::Findings();
-  return audit_program(TRY(unit_program(release.version)), node_, release);
+  return audit_unit_binary(TRY(unit_binary(release.version)), node_, release);
 }
 
 std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
-  if (!node_.executor.start.empty()) return {"your commands get the new binary"};
+  if (!node_.executor.start.empty()) return {"the new binary is passed to your custom commands"};
   if (node_.executor.service.empty())
     return {"the servers restart from natsctl's copy of the new binary"};
-  const auto program = unit_program(release.version);
+  const auto program = unit_binary(release.version);
   if (!program || program->path.empty()) return {};  // the checks report it
-  return {describe_program_change(*program, release)};
+  return {describe_binary_change(*program, release)};
 }
 
 std::vector<std::string> HostExecutor::manual_follow_ups() {
   if (node_.executor.service.empty()) return {};
-  const auto program = unit_program();
-  return program ? program_follow_ups(*program) : std::vector<std::string>();
+  const auto program = unit_binary();
+  return program ? binary_follow_ups(*program) : std::vector<std::string>();
 }
 
 void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
@@ -116,7 +116,7 @@ void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
       spec.log = file->path;
   }
   if (spec.service.empty()) return;
-  const auto program = unit_program();
+  const auto program = unit_binary();
   if (!program) return;
   spec.program = program->path;
   spec.is_diverted = !program->diverted.empty();

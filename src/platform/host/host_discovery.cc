@@ -35,7 +35,7 @@ Result<void> set_runner(Installation& installation, const Runner& runner) {
     const auto host = spec.host.substr(spec.host.find('@') + 1);
     return Error(
         ErrorCode::refused,
-        fmt::format("the server runs as unit {} of the service manager of user {}; {}",
+        fmt::format("the server runs as the systemd user unit {}, which belongs to {}; {}",
                     runner.unit,
                     runner.other_user,
                     host.empty()
@@ -98,7 +98,8 @@ Result<std::vector<Candidate>> find_remote_processes(const Search& search) {
 
 Result<Installation> inspect_unit_like(Installation model, const std::string& host) {
   auto& spec = model.executor;
-  if (spec.type != "ssh" || spec.service.empty()) return Error(ErrorCode::not_found, "no unit");
+  if (spec.type != "ssh" || spec.service.empty())
+    return Error(ErrorCode::not_found, "no systemd unit found");
   spec.host = host;
   model.host = TRY(ssh_address(spec));
   const auto response =
@@ -107,7 +108,7 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
   static const std::regex command(R"(argv\[\]=(.*?) ;)");
   std::smatch match;
   if (!std::regex_search(unit["ExecStart"], match, command))
-    return Error(ErrorCode::not_found, "no unit");
+    return Error(ErrorCode::not_found, "no systemd unit found");
   model.is_retired = unit["DropInPaths"].find(kRetiredDropIn) != std::string::npos;
   // Variables probably have the same values as for the model.
   if (match.str(1).find('$') == std::string::npos) model.command = base::split(match.str(1), ' ');

@@ -8,7 +8,7 @@
 
 namespace platform {
 
-// Returns all NATS servers on the hosts of the search. Fails if one of them has none.
+// Returns all NATS servers running on `search.hosts`. Fails if a host cannot be inspected.
 base::Result<std::vector<Candidate>> find_remote_processes(const Search& search);
 
 // Returns the address that ssh connects to according to the user's configuration: "10.0.0.1" for

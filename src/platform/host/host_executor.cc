@@ -55,7 +55,7 @@ std::string with_files(const Files& files, const std::string& script) {
   return text + "(\n" + script + "\n)\n";
 }
 
-// Returns an IDENTITY of rights.sh; empty if the context has no user.
+// Returns an IDENTITY of privileges.sh; empty if the context has no user.
 std::string identity_of(const ServerContext& context) {
   if (context.attribute("user").empty()) return {};
   return fmt::format("{}:{}:{}:{}",
@@ -66,7 +66,7 @@ std::string identity_of(const ServerContext& context) {
 }
 
 // Returns the attributes that decide what a process may do.
-std::string rights_of(const ServerContext& context) {
+std::string privileges_of(const ServerContext& context) {
   std::string lines;
   for (const std::string name :
        {"user", "group", "groups", "capabilities", "bounding", "no-new-privileges"}) {
@@ -147,7 +147,8 @@ Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& ar
 
 // Each change of a node is followed by a probe or a further change, which needs the new facts.
 HostExecutor::Verbs HostExecutor::then_facts(Verbs verbs) const {
-  if (is_looking() && node_.executor.container.empty()) verbs.push_back(job_arguments("facts"));
+  if (is_caching_facts() && node_.executor.container.empty())
+    verbs.push_back(job_arguments("facts"));
   return verbs;
 }
 
@@ -187,7 +188,8 @@ std::vector<std::string> HostExecutor::job_arguments(const std::string& verb,
 
 Result<Facts> HostExecutor::facts() {
   Verbs verbs = {job_arguments("facts")};
-  if (is_looking() && node_.executor.container.empty() && !recall(node_.executor, verbs.front())) {
+  if (is_caching_facts() && node_.executor.container.empty() &&
+      !find_cached_response(node_.executor, verbs.front())) {
     if (!staged_version_.empty()) verbs.push_back({"size", program_file(staged_version_).string()});
     if (!recorded_process_ || recorded_process_ != seen_process_)
       verbs.push_back({"found-context"});
@@ -204,7 +206,7 @@ Result<std::string> HostExecutor::ask_server_id() {
   return ask_host_for_server_id(node_);
 }
 
-// A server must not get natsctl's rights by exiting at the right moment, so this is never cleared.
+// Never cleared, so that a server cannot gain natsctl's privileges by exiting at the right moment.
 void HostExecutor::remember_identity(const HostResponse& response) {
   if (auto identity = response.value("identity"); !identity.empty())
     identity_ = std::move(identity);
@@ -228,10 +230,10 @@ Result<ServerContext> HostExecutor::start_command_context(ServerContext server) 
 }
 
 Result<ServerContext> HostExecutor::context_of(const base::ProcessId& id) {
-  if (is_looking() && recorded_process_ == id) return recorded_context_;
+  if (is_caching_facts() && recorded_process_ == id) return recorded_context_;
   constexpr std::string_view kTrailer = "\nwhole";
   const auto header = fmt::format("{} {}\n", id.pid, id.start_ticks);
-  if (const auto found = recall(node_.executor, {"found-context"});
+  if (const auto found = find_cached_response(node_.executor, {"found-context"});
       found && found->starts_with(header) && found->ends_with(kTrailer))
     return ServerContext::read(
         found->substr(header.size(), found->size() - header.size() - kTrailer.size()));
@@ -255,7 +257,7 @@ Result<ServerContext> HostExecutor::new_context() {
 }
 
 Result<ServerContext> HostExecutor::next_context() {
-  if (is_looking() && recorded_process_) return recorded_context_;
+  if (is_caching_facts() && recorded_process_) return recorded_context_;
   const auto recorded = read_file(dir_ / "context");
   if (recorded) return ServerContext::read(*recorded);
   return recorded.error().code == ErrorCode::not_found ? new_context()
@@ -274,7 +276,7 @@ Result<ServerContext> HostExecutor::context() {
   return running;
 }
 
-Question HostExecutor::context_writer() const {
+HostQuery HostExecutor::context_writer() const {
   return {"write", (dir_ / "context").string(), "600", "0"};
 }
 
@@ -360,7 +362,7 @@ Result<void> HostExecutor::prepare_new_server(const plan::fs::path& data,
                                               const ServerContext& model) {
   TRY(execute_script({"settle", dir_.string()}));
   auto context = TRY(new_context());
-  if (node_.executor.sudo || TRY(login()) == "0") context.attributes = rights_of(model);
+  if (node_.executor.sudo || TRY(login()) == "0") context.attributes = privileges_of(model);
   TRY(write_context(context));
   return execute_script({"prepare",
                          dir_.string(),
@@ -417,7 +419,7 @@ Result<HostResponse> HostExecutor::wait_for_job(HostResponse response) {
     if (response.is_set("restarting")) response = TRY(run_verbs(start_report())).front();
     return !response.is_set("restarting");
   };
-  TRY(base::wait_until({.progress = node_.name + ": waiting for its host to start the server",
+  TRY(base::wait_until({.progress = node_.name + ": waiting for the host to start the server",
                         .interval = base::milliseconds(10)},
                        has_ended));
   return response;
@@ -501,13 +503,13 @@ Result<void> HostExecutor::forget() {
 
 Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
   // Without a change of the user, a local file needs no shell. The facts name that user.
-  if (is_looking() && identity_.empty() && !node_.executor.is_remote() && ::geteuid() == 0 &&
+  if (is_caching_facts() && identity_.empty() && !node_.executor.is_remote() && ::geteuid() == 0 &&
       node_.executor.container.empty() && !dir_.empty() && !base::is_below(file, dir_))
     static_cast<void>(facts());
-  const bool has_same_rights = ::geteuid() == 0
-                                   ? identity_.starts_with("0:") && !base::is_below(file, dir_)
-                                   : !node_.executor.sudo;
-  if (!node_.executor.is_remote() && has_same_rights) return base::read_file(file);
+  const bool has_same_privileges = ::geteuid() == 0
+                                       ? identity_.starts_with("0:") && !base::is_below(file, dir_)
+                                       : !node_.executor.sudo;
+  if (!node_.executor.is_remote() && has_same_privileges) return base::read_file(file);
   std::string text;
   for (std::size_t part = 0; part < kMaxFileParts; ++part) {
     auto arguments = server_search_arguments("read");
@@ -542,17 +544,17 @@ Result<base::CommandResult> HostExecutor::run_with_files(const base::Command& co
 Result<void> HostExecutor::change_files(FileOperation operation, const FileChange& change) {
   std::vector<HostFile> on_host;
   for (const auto& [file, text] : change.files)
-    on_host.push_back({file, text, copy_of(node_, change.id, file)});
+    on_host.push_back({file, text, backup_path(node_, change.id, file)});
   const auto running = TRY(facts()).running;
   const auto call =
-      call_to_change(operation, change, on_host, node_, running ? running->id.pid : 0);
+      make_change_files_call(operation, change, on_host, node_, running ? running->id.pid : 0);
   return execute_script(call.verb, call.options);
 }
 
 Result<void> HostExecutor::reload_when_routes_close(const base::ProcessId& server,
                                                     const std::set<int>& ports) {
   const auto reload = fmt::format("kill -s HUP {}", server.pid);
-  return execute_script(call_to_follow(node_, server.pid, ports, {"sh", "-c", reload}).verb);
+  return execute_script(make_route_watch_call(node_, server.pid, ports, {"sh", "-c", reload}).verb);
 }
 
 // ---- resumable uploads of releases

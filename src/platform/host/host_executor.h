@@ -3,44 +3,45 @@
 
 #include "net/transport.h"
 #include "platform/executor.h"
+#include "platform/fact_cache.h"
 #include "platform/host/host_response.h"
 #include "platform/host/script_call.h"
 #include "platform/host/systemd_unit.h"
-#include "platform/host/unit_program.h"
-#include "platform/one_look.h"
+#include "platform/host/unit_binary.h"
 #include "platform/record_store.h"
 
 #include <map>
 #include <memory>
 
-// Executor for servers that are processes, with or without a service manager, on this host or
-// behind ssh. A shell script (host_script.sh) performs the operations on the host, which
-// needs a POSIX shell, coreutils, awk, flock and setsid, but no installation of natsctl. State is
-// stored in the node's directory on that host, which belongs to root if natsctl has sudo:
+// Executor for server processes, with or without a service manager, either local or reached over
+// ssh. Operations are performed by a shell script (host_script.sh), so the host needs only a POSIX
+// shell, coreutils, awk, flock and setsid. State is stored in the node's directory on the host,
+// which is owned by root if natsctl uses sudo:
 //
-//   DIR/releases/VERSION/nats-server                      a staged release
-//   DIR/current, previous                                 links to the active and the last release
-//   DIR/releases/VERSION/package, package.deb             if apt has provided the release
-//   DIR/context                                           see server_context.h
-//   DIR/server                                            without a unit: "PID START RELEASE"
-//   DIR/start.sh, server.log                              for plain processes
-//   DIR/job.sh, job.log, job.failed, lock, silent         see restart.sh
-//   DIR/config, follows                                   see files.sh
-//   DIR/temporary                                         PID, start time and name of a temporary node
+//   DIR/releases/VERSION/nats-server             a staged release
+//   DIR/current, previous                        symlinks to the active and previous releases
+//   DIR/releases/VERSION/package, package.deb    if the release came from apt
+//   DIR/context                                  see server_context.h
+//   DIR/server                                   "PID START RELEASE", if there is no unit
+//   DIR/start.sh, server.log                     for plain processes
+//   DIR/job.sh, job.log, job.failed, lock, silent   see restart.sh
+//   DIR/config, follows                          see files.sh
+//   DIR/temporary                                PID, start time and name of a temporary node
 //
-// A systemd unit runs its own program with its own arguments, see unit_program.h. It also has:
+// A systemd unit keeps its own binary path and arguments (see unit_binary.h), and adds these files:
 //
-//   DIR/program                                           the path of that program
-//   DIR/activating, held, attributes                      while it is being changed
+//   DIR/program                                  the path of the unit's binary
+//   DIR/activating, held, attributes             exist while the binary is being replaced
 //
-// Files outside DIR are read as the server's user, and Command::as_server runs as that user (I30). If
-// such a command has an `input_file`, natsctl opens that file and the user runs it as the program.
+// Files outside DIR are read as the server's user, and Command::as_server runs as that user (I30).
+// If such a command has an `input_file`, natsctl opens the file and the server's user executes it.
 //
-// Verbs that belong together travel in one command. Within a OneLook, a command also brings the answers
-// that are needed next.
+// Related script verbs are batched into one command. Within a FactCacheScope, commands also
+// prefetch the facts that will be needed next.
 //
-// If the connection is lost during an operation, reconnects for a limited time and checks the state
-// of the host. Each operation is idempotent or can detect whether it has taken effect.
+// If the connection is lost during an operation, the executor tries to reconnect for a limited time
+// and checks the state of the host. Each operation is either idempotent or can detect whether it
+// took effect.
 namespace platform {
 
 class HostExecutor final : public Executor {
@@ -83,13 +84,13 @@ class HostExecutor final : public Executor {
 
   RecordStore* records() override { return records_.get(); }
 
-  // Returns what prevents the restart of a process that has no systemd unit.
+  // Reports problems that would prevent restarting a process that has no systemd unit.
   base::Result<findings::Findings> audit_server(const base::ProcessId& id);
 
  private:
-  using Verbs = std::vector<Question>;  // of the script, each with its words
+  using Verbs = std::vector<HostQuery>;  // host script verbs, each with its arguments
 
-  // Run verbs of the script in one command. Its stdin belongs to the verb that reads it.
+  // These functions run host script verbs in a single command. All verbs share its stdin.
   base::Result<std::vector<HostResponse>> run_verbs(const Verbs& verbs,
                                                     const base::Command& command_options = {});
   base::Result<std::vector<HostResponse>> run_verbs_once(const Verbs& verbs,
@@ -98,7 +99,7 @@ class HostExecutor final : public Executor {
                                         const base::Command& command_options = {});
   base::Result<void> execute_script(const std::vector<std::string>& arguments,
                                     const base::Command& command_options = {});
-  // For a first verb that may need dpkg's lock. Waits for that for a limited time.
+  // Runs verbs of which the first may need the dpkg lock, waiting a limited time for the lock.
   base::Result<HostResponse> run_with_dpkg(Verbs verbs);
 
   base::Error error(base::ErrorCode code, const std::string& what) const;
@@ -110,22 +111,22 @@ class HostExecutor final : public Executor {
   Verbs start_report() const;
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);
-  base::Result<UnitProgram> unit_program(const std::string& planned_version = {});
+  base::Result<UnitBinary> unit_binary(const std::string& planned_version = {});
   base::Result<findings::Findings> audit_directory();
   base::Result<findings::Findings> audit_unit_and_directory();
   void remember_identity(const HostResponse& response);
-  base::Result<void> check_own_config();  // before a server runs as natsctl's own user
+  base::Result<void> check_own_config();  // call before running a server as natsctl's own user
   base::Result<std::string> login();
   base::Result<base::CommandResult> run_with(ServerContext context,
                                              const base::Command& command,
                                              const Files& files = {});
   base::Result<ServerContext> context_of(const base::ProcessId& id);
-  base::Result<ServerContext> new_context();  // of a server without a predecessor
+  base::Result<ServerContext> new_context();  // the context for a brand-new server
   base::Result<ServerContext> next_context();
   base::Result<ServerContext> start_command_context(ServerContext server);
   base::Result<std::optional<ServerContext>> context_to_record(const base::ProcessId& id);
   base::Result<void> record_context(const base::ProcessId& id);
-  Question context_writer() const;
+  HostQuery context_writer() const;
   base::Result<void> write_context(const ServerContext& context);
   base::Result<void> stage_package(const plan::Release& release, const std::string& running);
   base::Result<void> stage_binary(const plan::Release& release, const Facts& before);
@@ -136,28 +137,28 @@ class HostExecutor final : public Executor {
   std::unique_ptr<RecordStore> records_;
   std::unique_ptr<net::Transport> transport_;
   std::optional<base::ProcessId> recorded_process_;  // process whose context is already recorded
-  ServerContext recorded_context_;                   // of that process
-  std::optional<base::ProcessId> seen_process_;      // by the last facts()
-  std::string staged_digest_;        // of the binary that stage() has completed last
-  std::string staged_stamp_;         // of its file, if this object has uploaded it
-  std::string staged_version_;       // of that binary, until activate()
-  bool has_partial_upload_ = false;  // by the last facts()
-  std::string login_;                // the ID of natsctl's user on the host; empty until facts()
-  std::string identity_;             // of the server when it was last seen, see rights.sh
-  bool has_job_ = false;        // start() has not reported the result of this object's last job yet
-  bool was_reachable_ = false;  // the host was reachable before, so retries are worthwhile
+  ServerContext recorded_context_;                   // context of recorded_process_
+  std::optional<base::ProcessId> seen_process_;      // process found by the last facts() call
+  std::string staged_digest_;                        // checksum of the most recently staged binary
+  std::string staged_stamp_;         // file stamp of the staged binary, if this object uploaded it
+  std::string staged_version_;       // version of the staged binary; cleared by activate()
+  bool has_partial_upload_ = false;  // as of the last facts() call
+  std::string login_;                // natsctl's UID on the host; set by facts()
+  std::string identity_;             // the server's last known identity; see privileges.sh
+  bool has_job_ = false;             // start() has yet to report the result of the last restart job
+  bool was_reachable_ = false;       // the host was reachable before, so retries are worthwhile
   std::map<std::string, std::string> packages_;  // results of find_package(), by version
 };
 
-// Returns the arguments of a server's next start, with the secrets of its predecessor. Fails if there
-// are none: such a server would accept everybody on port 4222. Pure.
+// Returns the arguments for a server's next start, filling in secrets from `predecessor`. Fails if
+// there are no arguments, because such a server would accept unauthenticated clients on port 4222.
 base::Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
                                                       const ServerContext& predecessor);
 
-// Fails unless the version can be used as a directory name and as a word in a list. Pure.
+// Fails unless `version` is safe to use as a directory name and in a space-separated list.
 base::Result<void> check_release_name(const std::string& version);
 
-// Does ServerControl::ask_server_id() for a process or a container of the node's host.
+// Implements ServerControl::ask_server_id() for processes and containers.
 base::Result<std::string> ask_host_for_server_id(const plan::Node& node);
 
 }  // namespace platform

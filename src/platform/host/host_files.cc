@@ -7,11 +7,11 @@
 
 namespace platform {
 
-HostCall call_to_change(FileOperation operation,
-                        const FileChange& change,
-                        const std::vector<HostFile>& files,
-                        const plan::Node& node,
-                        int pid) {
+HostCall make_change_files_call(FileOperation operation,
+                                const FileChange& change,
+                                const std::vector<HostFile>& files,
+                                const plan::Node& node,
+                                int pid) {
   constexpr const char* kOperations[] = {"try", "keep", "replace"};
   const auto& spec = node.executor;
   HostCall call{{"change-files",
@@ -36,10 +36,10 @@ HostCall call_to_change(FileOperation operation,
   return call;
 }
 
-HostCall call_to_follow(const plan::Node& node,
-                        int pid,
-                        const std::set<int>& ports,
-                        const std::vector<std::string>& command) {
+HostCall make_route_watch_call(const plan::Node& node,
+                               int pid,
+                               const std::set<int>& ports,
+                               const std::vector<std::string>& command) {
   std::string in_hex;  // as in /proc/net/tcp
   for (const int port : ports)
     in_hex += fmt::format(":{:04X}", port);

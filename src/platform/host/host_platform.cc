@@ -9,7 +9,7 @@
 #include "platform/host/host_executor.h"
 #include "platform/host/host_runbook.h"
 #include "platform/platform_table.h"
-#include "platform/read_in_parts.h"
+#include "platform/read_in_chunks.h"
 
 #include <fmt/core.h>
 
@@ -34,13 +34,14 @@ findings::Finding process_not_found(const plan::Node& node) {
   if (node.executor.is_remote()) {
     return kExecutorMismatch.at(
         node.name,
-        "The server responds, but its process was not found on executor.host.",
-        "Use --sudo or `sudo: true` to see processes of other users, or correct executor.host.");
+        "The server is responding, but its process was not found on executor.host.",
+        "Use --sudo or `sudo: true` to see other users' processes, or check executor.host.");
   }
-  return kExecutorMismatch.at(node.name,
-                              "The server responds, but its process was not found on this host.",
-                              "Run natsctl on the server's host, as its user or as root, or set "
-                              "`executor` to reach that host.");
+  return kExecutorMismatch.at(
+      node.name,
+      "The server is responding, but its process was not found on this host.",
+      "Run natsctl on the server's host, as its user or as root, or set "
+      "`executor` to reach that host.");
 }
 
 base::Result<void> copy_process_binary(Executor& executor,
@@ -53,7 +54,7 @@ base::Result<void> copy_process_binary(Executor& executor,
     if (!result.ok()) return base::Error(base::ErrorCode::io, result.errors);
     return std::move(result.output);
   };
-  const auto binary = TRY(read_in_parts(run, fmt::format("cat /proc/{}/exe", server.id.pid)));
+  const auto binary = TRY(read_in_chunks(run, fmt::format("cat /proc/{}/exe", server.id.pid)));
   return base::write_file(to, binary, base::FileMode::executable);
 }
 

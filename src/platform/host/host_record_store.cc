@@ -59,7 +59,7 @@ class HostRecordStore final : public RecordStore {
     base::Command command{.argv = {"sh", "-c", "eval \"$1\"", "natsctl", record_script()},
                           .input = input,
                           .separate_stderr = true,
-                          .progress = "waiting for the record of " + name_};
+                          .progress = "waiting for the run record of " + name_};
     command.argv.insert(command.argv.end(),
                         {spec_.container.empty() ? "process" : "container", revision});
     command.argv.insert(command.argv.end(), server_.begin(), server_.end());
@@ -78,7 +78,7 @@ class HostRecordStore final : public RecordStore {
       return std::optional(result.output.substr(end + 1));
     }
     return Error(ErrorCode::refused,
-                 name_ + ": other natsctl processes keep changing its record; try again");
+                 name_ + ": other natsctl processes keep changing the run record; try again");
   }
 
   plan::ExecutorSpec spec_;

@@ -6,23 +6,26 @@
 
 #include <memory>
 
-// The record of a server on its host: /var/tmp/natsctl-PORT@ADDRESS.RANDOM/record. No other place is
-// durable, the same for all users, and writable without root. record.sh does the work.
+// Stores a server's run record on its host, in /var/tmp/natsctl-PORT@ADDRESS.RANDOM/record.
+// /var/tmp is the only location that is durable, shared by all users, and writable without root.
+// Implemented by record.sh.
 //
-// Anybody can take a name in /var/tmp, so the name of the directory ends with random letters, and only
-// its owner makes it count. That is root, or who else controls the server:
+// Anyone can create files in /var/tmp, so the directory name has a random suffix, and a directory
+// is trusted only if it is owned by root or by whoever controls the server:
 //
-//   a process     its user. While it is down, the user that it last had, or the owner of its config.
+//   a process     its user; while it is down, its last user or the owner of its config
 //   a user unit   its user
-//   a container   the owner and the group of the engine's socket
+//   a container   the owner and group of the engine's socket
 //
-// Root reads and writes as that user, who can therefore take over its run, but cannot redirect it.
+// Root accesses the record as that user. The user can therefore take over a run that root started,
+// but cannot redirect root's writes.
 namespace platform {
 
-// Returns the store of a process or a unit, with a transport of its own. Does no I/O.
+// Returns the record store for a process or systemd unit. The store uses its own transport. No I/O.
 std::unique_ptr<RecordStore> make_process_record_store(const plan::Node& node);
 
-// The same for a container, whose engine has this socket on its host.
+// Returns the record store for a container. `socket` is the path of the engine's socket on the
+// container's host.
 std::unique_ptr<RecordStore> make_container_record_store(const plan::ExecutorSpec& spec,
                                                          const plan::fs::path& socket);
 

@@ -53,7 +53,7 @@ Result<HostResponse> HostExecutor::run_with_dpkg(Verbs verbs) {
     response = TRY(run_verbs(verbs, command_options)).front();
     return !response.is_set("locked");
   };
-  const base::Wait wait{"waiting for another program to release dpkg on " + transport_->host(),
+  const base::Wait wait{"waiting for the dpkg lock on " + transport_->host(),
                         kDpkgLockTimeout,
                         std::chrono::seconds(1)};
   if (TRY(base::wait_until(wait, is_done))) return response;
@@ -106,10 +106,10 @@ Result<void> HostExecutor::stage_package(const plan::Release& release, const std
                                             release.version,
                                             release.package,
                                             running}}));
-  if (version_in(response.value("version")) == release.version) return {};
+  if (parse_version_output(response.value("version")) == release.version) return {};
   TRY(remove_file(program_file(release.version)));
   return error(ErrorCode::invalid,
-               fmt::format("the server of the package {} is not release {}: {} (use --binary)",
+               fmt::format("the package {} does not contain server version {}: {} (use --binary)",
                            release.package,
                            release.version,
                            response.value("version")));
@@ -117,9 +117,9 @@ Result<void> HostExecutor::stage_package(const plan::Release& release, const std
 
 Result<void> HostExecutor::stage_binary(const plan::Release& release, const Facts& before) {
   if (release.binary.empty()) {
-    return Error(ErrorCode::not_found,
-                 fmt::format("release {}: its binary is not available; name it in release.binary",
-                             release.version));
+    return Error(
+        ErrorCode::not_found,
+        fmt::format("no binary is available for version {}; set release.binary", release.version));
   }
   const auto target = program_file(release.version);
   const auto staged = base::contains(before.releases, release.version)
@@ -182,7 +182,7 @@ Result<void> HostExecutor::upload(const plan::Release& release, const std::strin
     return sent.error();
   }
   return error(ErrorCode::io,
-               fmt::format("{} could not be uploaded to {} in {} attempts",
+               fmt::format("failed to upload {} to {} after {} attempts",
                            release.binary.string(),
                            to.string(),
                            kMaxAttempts));

@@ -70,7 +70,7 @@ base::Result<HostResponse> HostResponse::read(const std::string& output) {
   if (begin == std::string::npos) {
     return base::Error(
         base::ErrorCode::protocol,
-        "expected the response of a POSIX shell, received: " + output.substr(0, 200));
+        "expected a response from a POSIX shell, but received: " + output.substr(0, 200));
   }
   return HostResponse(output.substr(begin + kResponseMarker.size()));
 }
@@ -90,7 +90,7 @@ base::Result<std::vector<HostResponse>> HostResponse::split(std::size_t count) c
   while (parts.size() + 1 < count) {
     const auto end = text_.find(kSeparator, begin);
     if (end == std::string::npos)
-      return base::Error(base::ErrorCode::protocol, "the response of the host is incomplete");
+      return base::Error(base::ErrorCode::protocol, "the host sent an incomplete response");
     parts.emplace_back(text_.substr(begin, end - begin));
     begin = end + kSeparator.size();
   }

@@ -10,23 +10,25 @@
 #include <utility>
 #include <vector>
 
-// Parsers for the output of host_script.sh. Pure.
+// Parsers for the output of host_script.sh. No I/O.
 namespace platform {
 
-// Lines "name value" after the line "natsctl-host". Preceding output comes from the login shell and
-// is ignored.
+// A response from the host script: the marker line "natsctl-host", followed by "name value" lines.
+// Output before the marker comes from shell startup files and is ignored.
 class HostResponse {
  public:
-  // Returns ErrorCode::protocol if that line is missing, which means that the script did not run.
+  // Parses the script's output. Returns ErrorCode::protocol if the marker line is missing, which
+  // means that the script did not run.
   static base::Result<HostResponse> read(const std::string& output);
 
-  // Parses the text after that line.
+  // Parses the text that follows the marker line.
   explicit HostResponse(std::string text = {});
 
-  // Returns the responses to the `count` verbs of the verb `all`. Only the last one may have free text.
+  // Splits the response to the `all` verb into `count` individual responses. Only the last may
+  // contain free-form text.
   base::Result<std::vector<HostResponse>> split(std::size_t count) const;
 
-  // The unparsed text after that line.
+  // Returns the raw text that follows the marker line.
   const std::string& text() const { return text_; }
 
   std::string value(std::string_view name) const;  // empty if missing
@@ -44,13 +46,13 @@ class HostResponse {
 // Parses the response to `facts`. `dir` is the node's directory on the host.
 Facts read_facts(const HostResponse& response, const plan::fs::path& dir);
 
-// Who runs a server. The process has no influence on any of this.
+// The user and systemd unit that run a server. The server process cannot forge these values.
 struct Runner {
-  std::string user = {};      // empty for root and for natsctl's own
-  std::string unit = {};      // the systemd unit whose main process it is; empty if there is none
+  std::string user = {};      // empty for root and for natsctl's own user
+  std::string unit = {};      // the systemd unit with the server as its main process, if any
   bool is_user_unit = false;  // belongs to the service manager of natsctl's user (systemctl --user)
-  std::string other_user = {};  // set if it belongs to another user's service manager
-  bool is_service = false;      // this and the next as in Installation
+  std::string other_user = {};  // the unit's owner, if it is another user's user unit
+  bool is_service = false;      // see Installation::is_service
   plan::fs::path temp_node_config = {};
 };
 
@@ -63,7 +65,7 @@ struct DiscoveredProcess {
   std::vector<std::string> command;  // the complete command line
   Runner runner;
   plan::fs::path home;           // home directory of natsctl's user on the host
-  bool is_unprivileged = false;  // that user can neither become root nor write /var/lib/natsctl
+  bool is_unprivileged = false;  // natsctl's user cannot become root or write to /var/lib/natsctl
   std::vector<plan::Address> listens;  // hosts as in /proc: "0.0.0.0" for all interfaces
   std::set<int> busy_ports;            // ports with a listener on the host
 };
@@ -71,8 +73,8 @@ struct DiscoveredProcess {
 // Parses the response to `servers`.
 std::vector<DiscoveredProcess> read_servers(const HostResponse& response);
 
-// Returns an IPv4 address in the format of /proc/net/tcp, which the script compares: "0100007F" for
-// 127.0.0.1. Assumes that the host has the byte order of this one. Empty for names and IPv6
+// Converts an IPv4 address to the format of /proc/net/tcp: "127.0.0.1" -> "0100007F". Assumes that
+// the target host has the local byte order. Returns an empty string for host names and IPv6
 // addresses.
 std::string proc_net_address(const std::string& host);
 

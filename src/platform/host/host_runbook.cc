@@ -22,11 +22,11 @@ class HostRunbook final : public Runbook {
     Lines lines = {copy_release()};
     if (has_unit()) {
       lines.push_back(on_host(sudo(fmt::format("cp -n /proc/{}/exe {}", pid(), kept()))) +
-                      "   # for a rollback");
+                      "   # for rollback");
     }
     if (!spec().launcher.empty() && !has_unit() && spec().start.empty()) {
       lines.push_back(save("environ", spec().dir / "environ"));
-      if (plan::has_secret_marks(plan::without_secrets(node().args)))
+      if (plan::has_redacted_secrets(plan::without_secrets(node().args)))
         lines.push_back(save("cmdline", saved_arguments()));
     }
     if (spec().service.empty()) lines.push_back(keep_running_release());
@@ -226,7 +226,7 @@ class HostRunbook final : public Runbook {
         shell_word(spec().dir.string()),
         pid(),
         as_server("$exe"));
-    return on_host(spec().sudo ? "sudo sh -c " + shell_word(line) : line) + "   # for going back";
+    return on_host(spec().sudo ? "sudo sh -c " + shell_word(line) : line) + "   # for rollback";
   }
 
   plan::fs::path saved_arguments() const { return spec().dir / "arguments"; }

@@ -6,13 +6,14 @@ namespace platform {
 // Returns host_script.sh, the shell script that performs HostExecutor's operations on a host.
 const char* host_script();
 
-// Returns launch.sh, the shell functions that start a server with the context of its predecessor.
+// Returns launch.sh, the shell functions that start a server in the same process context as the one
+// it replaces.
 const char* launch_script();
 
 // Returns sudo.sh, the shell functions that run a command as root.
 const char* sudo_script();
 
-// Returns record.sh, the shell script of host_record_store.h.
+// Returns record.sh, the shell script that implements host_record_store.h.
 const char* record_script();
 
 }  // namespace platform

@@ -1,10 +1,10 @@
-# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, sudo.sh, rights.sh, program.sh, restart.sh and files.sh.
+# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, sudo.sh, privileges.sh, unit_binary.sh, restart.sh and files.sh.
 # It is passed with each call as an argument of `sh -c`, so nothing needs to be installed on the host, and read-only verbs write nothing there.
 # stdin belongs to the verb.
 #
-#   sh -c SCRIPT natsctl RIGHTS DIR VERB WORD...
+#   sh -c SCRIPT natsctl PRIVILEGES DIR VERB WORD...
 #
-# RIGHTS is "own", "sudo", which runs privileged commands with sudo, or "sudo-password", for which stdin begins with a line that has the
+# PRIVILEGES is "own", "sudo", which runs privileged commands with sudo, or "sudo-password", for which stdin begins with a line that has the
 # password. The suffix ",user" selects the units of the user's own service manager (systemctl --user). DIR is the node's directory, or empty.
 #
 # The verb `all` performs several others in one call: its words are "COUNT VERB WORD..." for each of them, where COUNT includes the
@@ -55,9 +55,9 @@ refuse() { echo "$*" >&2; exit 3; }
 gone() { echo "process $1 is no longer running" >&2; exit 2; }
 needs_root() { echo "$*" >&2; exit 4; }
 is_root() { [ -n "$root" ] || [ "$own_user" = 0 ]; }
-check_sudo() { [ -z "$root" ] || said=$($root true 2>&1) || needs_root "${said:-sudo fails without a message}"; }
+check_sudo() { [ -z "$root" ] || said=$($root true 2>&1) || needs_root "${said:-sudo failed without an error message}"; }
 not_inspectable() { # PID
-  [ -n "$(start_ticks "$1")" ] && ! is_root && needs_root "the server runs as another user, or with other privileges"
+  [ -n "$(start_ticks "$1")" ] && ! is_root && needs_root "the server runs as another user, or with different privileges"
   fail "process $1 cannot be inspected"
 }
 
@@ -162,7 +162,7 @@ describe_runner() {
 }
 
 # PID, after read_identity: prints the config of a temporary node that natsctl has started. The arguments only say where to look for the
-# record. That counts if nobody but root and natsctl's user can write there, or if the process has all of natsctl's rights anyway.
+# record. That counts if nobody but root and natsctl's user can write there, or if the process has all of natsctl's privileges anyway.
 temp_node_config() {
   record=$(words_of "$1" '' 2>/dev/null | sed -n '3s|^\(/.*\)/[^/]*[.]conf$|\1|p')
   [ -n "$record" ] && { [ -e "$record/temporary" ] || [ ! -x "$record" ]; } || return 0
@@ -286,7 +286,7 @@ put() {
 
 copy_binary() { # FROM TO [USER]: fails if FROM belongs to that user
   make_directory "$root" "${2%/*}" && $root sh -c 'exec <"$1"
-    [ -z "$3" ] || [ "$(stat -Lc %u /dev/stdin)" != "$3" ] || { echo "$1 belongs to user $3, unlike the program of the unit" >&2; exit 1; }
+    [ -z "$3" ] || [ "$(stat -Lc %u /dev/stdin)" != "$3" ] || { echo "$1 belongs to user $3, but the binary in the unit does not" >&2; exit 1; }
     exec cat >"$2"' sh "$1" "$2.part" "${3-}" && $root chmod 755 "$2.part" && $root sync "$2.part" &&
     $root mv -f "$2.part" "$2" || { $root rm -f "$2.part"; exit 1; }
 }
@@ -325,7 +325,7 @@ verb_facts() {
   at=$(uname -sm)
   printf '%s\n' "os ${at% *}" "arch ${at#* }" "login $own_user"
   check_sudo
-  [ -z "$arg_unit" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its program"
+  [ -z "$arg_unit" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its binary"
   find_existing "$arg_dir"
   $root test -w "$at" || echo "locked yes"
   at=$(stat -fc '%a * %S' "$at") && echo "free $((${at:-0} / 1024))"
@@ -455,7 +455,7 @@ verb_stage_package() {
   if [ -z "$arg_unit" ]; then
     listed=$(dpkg-query -L "$package" | grep -m 1 '^/.*bin/nats-server$') && original=$(dpkg-divert --truename "$listed") || exit 1
   else
-    find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] || fail "the program of $arg_unit no longer belongs to a package"
+    find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] || fail "the binary of $arg_unit no longer belongs to a package"
     [ -n "$arg_running" ] && [ "$arg_patience" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
     [ -z "$arg_running" ] || [ "$arg_running" = "$arg_version" ] || keep_package "$arg_dir/releases/$arg_running"
   fi
@@ -464,7 +464,7 @@ verb_stage_package() {
   echo "version $(version_line "$arg_dir/releases/$arg_version/nats-server")"
 }
 
-# FILE -> its present size, to resume an upload, and a stamp that changes with the file
+# FILE -> its current size, to resume an upload, and a stamp that changes with the file
 verb_size() {
   arg_file=$1
   stat -c "bytes %s${newline}stamp %d:%i:%s:%z" "$arg_file" 2>/dev/null || echo "bytes 0"
@@ -530,7 +530,7 @@ verb_keep() {
 verb_context() {
   arg_pid=$1 arg_start=$2
   alive "$arg_pid" "$arg_start" && attributes "$arg_pid" || gone "$arg_pid"
-  is_genuine "$arg_pid" || { [ -n "$(words_of "$arg_pid" '')" ] || gone "$arg_pid"; fail "process $arg_pid runs a setuid program"; }
+  is_genuine "$arg_pid" || { [ -n "$(words_of "$arg_pid" '')" ] || gone "$arg_pid"; fail "process $arg_pid runs a setuid binary"; }
   unit=$(unit_of "$arg_pid")
   if [ -n "$unit" ]; then echo "unit $unit"; else outputs "$arg_pid"; fi
   words_of "$arg_pid" 'argument '
@@ -586,7 +586,7 @@ verb_select() {
 # DIR UNIT VERSION PATIENCE
 verb_activate() {
   arg_dir=$1 arg_unit=$2 arg_version=$3
-  if [ -n "$arg_unit" ] && [ -z "$scope" ]; then # An interrupted dpkg would need a repair, so this goes on without natsctl.
+  if [ -n "$arg_unit" ] && [ -z "$scope" ]; then # An interrupted dpkg would need a repair, so this keeps running if natsctl exits.
     [ "$0" = "$arg_dir/job.sh" ] || { prepare_job "$arg_dir" && $outside setsid -w sh "$arg_dir/job.sh" own '' activate "$@"; exit; }
     lock_node "$arg_dir"
   fi
@@ -643,7 +643,7 @@ verb_installed() {
   :
 }
 
-# COMMAND: goes on without natsctl, since an interrupted dpkg would need a repair. The next such command waits for it.
+# COMMAND: keeps running if natsctl exits, since an interrupted dpkg would need a repair. The next such command waits for it.
 verb_maintain() {
   arg_command=$1
   # shellcheck disable=SC2094 # it is read after the command has ended
@@ -761,7 +761,7 @@ verb_read() {
     0) ;;
     2) echo "$file: file not found" >&2; exit 2 ;;
     5) fail "$file: not a regular file" ;;
-    6) [ -n "$identity" ] || fail "$file: Permission denied"; fail "$file: user ${identity%%:*} may not read it" ;;
+    6) [ -n "$identity" ] || fail "$file: Permission denied"; fail "$file: user ${identity%%:*} does not have read permission" ;;
     *) exit 1 ;;
   esac
 }
@@ -822,7 +822,7 @@ verb_supervisor() {
   find_supervisor "$arg_pid"
 }
 
-# PID PROGRAM: also says whether natsctl may run that program with its own rights
+# PID PROGRAM: also says whether natsctl may run that binary with its own privileges
 verb_unit_of() {
   arg_pid=$1 arg_program=$2
   read_identity "$arg_pid" && ! find_writers "$arg_program" && { [ "$user" = "$own_user" ] || is_server_binary "$arg_program"; } && echo "trusted yes"

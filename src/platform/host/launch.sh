@@ -7,7 +7,7 @@ newline='
 '
 
 # PID: sets `user`, `group`, `groups` and `capabilities`, and all four as `identity`: "101:102:102,110:0000000000000400". Anybody can
-# give a process more rights than its owner has, with a user namespace or with a program that is setuid or has capabilities. Those do
+# give a process more privileges than its owner has, with a user namespace or with a program that is setuid or has capabilities. Those do
 # not count, apart from the right to listen on low ports. `permitted` has the capabilities with them.
 read_identity() {
   user=
@@ -146,7 +146,7 @@ take_attributes() {
     else
       # A program that root starts has the whole bounding set.
       if [ "$user" = 0 ]; then bounding=$capabilities; fi
-      # setpriv ignores those that this process lacks.
+      # setpriv ignores those that this process does not have.
       [ $((0x$bounding & ~0x$available)) = 0 ] || echo "lost $([ "$user" = 0 ] && echo capabilities || echo bounding) $bounding"
       become="$become $(identity_options "$user:$group:$groups:$capabilities") --bounding-set $(capability_words "$bounding")"
     fi

@@ -13,45 +13,44 @@ namespace platform {
 const findings::Kind kProcessChanges(
     {.id = "process-changes",
      .severity = findings::Severity::error,
-     .why = "The restarted server may lose access to its files, or reach a limit.",
+     .why = "The restarted server may lose access to its files or hit a resource limit.",
      .explanation =
-         "A restarted server must have the user, groups, capabilities, limits and working "
-         "directory of the running one. For a plain process, natsctl tries these settings on a "
-         "process that does nothing. For a systemd unit, it compares the running process with "
-         "the unit."});
+         "A server must restart with the same user, groups, capabilities, limits and working "
+         "directory. For a plain process, natsctl tests these settings on a dummy process. For a "
+         "systemd unit, it compares the running process with the unit's settings."});
 
 const findings::Kind kSupervised(
     {.id = "supervised",
      .severity = findings::Severity::error,
-     .why = "The supervisor would lose the server, or start the old release again.",
+     .why = "The supervisor would lose track of the server or restart the old version.",
      .explanation =
-         "natsctl restarts a supervised server only through its supervisor. For systemd, name the "
-         "unit in executor.service. For any other, give the node's executor two commands. "
-         "`install` puts the binary $NATSCTL_PROGRAM where the supervisor expects it, while the "
-         "old server still runs: `install $NATSCTL_PROGRAM /usr/local/bin/nats-server`. `start` "
-         "runs when the old server has exited.\n\n"
-         "For supervisord, `start` is `supervisorctl start nats`. runit has `sv up`, s6 has "
-         "`s6-svc -u`, and daemontools has `svc -u`."});
+         "natsctl restarts a supervised server only through its supervisor. For systemd, set "
+         "executor.service to the unit name. For other supervisors, add two commands to the node's "
+         "executor. `install` copies the binary $NATSCTL_PROGRAM to where the supervisor expects "
+         "it, while the old server is still running: `install $NATSCTL_PROGRAM "
+         "/usr/local/bin/nats-server`. `start` runs after the old server has exited.\n\nFor "
+         "supervisord, `start` is `supervisorctl start nats`. Use `sv up` for runit, `s6-svc -u` "
+         "for s6, and `svc -u` for daemontools."});
 
 namespace {
 
 const findings::Kind kRestartLoop(
     {.id = "restart-loop",
      .severity = findings::Severity::risk,
-     .why = "It would start the old release again as soon as the server exits.",
+     .why = "The loop would restart the old version as soon as the server exits.",
      .explanation =
-         "The parent of the server is a shell whose script starts a server in a `while` "
-         "or `until` loop. The server keeps running if you end that shell, but nothing "
-         "restarts it after a crash then. Accept this if the loop does not restart it."});
+         "The server's parent is a shell script that starts a server in a `while` or `until` loop. "
+         "If you kill the shell, the server keeps running but is no longer restarted after a "
+         "crash. Accept this risk if the loop does not restart the server."});
 
 const findings::Kind kProcessMayChange(
     {.id = "process-may-change",
      .severity = findings::Severity::note,
-     .why = "The restarted server may differ from the running one in this respect.",
+     .why = "This setting may change when the server restarts.",
      .explanation =
-         "natsctl cannot give the next process a setting that the running server has. Either the "
-         "server does not need this setting, or the plan has a start command, which may have more "
-         "permissions than natsctl."});
+         "natsctl cannot carry over one of the running server's settings to the new process. This "
+         "is only a note because either the server does not need the setting, or the plan has a "
+         "start command, which may have more privileges than natsctl."});
 
 void add_lost_user(AuditReport& report, const plan::Node& node, const std::string& value) {
   report.add(
@@ -69,8 +68,8 @@ void add_lost_output(AuditReport& report, const std::string& value) {
   report.add(kProcessMayChange,
              is_file ? fmt::format("The server's output goes to {}, which its user cannot open.",
                                    value.substr(value.find(' ', id) + 1))
-                     : "The server's output goes to a pipe, a terminal or a removed file.",
-             "Look for the next server's output in server.log in executor.dir.");
+                     : "The server's output goes to a pipe, a terminal or a deleted file.",
+             "After the restart, look for the output in server.log in executor.dir.");
 }
 
 void add_lost_attribute(AuditReport& report,
@@ -82,20 +81,22 @@ void add_lost_attribute(AuditReport& report,
   } else if (name == "user") {
     add_lost_user(report, node, value);
   } else if (name == "environment") {
-    report.add(kProcessChanges,
-               fmt::format("A shell cannot export these variables of the server: {}.", value),
-               "Install GNU coreutils 8.30 or later on the host, or rename them.");
+    report.add(
+        kProcessChanges,
+        fmt::format("A shell cannot export these variables from the server's environment: {}.",
+                    value),
+        "Install GNU coreutils 8.30 or later on the host, or rename the variables.");
   } else if (name == "bounding") {  // only a server with capabilities of its own needs it
     report.add(kProcessMayChange,
                "natsctl cannot set the server's capability bounding set.",
-               "Run natsctl as root, outside of containers.");
+               "Run natsctl as root and outside any container.");
   } else if (name == "file-capabilities") {
     report.add(kProcessChanges,
-               "The server has capabilities from its binary, which natsctl does not pass on.",
-               "Start it with ambient capabilities, or set executor.start.");
+               "The server's binary has file capabilities, which natsctl does not preserve.",
+               "Start the server with ambient capabilities, or set executor.start.");
   } else if (name == "limit") {  // "nofile=256:1024"
     report.add(kProcessChanges,
-               fmt::format("The server has the limit {}, which natsctl cannot set.", value),
+               fmt::format("The server runs with the limit {}, which natsctl cannot set.", value),
                fmt::format("Run `sudo prlimit --pid $$ --{}` in natsctl's shell.", value));
   } else if (name == "namespace") {
     report.add(
@@ -105,7 +106,7 @@ void add_lost_attribute(AuditReport& report,
         "Use `executor: { type: docker, container: NAME }`, or run natsctl in that namespace.");
   } else {
     report.add(kProcessChanges,
-               fmt::format("The server has {} {}, which natsctl cannot set.", name, value),
+               fmt::format("The server runs with {} {}, which natsctl cannot set.", name, value),
                "Run natsctl as root.");
   }
 }
@@ -116,7 +117,7 @@ findings::Finding directory_in_use(const plan::Node& node, const std::string& pi
   return kDirectoryUnusable.at(
       node.name,
       fmt::format("{} belongs to another server, process {}.", node.executor.dir.string(), pid),
-      "Set executor.dir to a directory of its own.");
+      "Give each node its own executor.dir.");
 }
 
 findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount) {
@@ -137,7 +138,7 @@ findings::Finding directory_inaccessible(const plan::Node& node,
                   running.attribute("user"),
                   directory),
       fmt::format(
-          "Use a --state-dir or an executor.dir below /var/lib/natsctl, or run `chmod o+x {}`.",
+          "Use a --state-dir or an executor.dir under /var/lib/natsctl, or run `chmod o+x {}`.",
           base::shell_word(directory)));
 }
 
@@ -149,7 +150,7 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
   if (!node.executor.start.empty() && (supervisor.empty() || !node.executor.install.empty()))
     return {};
   const auto* set_commands =
-      "Set executor.install and start, as `natsctl explain supervised` shows.";
+      "Set executor.install and executor.start; see `natsctl explain supervised`.";
   if (!supervisor.empty())
     return report(fmt::format("The server runs under {}.", supervisor), set_commands);
   for (const auto& pid : parents.values("process")) {
@@ -167,9 +168,10 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
   }
   const auto shell = parents.value("loop");
   if (shell.empty()) return {};
-  return {kRestartLoop.at(node.name,
-                          "A shell runs the server in a loop.",
-                          fmt::format("End the loop with `kill -9 {}` on its host.", shell))};
+  return {
+      kRestartLoop.at(node.name,
+                      "A shell runs the server in a loop.",
+                      fmt::format("Stop the loop by running `kill -9 {}` on the host.", shell))};
 }
 
 findings::Findings audit_process(const HostResponse& trial,
@@ -187,7 +189,7 @@ findings::Findings audit_process(const HostResponse& trial,
       report.add(kProcessMayChange,
                  fmt::format("The server's user cannot enter its working directory {}.",
                              running.directory.string()),
-                 "Make sure that it uses no relative path, because it restarts in /.");
+                 "Make sure that the server uses no relative paths, because it will restart in /.");
     } else {
       add_lost_attribute(
           report, node, line.substr(0, space), space == line.npos ? "" : line.substr(space + 1));

@@ -8,32 +8,34 @@
 
 #include <string>
 
-// Checks that natsctl can restart a process: nothing else supervises it, and the next process gets the
-// settings of the running one (I10). Pure.
+// Checks that natsctl can restart a plain process: nothing else may supervise it, and the new
+// process must get the same settings as the running one (I10). No I/O.
 namespace platform {
 
 extern const findings::Kind kProcessChanges;
 extern const findings::Kind kSupervised;
 
-// Returns the finding for a directory on the way to executor.dir that the server's user cannot enter.
+// Returns the finding for a directory in the path of executor.dir that the server's user cannot
+// access.
 findings::Finding directory_inaccessible(const plan::Node& node,
                                          const ServerContext& running,
                                          const std::string& directory);
 
-// Returns the finding for an executor.dir that the server with this PID uses. Its name is chosen by a
-// server, which could otherwise put its binary in the place of another one's.
+// Returns the finding for an executor.dir that is already in use by the server with `pid`.
+// Directory names derive from server names, so without this check one server could overwrite
+// another's binary.
 findings::Finding directory_in_use(const plan::Node& node, const std::string& pid);
 
 // Returns the finding for an executor.dir on a file system that is mounted with `noexec`.
 findings::Finding directory_not_executable(const plan::Node& node, const std::string& mount);
 
-// Reports a supervisor, a systemd unit or a shell loop that runs the server, unless the node has the
-// commands to control it. `parents` is the response to the verb `supervisor` of host_script.sh.
+// Reports any supervisor, systemd unit or shell loop that runs the server, unless the plan provides
+// commands to control it. `parents` is the response to the `supervisor` verb of host_script.sh.
 findings::Findings audit_supervisor(const HostResponse& parents, const plan::Node& node);
 
-// Reports the parts of `running` that a trial process could not get. `trial` is the output of a
-// script of server_context.h. If the node has a start command, all findings are notes, because the
-// command may delegate to a supervisor with more permissions.
+// Reports the attributes of `running` that could not be applied to a trial process. `trial` is the
+// output of a start_script(). If the node has a start command, all findings are downgraded to
+// notes, because the command may delegate to a more privileged supervisor.
 findings::Findings audit_process(const HostResponse& trial,
                                  const plan::Node& node,
                                  const ServerContext& running);

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The record of a server on its host; host_record_store.h describes the mechanism. The script gets its own text, so that it can go on
-# with other rights:
+# Stores a server's run record on its host; see host_record_store.h. The script receives its own source so that it can re-execute itself
+# as a different user:
 #
 #   sh -c 'eval "$1"' natsctl SCRIPT process REVISION OWNER PORT ADDRESS MONITOR_PORT DIR CONFIG
 #   sh -c 'eval "$1"' natsctl SCRIPT container REVISION OWNER NAME SOCKET
@@ -45,7 +45,7 @@ listener() {
 # Replaces the file `record` of the working directory with stdin.
 write_record() {
   text=$(cat)
-  case $text in *natsctl-end) text=${text%?natsctl-end} ;; *) fail "the record has not arrived completely" ;; esac
+  case $text in *natsctl-end) text=${text%?natsctl-end} ;; *) fail "the run record was truncated in transit" ;; esac
   if [ -z "$text" ]; then
     rm -f record record.new || exit 1
   elif printf %s "$text" | cat >record.new && sync record.new; then
@@ -61,7 +61,7 @@ write_record() {
 enter() { # DIRECTORY: makes it the working directory, and locks it
   if ! cd -P "$1" 2>/dev/null; then
     [ -e "$1" ] || exit 6
-    echo "$1: only root can read the record of this server's run" >&2
+    echo "$1: only root can read this server's run record" >&2
     exit 4
   fi
   # The directory may have been removed since it was found, and then anybody can use its name.

@@ -1,6 +1,6 @@
-# Functions that stop and start a server in a job: a process on the host that needs natsctl no further (I27). They precede
+# Functions that stop and start a server in a job: a process on the host that runs independently of natsctl (I27). They precede
 # host_script.sh, whose helpers they use. The job is that script again, from DIR/job.sh. It has the process name restart/PORT, by which
-# every operator can find it. No file can have that name, so a stranger cannot give it to a setuid program.
+# every operator can find it. No file can have that name, so an untrusted user cannot give it to a setuid binary.
 #
 # NODE stands for the five words DIR PORT HOST PIDFILE UNIT.
 
@@ -109,9 +109,9 @@ begin_job() {
   if [ -n "$unit" ]; then
     remember_program "$dir" "$unit"
   else
-    [ -x "$dir/current/nats-server" ] || fail "$dir has no active release; start the server yourself"
+    [ -x "$dir/current/nats-server" ] || fail "$dir has no active release; start the server manually"
     text=$(cat)
-    case $text in *'# end') ;; *) fail "the start script has not arrived completely" ;; esac
+    case $text in *'# end') ;; *) fail "the start script was truncated in transit" ;; esac
     # With sudo the job is root, but commands and new servers are those of natsctl's user.
     if [ -n "$root" ] && { [ "${12}" = command ] || [ "${11:-$own_user}" = "$own_user" ]; }; then
       login="$(command -v setpriv) --reuid $own_user --regid $own_group --init-groups" || fail "setpriv not found; install util-linux"
@@ -124,7 +124,7 @@ begin_job() {
   # shellcheck disable=SC2016
   taken=$($outside env HOME="${HOME-}" PATH="$PATH" sh -c 'umask 077; setsid "$@" </dev/null 2>"$0" &' "$log" \
     sh "$dir/job.sh" "own${scope:+,user}" '' job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$login" "$@")
-  [ "${taken##*[!a-z]}" = taken ] || fail "the restart could not begin: $($root tail -n 3 "$log")"
+  [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $($root tail -n 3 "$log")"
 }
 
 # ---- in the job
@@ -149,7 +149,7 @@ run_job() { # PID NODE LOGIN START SIGNAL SECONDS USER KIND WORD...
 end_server() {
   [ -z "$stop" ] || $login timeout "$seconds" sh -c "$stop" || has_exited "$old" "$old_start" || kill -s INT "$old"
   until within "$seconds" 0.05 has_exited "$old" "$old_start"; do
-    case $signal in KILL) fail "process $old does not end" ;; INT) signal=KILL seconds=600 ;; *) signal=INT seconds=10 ;; esac
+    case $signal in KILL) fail "process $old did not exit" ;; INT) signal=KILL seconds=600 ;; *) signal=INT seconds=10 ;; esac
     kill -s "$signal" "$old"
   done
   # A supervisor ignores a start until it has noticed the exit.
@@ -179,8 +179,8 @@ record_server() { printf '%s\n' "$server $(start_ticks "$server") ${release##*/}
 
 start_by_command() {
   # The supervisor may have started the server by itself.
-  has_server || $login timeout 120 env -i sh "$dir/start.sh" 9<&- || within 1 0.2 has_server || fail "the start command has failed"
-  within 10 0.1 has_server || fail "no listener on port $port within 10s after the start command"
+  has_server || $login timeout 120 env -i sh "$dir/start.sh" 9<&- || within 1 0.2 has_server || fail "the start command failed"
+  within 10 0.1 has_server || fail "no listener on port $port within 10s of the start command"
   user=$(user_of "$server")
   [ "${expected_user:-$user}" = "$user" ] ||
     fail "the start command runs the server as user $user, expected user $expected_user; switch to that user in the command"

@@ -24,21 +24,22 @@ constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
 constexpr int kRefusedStatus = 3;
 constexpr int kNeedsRootStatus = 4;
 
-// The verbs whose answers a OneLook keeps. Those of the second list are polled. All others may change the node.
-constexpr std::array kRememberedVerbs = {"facts",
-                                         "own-config",
-                                         "context",
-                                         "found-context",
-                                         "directory",
-                                         "supervisor",
-                                         "try",
-                                         "unit",
-                                         "program",
-                                         "offer",
-                                         "digest",
-                                         "size",
-                                         "read",
-                                         "run"};
+// Verbs whose responses are cached, and read-only verbs that are polled. All other verbs may change
+// the node.
+constexpr std::array kCachedVerbs = {"facts",
+                                     "own-config",
+                                     "context",
+                                     "found-context",
+                                     "directory",
+                                     "supervisor",
+                                     "try",
+                                     "unit",
+                                     "program",
+                                     "offer",
+                                     "digest",
+                                     "size",
+                                     "read",
+                                     "run"};
 constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "server-id"};
 
 Result<void> prepend_to_input(base::Command& command, const std::string& text) {
@@ -51,7 +52,7 @@ Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   return {};
 }
 
-Question with_text(Question verb, const std::string& input) {
+HostQuery with_text(HostQuery verb, const std::string& input) {
   if (!input.empty()) verb.push_back(input);
   return verb;
 }
@@ -83,10 +84,10 @@ Result<HostResponse> send_script(net::Transport& transport,
 
 Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
                                              const plan::ExecutorSpec& spec,
-                                             const std::vector<Question>& verbs,
+                                             const std::vector<HostQuery>& verbs,
                                              const base::Command& command_options) {
   const auto& first = verbs.front();
-  if (const auto known = recall(spec, with_text(first, command_options.input));
+  if (const auto known = find_cached_response(spec, with_text(first, command_options.input));
       known && verbs.size() == 1)
     return std::vector{HostResponse(*known)};
   std::vector<std::string> arguments = {"all"};
@@ -99,10 +100,11 @@ Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
   auto parts = response ? response->split(verbs.size()) : response.error();
   for (std::size_t i = 0; i < verbs.size(); ++i) {
     const auto& name = verbs[i].front();
-    if (!base::contains(kRememberedVerbs, name)) {
-      if (!base::contains(kPolledVerbs, name)) look_again(spec);
+    if (!base::contains(kCachedVerbs, name)) {
+      if (!base::contains(kPolledVerbs, name)) invalidate_cached_facts(spec);
     } else if (parts) {
-      remember(spec, with_text(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
+      cache_response(
+          spec, with_text(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
     }
   }
   return parts;
@@ -119,7 +121,7 @@ Error host_error(const std::string& host,
                  const plan::ExecutorSpec& spec,
                  const base::CommandResult& result) {
   auto output_text = std::string(base::trim(result.errors));
-  const auto* get_root = spec.sudo ? "allow it as in examples/ssh-systemd/sudoers"
+  const auto* get_root = spec.sudo ? "grant access as shown in examples/ssh-systemd/sudoers"
                                    : "use --sudo, or `sudo: true` in the plan's executor";
   const auto has = [&](std::string_view text) {
     return output_text.find(text) != std::string::npos;
@@ -135,7 +137,7 @@ Error host_error(const std::string& host,
     output_text.erase(0, output_text.rfind('\n') + 1);  // the earlier lines are its consequences
     remedy = get_root;
     if (spec.sudo && has("password is required"))
-      remedy = "run natsctl at a terminal, use --sudo-password-file, or " + remedy;
+      remedy = "run natsctl in a terminal, use --sudo-password-file, or " + remedy;
   } else if (has("No space left on device")) {
     remedy = "free disk space in " + spec.dir.string();
   } else if (has("masked")) {

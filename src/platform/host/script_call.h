@@ -2,27 +2,28 @@
 #pragma once
 
 #include "net/transport.h"
+#include "platform/fact_cache.h"
 #include "platform/host/host_response.h"
-#include "platform/one_look.h"
 
 namespace platform {
 
-inline constexpr int kCommandNotFoundStatus = 127;  // exit status of a shell: command not found
+inline constexpr int kCommandNotFoundStatus = 127;  // shell exit status for "command not found"
 
-// Runs verbs of host_script.sh in one command, and returns a response for each. Within a OneLook, a read-only
-// verb is sent only once. The stdin of the command belongs to the verb that reads it.
+// Runs several verbs (subcommands) of host_script.sh in one round trip and returns a response for
+// each. Within a FactCacheScope, responses to read-only verbs are cached. All verbs share the
+// command's stdin.
 base::Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
                                                    const plan::ExecutorSpec& spec,
-                                                   const std::vector<Question>& verbs,
+                                                   const std::vector<HostQuery>& verbs,
                                                    const base::Command& command_options);
 
-// Runs a command of the script on the host of `spec` with arguments and stdin.
+// Runs a single verb of host_script.sh on the host described by `spec`.
 base::Result<HostResponse> run_host_script(net::Transport& transport,
                                            const plan::ExecutorSpec& spec,
                                            const std::vector<std::string>& arguments,
                                            const base::Command& command_options = {});
 
-// Explains a failure of the script on the host and suggests a remedy. Pure.
+// Converts a failed host script result into an error that includes a suggested remedy.
 base::Error host_error(const std::string& host,
                        const plan::ExecutorSpec& spec,
                        const base::CommandResult& result);

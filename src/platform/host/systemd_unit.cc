@@ -20,36 +20,35 @@ namespace {
 const findings::Kind kUnitUnusable(
     {.id = "unit-unusable",
      .severity = findings::Severity::error,
-     .why = "systemd could not start the server again.",
-     .explanation = "natsctl restarts the server through its systemd unit. A server keeps running "
-                    "when its unit is masked or broken, so this shows only at the next start."});
+     .why = "systemd would be unable to restart the server.",
+     .explanation =
+         "natsctl restarts the server through its systemd unit. A server keeps running when its "
+         "unit is masked or broken, so the problem only surfaces at the next start."});
 
 const findings::Kind kUnitSettings(
     {.id = "unit-settings",
      .severity = findings::Severity::note,
      .why = "This affects how systemd starts the server.",
-     .explanation = "An edit of a unit takes effect at the next daemon-reload, which the upgrade "
-                    "of a package runs. The units of a user end with that user's last session, "
-                    "unless lingering is enabled."});
+     .explanation = "Changes to a unit take effect at the next daemon-reload, which a package "
+                    "upgrade triggers. User units stop when the user's last session ends, unless "
+                    "lingering is enabled."});
 
 const findings::Kind kUnitCommandChanges(
     {.id = "unit-command-changes",
      .severity = findings::Severity::risk,
-     .why = "natsctl has checked the server with its current arguments.",
-     .explanation =
-         "ExecStart of the unit was edited after the server started, so the restart gives it "
-         "other arguments, and possibly another config file. natsctl does not show the arguments, "
-         "because they may contain passwords."});
+     .why = "The preflight checks only cover the server's current arguments.",
+     .explanation = "The unit's ExecStart was edited after the server started, so the server will "
+                    "restart with different arguments and possibly a different config file. "
+                    "natsctl does not show the arguments because they may contain passwords."});
 
 const findings::Kind kEnvironmentChanges(
     {.id = "environment-changes",
      .severity = findings::Severity::risk,
      .why = "The config may refer to these variables, and was checked with their current values.",
-     .explanation =
-         "A server keeps the environment with which it was started. Its unit or an "
-         "EnvironmentFile now sets other variables, or natsctl cannot read that file. A password "
-         "or an address in the config may therefore change with the restart. natsctl shows only "
-         "the names of the variables, because their values may be secret."});
+     .explanation = "A server keeps the environment that it was started with. The unit or an "
+                    "EnvironmentFile now sets different variables, or natsctl cannot read the "
+                    "file. A password or address in the config may therefore change on restart. "
+                    "natsctl shows only the variable names because the values may be secret."});
 
 bool contains(const std::string& text, std::string_view part) {
   return text.find(part) != std::string::npos;
@@ -60,13 +59,13 @@ void check_state(AuditReport& report, const SystemdUnit& unit) {
   if (state == "not-found") {
     report.add(kExecutorMismatch,
                fmt::format("There is no systemd unit {}.", unit.name),
-               "Correct executor.service.");
+               "Check executor.service in the plan.");
   } else if (state == "masked" || contains(unit["UnitFileState"], "masked")) {
     report.add(
         kUnitUnusable, "The unit is masked.", fmt::format("Run `{}`.", unit.command("unmask")));
   } else if (state.empty()) {
     report.add(kExecutorMismatch,
-               "systemd does not respond on the host.",
+               "systemd is not responding on the host.",
                "Remove executor.service if the server is a plain process or runs in a container.");
   } else if (state != "loaded") {
     report.add(kUnitUnusable,
@@ -153,7 +152,7 @@ void check_arguments(AuditReport& report, const SystemdUnit& unit) {
   // A wrapper passes arguments of its own.
   if (next.empty() || now.empty() || next.front() != now.front() || next == now) return;
   report.add(kUnitCommandChanges,
-             "The unit now has other arguments than the running server.",
+             "The unit's arguments differ from those of the running server.",
              fmt::format("Review ExecStart with `{}`.", unit.command("cat")));
 }
 
@@ -284,7 +283,7 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
     report.add(kEnvironmentChanges,
                fmt::format("The unit's EnvironmentFile {} cannot be read.",
                            base::join(unit.unreadable_files, ", ")),
-               "Create it, or let natsctl's user read it, directly or with --sudo.");
+               "Create the file, make it readable by natsctl's user, or use --sudo.");
     return;
   }
   const auto next = variables_of(unit);

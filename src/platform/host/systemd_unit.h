@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-// Checks a systemd unit that runs a NATS server. Pure.
+// Checks a systemd unit that runs a NATS server. No I/O.
 namespace platform {
 
 // Properties from `systemctl show`: "KillSignal" -> "2".
@@ -19,20 +19,20 @@ struct SystemdUnit {
   bool is_user_unit = false;           // managed by `systemctl --user`
   bool ends_with_session = false;      // its service manager stops when the user logs out
   ServerContext running_context = {};  // context of the running server; empty if not running
-  std::string environment_files = {};  // the text of all files of EnvironmentFile=
-  std::vector<std::string> unreadable_files = {};     // of these
-  std::vector<std::string> inherited_variables = {};  // names of those of the service manager
+  std::string environment_files = {};  // concatenated contents of all EnvironmentFile= files
+  std::vector<std::string> unreadable_files = {};     // EnvironmentFile= files that cannot be read
+  std::vector<std::string> inherited_variables = {};  // names of the service manager's variables
 
   static SystemdUnit read(std::string name, const std::vector<std::string>& lines);
   const std::string& operator[](const std::string& property) const;
 
   // Returns "sudo systemctl enable nats.service" for "enable".
   std::string command(const std::string& verb) const;
-  // Returns a sentence that says how to add lines to the [Service] section.
+  // Returns instructions for adding `lines` to the unit's [Service] section.
   std::string change(const std::vector<std::string>& lines) const;
 };
 
-// Finds settings that would break an upgrade, or the node at a reboot.
+// Reports unit settings that would cause problems during an upgrade or a reboot.
 findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node);
 
 }  // namespace platform

@@ -14,25 +14,27 @@
 #include <string>
 #include <vector>
 
-// The way to the API server: a `kubectl proxy` on a local socket. A request through it takes
-// milliseconds, far less than the start of another kubectl. In a Pod without a kubeconfig, requests go
-// directly to the API server, which spares the controller the memory of that process. Thread-safe.
+// The connection to the API server: a long-running `kubectl proxy` on a local socket. A request
+// through the proxy takes milliseconds, far less than starting kubectl. In a Pod without a
+// kubeconfig, requests go directly to the API server, which reduces the controller's memory use.
+// Thread-safe.
 // Source: kubernetes.io/docs/tasks/run-application/access-api-from-pod
 namespace platform {
 
-// Returns kubectl with the options that select the cluster, the user and the namespace.
+// Returns the kubectl command with the options that select the cluster, user and namespace.
 std::vector<std::string> kubectl_command(const plan::ExecutorSpec& spec);
 
 class ApiProxy {
  public:
-  // What the proxy does not add to a request.
+  // Kubeconfig settings that must be added to each request because the proxy does not apply them.
   struct Location {
-    std::string prefix;  // the path in the URL of the API server
+    std::string prefix;  // path component of the API server's URL
     std::string name_space;
     bool has_kubeconfig = false;
   };
 
-  // All users of the same cluster and namespace share one object, until natsctl exits. Does no I/O.
+  // Returns the shared proxy for the cluster and namespace in `spec`. It lives until natsctl exits.
+  // No I/O.
   static std::shared_ptr<ApiProxy> of(const plan::ExecutorSpec& spec);
 
   explicit ApiProxy(const plan::ExecutorSpec& spec);
@@ -41,11 +43,12 @@ class ApiProxy {
 
   base::Result<Location> location();
 
-  // Adds the prefix to the path. Only a failure to start kubectl is an error.
+  // Sends a request, prepending Location::prefix to its path. Returns an error only if kubectl
+  // fails to start; HTTP failures are reported in the response.
   base::Result<net::HttpResponse> request(const net::HttpRequest& request);
 
-  // Returns the body of a successful GET of this path in the last two seconds, unless this process has
-  // written there since.
+  // Returns the cached body of a successful GET for `path` from the last two seconds, unless this
+  // process has written to the path since.
   std::optional<std::string> recent(const std::string& path);
 
  private:
@@ -58,7 +61,7 @@ class ApiProxy {
 
   const plan::ExecutorSpec spec_;
   net::TunnelProcess process_;
-  std::mutex mutex_;  // protects all that follows
+  std::mutex mutex_;  // guards the members below
   std::optional<Location> location_;
   std::unique_ptr<net::HttpClient> idle_client_;
   std::map<std::string, Read> reads_;  // by path, without the query

@@ -19,7 +19,7 @@ constexpr const char* kMembersAnnotation = "natsctl/members";
 
 }  // namespace
 
-bool is_for_controller(const StatefulSet& set) {
+bool is_managed_by_controller(const StatefulSet& set) {
   return set.object["metadata"]["labels"][kControllerLabel].text() == "true";
 }
 
@@ -46,7 +46,8 @@ std::string name_of(ControllerState state) {
 }
 
 std::string ControllerStatus::text() const {
-  return desired.empty() ? "None has seen this StatefulSet yet." : name_of(state) + ". " + reason;
+  return desired.empty() ? "This StatefulSet has not been reconciled yet."
+                         : name_of(state) + ". " + reason;
 }
 
 ControllerStatus read_controller_status(const StatefulSet& set) {

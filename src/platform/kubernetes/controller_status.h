@@ -10,19 +10,20 @@
 #include <string_view>
 #include <vector>
 
-// What the owner of a StatefulSet and `natsctl controller` tell each other in its metadata. Pure.
+// The StatefulSet labels and annotations that configure `natsctl controller` and report its status.
+// No I/O.
 namespace platform {
 
-constexpr const char* kControllerLabel = "natsctl/controller";  // with the value "true"
+constexpr const char* kControllerLabel = "natsctl/controller";  // set to "true" to opt in
 constexpr const char* kAcceptAnnotation = "natsctl/accept";
 
-bool is_for_controller(const StatefulSet& set);
+bool is_managed_by_controller(const StatefulSet& set);
 
-// Returns the entries of natsctl/accept, and of natsctl/accept-for-VERSION if the tag of the template's
-// image has that version.
+// Returns the risks listed in natsctl/accept, plus those in natsctl/accept-for-VERSION if VERSION
+// matches the template's image tag.
 std::vector<std::string> accepted_risks(const StatefulSet& set);
 
-// Returns what the owner wants: the revision of the template, and the accepted risks.
+// Returns a string that identifies the desired state: the template revision and the accepted risks.
 std::string desired_state_of(const StatefulSet& set);
 
 enum class ControllerState { waiting, current, rolling_out, evicting, refused, failed };
@@ -31,18 +32,17 @@ inline constexpr auto kControllerStates = std::to_array<std::string_view>(
 
 std::string name_of(ControllerState state);
 
-// The only memory of the controller.
+// The controller's only persistent state, stored in StatefulSet annotations.
 struct ControllerStatus {
   ControllerState state = ControllerState::waiting;
-  std::string reason = {};  // whole sentences
-  std::string desired =
-      {};  // to which the state applies; empty: no controller has seen the StatefulSet
-  std::string run_revision = {};  // of the template when the controller's last run started
+  std::string reason = {};        // explanation of `state`, in full sentences
+  std::string desired = {};       // last observed desired_state_of(); empty if never reconciled
+  std::string run_revision = {};  // template revision at the start of the last run
   std::string prepared = {};      // the UID of the Pod that is safe to evict
   std::map<std::string, std::string> members =
-      {};  // the serving Pods that nobody has prepared: names by UID
+      {};  // serving Pods that have not been drained: UID -> name
 
-  std::string text() const;  // "Refused. The reason."
+  std::string text() const;  // the state followed by the reason: "Refused. ..."
 
   bool operator==(const ControllerStatus&) const = default;
 };

@@ -7,23 +7,24 @@
 #include <string>
 #include <vector>
 
-// The values with which a Helm release selects the server's image. The StatefulSet does not show them.
-// Its labels are the same whether its chart is that of the release or a subchart.
+// Finds the Helm values that set the server's image. They cannot be inferred from the StatefulSet,
+// whose labels are the same whether NATS is the release's top-level chart or a subchart.
 //
 // Source: helm pkg/storage/driver/secrets.go; k8s/helm/charts/nats, templates/_helpers.tpl
 namespace platform {
 
-constexpr const char* kHelmRelease = "meta.helm.sh/release-name";  // an annotation
+constexpr const char* kHelmRelease = "meta.helm.sh/release-name";  // annotation key
 
-// Returns Helm's record of the deployed release that owns the StatefulSet. Null if there is none, or if
-// the user may not list Secrets. It may contain passwords.
+// Returns the deployed Helm release that owns the StatefulSet, or null if there is none or the user
+// cannot list Secrets. The result may contain passwords.
 base::Json read_helm_release(Kubectl& kubectl, const StatefulSet& set);
 
-// Returns the version of the release's own chart if that is the official one, else an empty text. Pure.
+// Returns the version of the release's top-level chart if it is the official NATS chart, otherwise
+// an empty string.
 std::string official_chart_version(const base::Json& release);
 
-// Returns the values with which the release has exactly `image` instead of `former_image`, in the
-// form of --set: "nats.container.image.tag=2.14.7". Empty if that is not certain. Pure.
+// Returns the --set values that change the release's image from `former_image` to exactly `image`,
+// such as "nats.container.image.tag=2.14.7". Empty if they cannot be determined reliably.
 std::vector<std::string> values_for_image(const base::Json& release,
                                           const std::string& former_image,
                                           const std::string& image);

@@ -69,13 +69,13 @@ Error api_error(const net::HttpResponse& response) {
   using Failure = net::HttpResponse::Failure;
   if (response.failure == Failure::canceled) return {ErrorCode::canceled, "canceled"};
   if (response.failure != Failure::none)
-    return {ErrorCode::timeout, "the Kubernetes API server does not respond"};
+    return {ErrorCode::timeout, "the Kubernetes API server is not responding"};
   const auto status = Json::parse(response.body);
   const auto text = status ? (*status)["message"].text() : std::string(base::trim(response.body));
   if (response.status == HttpStatus::not_found) return {ErrorCode::not_found, text};
   if (response.status == HttpStatus::conflict) return {ErrorCode::protocol, text};
   if (response.status == HttpStatus::unauthorized)
-    return {ErrorCode::refused, "Kubernetes rejects the credentials of kubectl; log in again"};
+    return {ErrorCode::refused, "Kubernetes rejected kubectl's credentials; log in again"};
   if (response.status == HttpStatus::too_many_requests) return {ErrorCode::timeout, text};
   if (response.status < HttpStatus::server_error) return {ErrorCode::refused, text};
   // kubectl reports its own failures as plain text.
@@ -87,7 +87,7 @@ Error api_error(const net::HttpResponse& response) {
 
 Kubectl::Kubectl(const plan::ExecutorSpec& spec)
     : base_command_(kubectl_command(spec)),
-      scope_(spec.name_space.empty() ? "the namespace of kubectl's context"
+      scope_(spec.name_space.empty() ? "the kubectl context's namespace"
                                      : "namespace " + spec.name_space),
       proxy_(ApiProxy::of(spec)) {
   if (!spec.context.empty()) scope_ += fmt::format(" (context {})", spec.context);
@@ -168,8 +168,8 @@ Result<std::optional<Json>> Kubectl::find_owned(const std::string& kind,
   if (!object) return object.error();
   if (belongs_to(*object, stateful_set)) return std::optional(*std::move(object));
   return Error(ErrorCode::invalid,
-               fmt::format("{} {} does not belong to StatefulSet {}; natsctl leaves it alone, so "
-                           "its owner must remove it",
+               fmt::format("{} {} does not belong to StatefulSet {}; natsctl will not modify it, "
+                           "so its owner must remove it",
                            kind,
                            name,
                            stateful_set));

@@ -16,18 +16,19 @@
 #include <string>
 #include <vector>
 
-// Access to the Kubernetes API through the user's kubectl, which handles contexts, credentials,
-// proxies and plug-ins. All requests of a natsctl process go through one `kubectl proxy`. Never
-// passes secrets as arguments.
+// Client for the Kubernetes API. Uses the operator's kubectl, which handles contexts, credentials,
+// proxies and plugins. All requests from a natsctl process share one `kubectl proxy`. Secrets are
+// never passed as arguments.
 //
-// All calls can be repeated: changes are idempotent or carry the resource version that they apply
-// to. If an API server that responded before is unavailable, requests are retried for two minutes,
-// because it may be restarting during an upgrade. A restarted API server denies all requests until
-// it has loaded its authorization rules. So a denied request is retried for a few seconds if the
-// same one was allowed before, or if an outage has just ended.
+// All calls are safe to retry: changes are either idempotent or conditional on a resource version.
+// If a previously reachable API server becomes unavailable, requests are retried for two minutes in
+// case it is restarting. A restarted API server denies all requests until it has loaded its
+// authorization rules, so a denied request is retried for a few seconds if it was allowed before or
+// an outage has just ended.
 //
-// Errors contain the API server's message. ErrorCode::not_found; protocol: a concurrent change, read
-// the object again; refused: denied or rejected; timeout: the effect is unknown; io: all others.
+// Errors contain the API server's message. The error codes are not_found, protocol (update
+// conflict; reread the object), refused (denied or rejected), timeout (outcome unknown) and io
+// (anything else).
 //
 // Thread-safe.
 // Source: kubernetes.io/docs/reference/using-api/api-concepts
@@ -35,20 +36,21 @@ namespace platform {
 
 class ApiProxy;
 
-// The field manager of all that natsctl writes.
+// The field manager name that natsctl uses for all writes.
 constexpr const char* kFieldManager = "natsctl";
 
-// What a Role grants: {"get", "configmaps", "nats-config"}.
+// An RBAC permission, such as {"get", "configmaps", "nats-config"}.
 struct Permission {
   std::string verb;
   std::string resource;   // "pods/log" for a subresource
-  std::string name = {};  // of the object; empty: any
+  std::string name = {};  // object name; empty means all objects
 
   bool operator==(const Permission&) const = default;
 };
 
-// How old an object may be. A recent one was read by any part of natsctl in the last two seconds. That
-// saves round trips for what rarely changes, such as configs. No change may depend on it.
+// How fresh a read must be. `recent` allows a cached response up to two seconds old, which saves
+// round trips for objects that rarely change, such as configs. Never base an update on a cached
+// read.
 enum class Age { current, recent };
 
 class Kubectl {
@@ -59,38 +61,40 @@ class Kubectl {
   base::Result<base::Json> get(const std::string& kind,
                                const std::string& name,
                                Age age = Age::current);
-  // Returns an object of a StatefulSet, or nothing if it does not exist. Returns ErrorCode::invalid if
-  // another object has its name.
+  // Returns the named object, or nullopt if it does not exist. Returns ErrorCode::invalid if it
+  // exists but is not owned by `stateful_set`.
   base::Result<std::optional<base::Json>> find_owned(const std::string& kind,
                                                      const std::string& name,
                                                      const std::string& stateful_set);
   // Returns the objects that match a label selector: "app=nats,tier=core".
   base::Result<base::Json> list(const std::string& kind, const std::string& selector = {});
   base::Result<base::Json> create(const base::Json& object);
-  // Asks whether Kubernetes would admit a new object, and stores nothing.
+  // Checks whether Kubernetes would admit a new object, using a server-side dry run.
   base::Result<void> try_create(const base::Json& object);
   base::Result<base::Json> replace(const base::Json& object);
-  // Applies a strategic merge patch, which merges containers by name, or else a plain one.
+  // The patch type: a JSON merge patch, or a strategic merge patch, which merges containers by
+  // name.
   enum class Merge { plain, strategic };
   base::Result<base::Json> patch(const std::string& kind,
                                  const std::string& name,
                                  const base::Json& change,
                                  Merge merge = Merge::plain);
-  // Deletes exactly the given object, not a later one with the same name. Idempotent. Without a
-  // grace period, the object's own applies.
+  // Deletes exactly the given object, never a newer one with the same name. `grace` defaults to the
+  // object's own grace period. Idempotent.
   base::Result<void> remove(const base::Json& object,
                             std::optional<std::chrono::seconds> grace = std::nullopt);
   // Deletes the object only if it is unchanged; otherwise returns ErrorCode::protocol.
   base::Result<void> remove_unchanged(const base::Json& object, std::chrono::seconds grace);
 
-  // Returns the last lines of a container's output, or of its predecessor's in the same Pod.
+  // Returns the tail of the log of a container's current or previous instance.
   enum class Instance { current, previous };
   base::Result<std::string> logs(const std::string& pod,
                                  const std::string& container,
                                  int lines,
                                  Instance instance = Instance::current);
 
-  // Runs a command in a container and returns its output. Starts a kubectl, and is not retried.
+  // Runs a command in a container and returns its output. Spawns a kubectl process and does not
+  // retry.
   base::Result<std::string> exec(const std::string& pod,
                                  const std::string& container,
                                  const std::vector<std::string>& command,
@@ -101,16 +105,16 @@ class Kubectl {
   // Returns whether the user has a permission in the namespace.
   base::Result<bool> is_allowed(const Permission& permission);
 
-  // Returns the complete command line of a kubectl with these arguments.
+  // Returns the full kubectl command line for `args`.
   std::vector<std::string> command_line(const std::vector<std::string>& args) const;
 
-  // Returns the namespace of all these requests.
+  // Returns the namespace that this client operates in.
   base::Result<std::string> name_space();
 
   // For display: "namespace shop (context prod)".
   const std::string& scope() const { return scope_; }
 
-  // Returns the beginning of an equivalent manual command: "kubectl --namespace shop".
+  // Returns the prefix for equivalent manual commands, such as "kubectl --namespace shop".
   static std::string command_prefix(const plan::ExecutorSpec& spec);
 
  private:
@@ -128,7 +132,7 @@ class Kubectl {
   std::set<std::string> allowed_requests_;  // "GET /api/v1/namespaces/shop/pods/nats-0"
 };
 
-// Converts a response of `kubectl proxy` that is not a success to an Error. Pure.
+// Converts an unsuccessful response from `kubectl proxy` to an Error.
 base::Error api_error(const net::HttpResponse& response);
 
 }  // namespace platform

@@ -42,21 +42,20 @@ std::vector<std::string> server_command(const Pod& pod, const Json& container) {
   return command;
 }
 
-// The tag of an image of one's own may be another version than the server's.
+// The tag of a custom image may not be the server version.
 Result<std::string> version_in_template(const StatefulSet& set, const plan::ExecutorSpec& spec) {
   if (auto tagged = plan::version_of_image(set.image); tagged.starts_with("2.")) return tagged;
   Kubectl kubectl(spec);
   const Trial trial{
       .target_pod = spec.pod, .container = spec.container, .image = set.image, .args = {"-v"}};
   const auto tried = TrialRunner(kubectl).run(set, {trial});
-  const auto version = tried ? version_in(tried->output) : std::string();
+  const auto version = tried ? parse_version_output(tried->output) : std::string();
   if (!version.empty()) return version;
-  return Error(
-      ErrorCode::refused,
-      fmt::format("StatefulSet {}: its image {} fails in a trial Pod: {}; correct the template",
-                  set.name,
-                  set.image,
-                  tried ? first_line_of(*tried) : tried.error().what));
+  return Error(ErrorCode::refused,
+               fmt::format("StatefulSet {}: image {} failed in a trial Pod: {}; fix the template",
+                           set.name,
+                           set.image,
+                           tried ? first_line_of(*tried) : tried.error().what));
 }
 
 // Uses the Pod's name in the headless service, which is stable, unlike its address.
@@ -134,7 +133,8 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
   if (!candidates.empty() && !candidates.front().installation.is_down &&
       !TRY(kubectl.is_allowed(tunnel_permission(first.name))) &&
       !net::is_reachable(candidates.front().listens.front()))
-    return explain_denial(kubectl, first, {ErrorCode::refused, "its Pods cannot be reached"});
+    return explain_denial(
+        kubectl, first, {ErrorCode::refused, "the StatefulSet's Pods are unreachable"});
   return candidates;
 }
 

@@ -7,8 +7,9 @@
 
 namespace platform {
 
-// Returns the Pods of the search's StatefulSet in ordinal order. Fails if the server of one of them is not
-// running. Unless the search names the server's container, it is the one whose name or image is "nats".
+// Returns the Pods of `search.stateful_set` in ordinal order. Pods whose server is not running are
+// marked as down. Unless the search specifies the server's container, uses the container whose name
+// or image is "nats".
 base::Result<std::vector<Candidate>> find_pods(const Search& search);
 
 }  // namespace platform

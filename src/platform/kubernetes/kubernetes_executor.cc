@@ -182,12 +182,12 @@ std::vector<std::string> KubernetesExecutor::describe_change(const plan::Release
   const auto stateful_set = client_.set(Age::recent);
   if (!stateful_set || release.image.empty()) return {};
   if (stateful_set->image == with_known_pin(*stateful_set, release))
-    return {fmt::format("each Pod is replaced; the template already has {}", release.image)};
+    return {fmt::format("each Pod is replaced; the template already uses {}", release.image)};
   const auto owner = owner_of(*stateful_set).name;
-  return {fmt::format("StatefulSet {} gets the image {}{}, and each Pod is replaced{}",
+  return {fmt::format("StatefulSet {} is updated to {}{}, and each Pod is replaced{}",
                       stateful_set->name,
                       release.image,
-                      needs_pin(*stateful_set, release.image) ? " with its digest" : "",
+                      needs_pin(*stateful_set, release.image) ? " (pinned by digest)" : "",
                       owner.empty() ? "" : "; you then update " + owner)};
 }
 
@@ -205,7 +205,7 @@ void KubernetesExecutor::end_change() {
 }
 
 // A failed request is no evidence of a change, and the next step reports it.
-std::string KubernetesExecutor::find_foreign_change() {
+std::string KubernetesExecutor::find_external_change() {
   const auto stateful_set = client_.set();
   if (!stateful_set) return {};
   const auto unchanged = client_.check_unchanged(*stateful_set);
@@ -223,8 +223,8 @@ Result<void> KubernetesExecutor::wait_until_ready() {
                         kReadinessPollInterval};
   if (TRY(base::wait_until(wait, is_ready))) return {};
   return Error(ErrorCode::timeout,
-               fmt::format("Pod {0} is not ready after {1}, so no Service sends clients there. "
-                           "This shows why: {2} describe pod {0}",
+               fmt::format("Pod {0} is not ready after {1}, so Services are not routing clients to "
+                           "it. To find out why, run: {2} describe pod {0}",
                            pod_,
                            base::format_duration(kReadinessTimeout),
                            Kubectl::command_prefix(node_.executor)));
@@ -235,8 +235,8 @@ Result<void> KubernetesExecutor::finish_change() {
   const auto [stateful_set, found] = TRY(client_.set_and_pod());
   if (!found || found->image == stateful_set.image) return client_.finish_run();
   return Error(ErrorCode::refused,
-               fmt::format("Pod {} has the image {}, but the template of StatefulSet {} has {}. "
-                           "Give its owner the new image before you continue.",
+               fmt::format("Pod {} runs {}, but the template of StatefulSet {} specifies {}. Set "
+                           "the new image in your deployment tool before you continue.",
                            pod_,
                            found->image,
                            stateful_set.name,
@@ -252,10 +252,10 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   const bool has_new_image =
       stateful_set->image == rollout->image && rollout->image != rollout->former_image;
   if (has_new_image) {
-    left.push_back(how_to_keep_image(*stateful_set,
-                                     rollout->former_image,
-                                     node_.executor,
-                                     read_helm_release(kubectl_, *stateful_set)));
+    left.push_back(image_update_instructions(*stateful_set,
+                                             rollout->former_image,
+                                             node_.executor,
+                                             read_helm_release(kubectl_, *stateful_set)));
   }
   std::vector<std::string> outdated;
   for (const auto& pod : *pods) {
@@ -265,15 +265,15 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   if (outdated.empty()) {
     if (!client_.check_unchanged(*stateful_set))
       left.push_back(
-          fmt::format("StatefulSet {} keeps the update strategy OnDelete until natsctl "
-                      "runs again, so a new image restarts no Pod.",
+          fmt::format("StatefulSet {} keeps the update strategy OnDelete until natsctl runs again, "
+                      "so changing the image will not restart any Pods.",
                       stateful_set->name));
     return left;
   }
   if (!has_new_image) {
     left.push_back(
-        fmt::format("StatefulSet {} keeps the update strategy OnDelete. Another one "
-                    "would restart {} with {}.",
+        fmt::format("StatefulSet {} keeps the update strategy OnDelete. Any other strategy would "
+                    "restart {} with {}.",
                     stateful_set->name,
                     base::first_few(outdated, 3),
                     stateful_set->image));
@@ -281,13 +281,13 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   }
   const auto patch =
       Json::object({{"spec", Json::object({{"updateStrategy", rollout->former_strategy}})}});
-  left.push_back(fmt::format(
-      "The update strategy stays OnDelete until a run has replaced {}. To leave that to "
-      "Kubernetes: {} patch statefulset {} -p {}",
-      base::first_few(outdated, 3),
-      Kubectl::command_prefix(node_.executor),
-      stateful_set->name,
-      base::shell_word(patch.dump())));
+  left.push_back(
+      fmt::format("The update strategy stays OnDelete until a run has replaced {}. To let "
+                  "Kubernetes finish the rollout, run: {} patch statefulset {} -p {}",
+                  base::first_few(outdated, 3),
+                  Kubectl::command_prefix(node_.executor),
+                  stateful_set->name,
+                  base::shell_word(patch.dump())));
   return left;
 }
 
@@ -299,7 +299,7 @@ Deployment::ConfigUpdate KubernetesExecutor::pending_config_update() {
   const auto seen = client_.set_and_pod();
   if (!seen) return ConfigUpdate::none;
   const auto& [stateful_set, pod] = *seen;
-  if (!pod || !is_for_controller(stateful_set) ||
+  if (!pod || !is_managed_by_controller(stateful_set) ||
       !differs_only_in_config(kubectl_, stateful_set, *pod))
     return ConfigUpdate::none;
   return container_in(pod->object["spec"], "reloader").is_null() ? ConfigUpdate::manual
@@ -308,7 +308,7 @@ Deployment::ConfigUpdate KubernetesExecutor::pending_config_update() {
 
 std::string KubernetesExecutor::describe_controller() {
   const auto stateful_set = client_.set(Age::recent);
-  if (!stateful_set || !is_for_controller(*stateful_set)) return {};
+  if (!stateful_set || !is_managed_by_controller(*stateful_set)) return {};
   return "Controller: " + read_controller_status(*stateful_set).text();
 }
 
@@ -316,7 +316,7 @@ Result<void> KubernetesExecutor::forget() {
   const auto found = TRY(client_.pod());
   if (found && found->running) {
     return Error(ErrorCode::refused,
-                 fmt::format("{}: the server is still running, in Pod {}", node_.name, pod_));
+                 fmt::format("{}: the server is still running in Pod {}", node_.name, pod_));
   }
   TRY(client_.remove_record());
   base::remove_stale_files(dir_);
@@ -337,7 +337,7 @@ Result<std::string> KubernetesExecutor::find_unready_peers() {
       names.push_back(pod.name);
   }
   if (names.empty()) return std::string();
-  return fmt::format("Pod {} {} not ready, so no Service sends clients there",
+  return fmt::format("Pod {} {} not ready and not receiving Service traffic",
                      base::first_few(names, 3),
                      names.size() == 1 ? "is" : "are");
 }
@@ -347,7 +347,7 @@ Result<Pod> KubernetesExecutor::pod_of_server(const base::ProcessId& server) {
   if (found && found->running && process_of(*found) == server) return *std::move(found);
   return Error(
       ErrorCode::not_found,
-      fmt::format("{}: the server of Pod {} has exited or was replaced", node_.name, pod_));
+      fmt::format("{}: the server in Pod {} has exited or was replaced", node_.name, pod_));
 }
 
 std::vector<std::string> KubernetesExecutor::signal_command(Signal signal) const {
@@ -421,10 +421,10 @@ Result<void> KubernetesExecutor::restart(const RestartSpec& spec) {
   const auto pod = TRY(pod_of_server(spec.server));
   TRY(delete_pod(pod, spec.signal, spec.stop_timeout));
   if (!pod.terminating) {
-    add_event(kubectl_,
-              stateful_set,
-              {"ReplacingPod",
-               fmt::format("Pod {} is replaced by one with {}", pod_, stateful_set.image)});
+    add_event(
+        kubectl_,
+        stateful_set,
+        {"ReplacingPod", fmt::format("Replacing Pod {} using image {}", pod_, stateful_set.image)});
   }
   return {};
 }
@@ -457,8 +457,8 @@ Result<StatefulSet> KubernetesExecutor::wait_for_controller() {
                         kPodPollInterval};
   if (!TRY(base::wait_until(wait, is_observed))) {
     return Error(ErrorCode::io,
-                 fmt::format("{}: StatefulSet {} is not processed by its controller; check "
-                             "kube-controller-manager",
+                 fmt::format("{}: the Kubernetes controller is not reconciling StatefulSet {}; "
+                             "check kube-controller-manager",
                              node_.name,
                              stateful_set.name));
   }
@@ -535,7 +535,7 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
   if (digest.empty()) {
     return Error(ErrorCode::refused,
                  fmt::format("StatefulSet {} pins its image, but Kubernetes reports no digest for "
-                             "{}; name the image with its digest in --image or release.image",
+                             "{}; include the digest in --image or release.image",
                              stateful_set.name,
                              planned.image));
   }
@@ -577,27 +577,26 @@ Result<std::string> KubernetesExecutor::verify_image(
                              release.image,
                              tried.error().what));
   }
-  const auto version = version_in(tried->output);
+  const auto version = parse_version_output(tried->output);
   if (!tried->ok()) {
     return Error(ErrorCode::refused,
-                 fmt::format("{} fails in a trial Pod with the StatefulSet's template: {}",
+                 fmt::format("{} failed in a trial Pod based on the StatefulSet's template: {}",
                              release.image,
                              first_line_of(*tried)));
   }
   if (version != release.version) {
-    return Error(
-        ErrorCode::refused,
-        fmt::format("{}: {} reports the version '{}', expected {}; correct release.version or "
-                    "release.image (the image must match the host's architecture)",
-                    node_.name,
-                    release.image,
-                    base::trim(tried->output).substr(0, 200),
-                    release.version));
+    return Error(ErrorCode::refused,
+                 fmt::format("{}: {} reports version '{}', expected {}; check release.version and "
+                             "release.image (the image must match the host's architecture)",
+                             node_.name,
+                             release.image,
+                             base::trim(tried->output).substr(0, 200),
+                             release.version));
   }
   // `errors` ends with the image ID reported by the kubelet.
   if (!release.image_id.empty() && !tried->errors.ends_with(release.image_id)) {
     return Error(ErrorCode::refused,
-                 fmt::format("{} has the ID {}, expected sha256:{}",
+                 fmt::format("{} has image ID {}, expected sha256:{}",
                              release.image,
                              tried->errors,
                              release.image_id));
@@ -607,7 +606,8 @@ Result<std::string> KubernetesExecutor::verify_image(
 
 Result<base::CommandResult> KubernetesExecutor::run(const base::Command& command) {
   if (command.argv.empty() || !command.argv.front().starts_with(kImagePrefix))
-    return Error(ErrorCode::invalid, node_.name + ": only an image can be run for a Pod");
+    return Error(ErrorCode::invalid,
+                 node_.name + ": only images can be run on Kubernetes, not arbitrary commands");
   return try_image(command.argv.front().substr(std::string_view(kImagePrefix).size()),
                    {std::vector<std::string>(std::next(command.argv.begin()), command.argv.end())});
 }
@@ -679,7 +679,7 @@ Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& fil
   const auto current = TRY(client_.pod());
   if (current && current->running &&
       time > TRY(base::parse_time(current->started_text)) + std::chrono::seconds(1))
-    return Error(ErrorCode::io, file.string() + ": changed after the Pod's start");
+    return Error(ErrorCode::io, file.string() + ": changed after the Pod started");
   return time;
 }
 
@@ -706,7 +706,8 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
 Result<Resources> KubernetesExecutor::resources(const base::ProcessId&,
                                                 const plan::fs::path& directory,
                                                 const plan::fs::path&) {
-  // The usual Role lacks this permission, and kubectl takes about ten round trips to find that out.
+  // The usual Role does not grant this permission, and kubectl takes about ten round trips to find
+  // that out.
   if (!TRY(kubectl_.is_allowed({"create", "pods/exec", pod_}))) return Resources();
   const auto command = resources_command(1, directory, "/");
   return read_resources(TRY(kubectl_.exec(pod_, container_, command.argv)));
@@ -716,11 +717,11 @@ Result<void> KubernetesExecutor::write_file(const plan::fs::path& file,
                                             const std::string& text,
                                             bool secret) {
   if (!is_local_file(file)) {
-    return Error(ErrorCode::refused,
-                 fmt::format("{}: {}: cannot be written: natsctl does not change the ConfigMaps "
-                             "and Secrets of a Pod",
-                             node_.name,
-                             file.string()));
+    return Error(
+        ErrorCode::refused,
+        fmt::format("{}: cannot write {}: natsctl does not change a Pod's ConfigMaps or Secrets",
+                    node_.name,
+                    file.string()));
   }
   TRY(base::create_directory(file.parent_path()));
   return base::write_file(file, text, secret ? base::FileMode::secret : base::FileMode::shared);
@@ -729,7 +730,7 @@ Result<void> KubernetesExecutor::write_file(const plan::fs::path& file,
 Result<void> KubernetesExecutor::remove_file(const plan::fs::path& file) {
   if (!is_local_file(file))
     return Error(ErrorCode::refused,
-                 file.string() + ": cannot be removed: natsctl does not change the files of a Pod");
+                 file.string() + ": cannot be removed: natsctl does not change files inside a Pod");
   std::error_code failed;
   plan::fs::remove(file, failed);
   if (failed)

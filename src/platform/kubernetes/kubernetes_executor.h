@@ -11,33 +11,32 @@
 #include <optional>
 #include <string>
 
-// Executor for servers in the Pods of a StatefulSet, such as that of the official Helm chart. Works
-// through the user's kubectl (kubectl.h). A release is an image. The container's arguments, the
-// config and the rest of the template are not changed.
+// Executor for servers in a StatefulSet, such as the one that the official Helm chart creates. Uses
+// the operator's kubectl (kubectl.h). A release is an image. The container's arguments, the config
+// and the rest of the template are never changed.
 //
-//   stage     runs a trial Pod from the template on the Kubernetes node of the server's Pod, to check
-//             that the image can be pulled there, starts, and reports the release's version. If the
-//             template pins its image, the new one is staged with the digest of that trial
-//   activate  sets the image in the StatefulSet's template and its update strategy to OnDelete, in
-//             a single patch that also records the previous ones. Only this writes the template, and
-//             only if it has another image. The running Pod stays
-//   restart   deletes the Pod, which the StatefulSet then recreates. The Pod's preStop hook starts lame
-//             duck mode. In a Pod without such a hook, `nats-server --signal` does that first
-//   signal    also deletes the Pod, if the signal stops the server
-//   start     waits for the next Pod. Deletes one whose server does not start
+//   stage     runs a trial Pod on the server's Kubernetes node to check that the image can be
+//             pulled, starts, and reports the expected version. If the template pins its image by
+//             digest, the new image is pinned to the digest seen in the trial
+//   activate  sets the template's image and the OnDelete update strategy in a single patch that
+//             also saves the previous values. This is the only operation that writes the template,
+//             and only if the image differs. The running Pod is not affected
+//   restart   deletes the Pod, which the StatefulSet then recreates. The preStop hook starts lame
+//             duck mode; without such a hook, natsctl first runs `nats-server --signal`
+//   signal    also deletes the Pod if the signal stops the server
+//   start     waits for the new Pod, and deletes a Pod whose server fails to start
 //
-// All Pods of a StatefulSet share one template, and its image is the active release of them all. If
-// another node's Pod is deleted outside the run, for example when a Kubernetes node is drained, it is
-// recreated with the new release. The previous update strategy is restored when every Pod matches the
-// template. Until then the strategy stays OnDelete, because any other would continue the rollout without
-// natsctl. While the run holds the lease, it notices if another writer changes the template or the
-// strategy, and does not overwrite that.
+// All Pods share one template, so they all have the same active release. A Pod that is deleted
+// outside the run, for example by a Kubernetes node drain, comes back with the new release. The
+// original update strategy is restored only when every Pod matches the template, because Kubernetes
+// would otherwise continue the rollout on its own. While a run holds the lease, external changes to
+// the template or the strategy are detected and never overwritten.
 //
-// All state is in annotations of the StatefulSet (pod.h, rollout.h, stateful_set_client.h).
+// All state is stored in StatefulSet annotations (pod.h, rollout.h, stateful_set_client.h).
 //
-// DIR is on this host. It contains only files from write_file().
-// Other paths refer to the Pod: they are read from the ConfigMap or Secret that is mounted there,
-// else from the container.
+// The node's directory is local and contains only files from write_file(). All other paths refer to
+// the Pod, and are read from the mounted ConfigMap or Secret if possible, otherwise from the
+// container.
 //
 // Source: kubernetes.io/docs/concepts/workloads/controllers/statefulset, …/pods/pod-lifecycle
 namespace platform {
@@ -47,7 +46,7 @@ class KubernetesExecutor final : public Executor {
   explicit KubernetesExecutor(const plan::Node& node);
 
   base::Result<Facts> facts() override;
-  base::Result<ServerContext> context() override;  // as far as defined by the template
+  base::Result<ServerContext> context() override;  // only what the template defines
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<Resources> resources(const base::ProcessId& running,
                                     const plan::fs::path& directory,
@@ -64,7 +63,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<std::string> find_unready_peers() override;
   base::Result<void> begin_change() override;
   void end_change() override;
-  std::string find_foreign_change() override;
+  std::string find_external_change() override;
   base::Result<void> finish_change() override;
   base::Result<std::optional<Removal>> removal_by_owner() override;
   ConfigUpdate pending_config_update() override;
@@ -83,12 +82,14 @@ class KubernetesExecutor final : public Executor {
   RecordStore* records() override;
 
  private:
-  // Returns what a trial Pod with these arguments would, if they succeed.
+  // Runs nats-server with `arguments` in the existing Pod, as a faster alternative to a trial Pod.
+  // Returns an error if the command fails.
   base::Result<base::CommandResult> run_in_server_pod(const Pod& pod,
                                                       const std::vector<std::string>& arguments);
   base::Result<std::string> staged_image(const std::string& version);
   base::Result<void> stage_image(plan::Release release);
-  // The first of the command lines prints the version. Returns the ID of the image.
+  // Verifies the release's image and returns its image ID. The first argument list must print the
+  // version.
   base::Result<std::string> verify_image(const plan::Release& release,
                                          const std::vector<std::vector<std::string>>& arguments);
 
@@ -103,7 +104,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<void> wait_until_ready();
   base::Error start_error(const Pod& pod);
 
-  // Returns the result of the first of several command lines.
+  // Runs `image` with each argument list and returns the first result.
   base::Result<base::CommandResult> try_image(
       const std::string& image, const std::vector<std::vector<std::string>>& arguments);
   std::vector<int> open_ports(const Pod& pod);
@@ -117,9 +118,11 @@ class KubernetesExecutor final : public Executor {
   Kubectl kubectl_;
   StatefulSetClient client_;
   TrialRunner trials_{kubectl_};
-  std::map<std::string, base::CommandResult> passed_in_pod_;  // by container and command
-  std::optional<base::ProcessId> monitored_;  // a server whose monitoring port was found open
-  base::Time accepts_clients_until_{};        // until then, its client port is not tested again
+  std::map<std::string, base::CommandResult>
+      passed_in_pod_;  // cached results, keyed by container and command
+  std::optional<base::ProcessId>
+      monitored_;                       // the server whose monitoring port is known to be open
+  base::Time accepts_clients_until_{};  // the client port is assumed to be open until this time
 };
 
 }  // namespace platform

@@ -9,7 +9,7 @@
 #include "platform/kubernetes/pod_tunnel.h"
 #include "platform/kubernetes/temporary_pod_executor.h"
 #include "platform/platform_table.h"
-#include "platform/read_in_parts.h"
+#include "platform/read_in_chunks.h"
 
 namespace platform {
 
@@ -34,8 +34,8 @@ std::unique_ptr<Executor> make_pod_executor(const plan::Node& node) {
 
 findings::Finding pod_not_running(const plan::Node& node) {
   return kExecutorMismatch.at(node.name,
-                              "A server responds, but the node's Pod is not running.",
-                              "Correct executor.pod, or the node's addresses.");
+                              "A server is responding, but the node's Pod is not running.",
+                              "Check executor.pod and the node's addresses in the plan.");
 }
 
 // Does not use the server's process ID, because the containers of the official Helm chart share their processes.
@@ -49,7 +49,7 @@ base::Result<void> copy_pod_binary(Executor& /*executor*/,
     return kubectl.exec(spec.pod, spec.container, {"sh", "-c", script});
   };
   const auto binary =
-      TRY(read_in_parts(run, "cat \"$(command -v nats-server || echo /nats-server)\""));
+      TRY(read_in_chunks(run, "cat \"$(command -v nats-server || echo /nats-server)\""));
   return base::write_file(to, binary, base::FileMode::executable);
 }
 

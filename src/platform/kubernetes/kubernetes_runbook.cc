@@ -11,7 +11,8 @@
 
 #include <fmt/core.h>
 
-// The commands need the permissions of natsctl itself (examples/statefulset/rbac.yml), which lack `watch`.
+// The commands must work with natsctl's own permissions (examples/statefulset/rbac.yml), which do
+// not include `watch`.
 namespace platform {
 
 namespace {
@@ -60,7 +61,7 @@ class PodRunbook final : public Runbook {
 
   Lines activate() const override {
     auto lines = change_template(release().image);
-    lines.emplace_back("# Afterwards set this image in the Helm values or manifests, too.");
+    lines.emplace_back("# Afterwards, also set this image in your Helm values or manifests.");
     return lines;
   }
 
@@ -68,7 +69,8 @@ class PodRunbook final : public Runbook {
 
   Lines restart() const override {
     Lines lines;
-    if (!has_prestop_) lines.push_back(signal(Signal::lame_duck) + " || true   # it may be down");
+    if (!has_prestop_)
+      lines.push_back(signal(Signal::lame_duck) + " || true   # the server may already be down");
     lines.push_back(kubectl(fmt::format("delete pod {} --wait=false{}", pod(), grace_option_)));
     lines.push_back(
         fmt::format("recreated() {{ {} | jq '.metadata.deletionTimestamp == null and\n"
@@ -126,7 +128,7 @@ class PodRunbook final : public Runbook {
         "while phase | grep -qE 'Pending|Running'; do sleep 1; done; PHASE=$(phase)\n"
         "OUTPUT=$({kubectl} logs {name} --all-containers --ignore-errors); echo \"$OUTPUT\"\n"
         "{kubectl} delete pod {name} --wait=false\n"
-        "[[ $PHASE = Succeeded && $OUTPUT = *{version}* ]] || {{ echo 'FAILED: the trial'; false; "
+        "[[ $PHASE = Succeeded && $OUTPUT = *{version}* ]] || {{ echo 'FAILED: trial Pod'; false; "
         "}}",
         fmt::arg("kubectl", Kubectl::command_prefix(spec())),
         fmt::arg("set", set()),
@@ -161,7 +163,7 @@ class PodRunbook final : public Runbook {
   // Any earlier, Kubernetes would replace the remaining Pods by itself.
   std::string restore_strategy() const {
     return fmt::format(
-        "# The update strategy is restored when every Pod has the template.\n"
+        "# The update strategy is restored when every Pod matches the template.\n"
         "if {} | jq '.spec.updateStrategy.type == \"OnDelete\" and\n"
         "  .status.observedGeneration == .metadata.generation and "
         ".status.updatedReplicas == .spec.replicas' | grep -q true; then\n  {}\nfi",

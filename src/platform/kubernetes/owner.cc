@@ -49,7 +49,7 @@ std::string helm_advice(const StatefulSet& set,
   if (!spec.kubeconfig.empty())
     words.insert(words.end(), {"--kubeconfig", spec.kubeconfig.string()});
   words.insert(words.end(), {"--reuse-values", "--set", base::join(values, ",")});
-  return "Prevent that with: " + base::shell_line(words);
+  return "To prevent this, run: " + base::shell_line(words);
 }
 
 }  // namespace
@@ -67,25 +67,26 @@ Owner owner_of(const StatefulSet& set) {
   return {};
 }
 
-std::string how_to_keep_image(const StatefulSet& set,
-                              const std::string& former_image,
-                              const plan::ExecutorSpec& spec,
-                              const Json& helm_release) {
+std::string image_update_instructions(const StatefulSet& set,
+                                      const std::string& former_image,
+                                      const plan::ExecutorSpec& spec,
+                                      const Json& helm_release) {
   const auto owner = owner_of(set);
   if (owner.tool == Owner::Tool::helm) {
-    return fmt::format("The next `helm upgrade` would bring back {}. {}",
+    return fmt::format("The next `helm upgrade` would revert to {}. {}",
                        former_image,
                        helm_advice(set, former_image, spec, helm_release));
   }
   if (owner.reconciles()) {
-    return fmt::format("Commit the image {} for {} to Git. Its next sync would bring back {}.",
-                       set.image,
-                       owner.name,
-                       former_image);
+    return fmt::format(
+        "Commit the image {} for {} to Git. Otherwise, the next sync would revert to {}.",
+        set.image,
+        owner.name,
+        former_image);
   }
   return fmt::format(
-      "Set the image {} in the manifest of StatefulSet {}. The next `kubectl apply` would bring "
-      "back {}.",
+      "Set the image {} in the manifest of StatefulSet {}. Otherwise, the next `kubectl apply` "
+      "would revert to {}.",
       set.image,
       set.name,
       former_image);
@@ -93,9 +94,8 @@ std::string how_to_keep_image(const StatefulSet& set,
 
 Removal removal_of(const StatefulSet& set, const std::string& pod) {
   const int ordinal = ordinal_of(pod);
-  Removal removal{
-      .request = fmt::format("lower the replicas of StatefulSet {} to {}", set.name, ordinal),
-      .has_begun = set.replicas <= ordinal};
+  Removal removal{.request = fmt::format("scale StatefulSet {} down to {}", set.name, ordinal),
+                  .has_begun = set.replicas <= ordinal};
   for (int higher = ordinal + 1; higher < set.replicas; ++higher)
     removal.along.push_back(fmt::format("{}-{}", set.name, higher));
   const auto& spec = set.object["spec"];
@@ -105,8 +105,8 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
   if (!claims.empty() &&
       spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"].text() != "Delete") {
     removal.remains = fmt::format(
-        "The volume of {} remains. Delete it before you raise the count again:\n  kubectl delete "
-        "pvc -n {} {}",
+        "The volume of {} still exists. Delete it before you scale up again:\n  kubectl delete pvc "
+        "-n {} {}",
         pod,
         base::shell_word(set.object["metadata"]["namespace"].text()),
         base::shell_line(claims));

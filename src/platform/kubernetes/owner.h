@@ -7,7 +7,7 @@
 
 #include <string>
 
-// The tool that deploys a StatefulSet, as its labels, annotations and field managers show. Pure.
+// The tool that deploys a StatefulSet, inferred from its labels, annotations and field managers.
 namespace platform {
 
 struct Owner {
@@ -16,20 +16,21 @@ struct Owner {
   Tool tool = Tool::unknown;
   std::string name = {};  // "Helm release nats", "Flux Kustomization apps"; empty if unknown
 
-  // Whether it applies its manifest again without being asked.
+  // Returns whether the tool reapplies its manifests automatically.
   bool reconciles() const { return tool == Tool::argo_cd || tool == Tool::flux; }
 };
 
 Owner owner_of(const StatefulSet& set);
 
-// Says how the operator makes the image of the template the owner's, which still has `former_image`.
-// `helm_release` is the result of read_helm_release().
-std::string how_to_keep_image(const StatefulSet& set,
-                              const std::string& former_image,
-                              const plan::ExecutorSpec& spec,
-                              const base::Json& helm_release);
+// Returns instructions for setting the template's current image in the deployment tool, which still
+// specifies `former_image`. `helm_release` is the result of read_helm_release().
+std::string image_update_instructions(const StatefulSet& set,
+                                      const std::string& former_image,
+                                      const plan::ExecutorSpec& spec,
+                                      const base::Json& helm_release);
 
-// A StatefulSet loses its highest Pod when its owner lowers the count.
+// Describes how to remove `pod` by scaling down the StatefulSet, which also removes all Pods with
+// higher ordinals.
 Removal removal_of(const StatefulSet& set, const std::string& pod);
 
 }  // namespace platform

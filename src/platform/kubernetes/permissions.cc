@@ -86,8 +86,9 @@ base::Result<findings::Findings> check_permissions(Kubectl& kubectl,
   if (missing.empty()) return findings::Findings();
   return findings::Findings{kKubernetesPermissions.at(
       "",
-      fmt::format("kubectl's user may not {}.", describe_permissions(missing)),
-      fmt::format("Grant this in {}, as examples/statefulset/{} does.", kubectl.scope(), role))};
+      fmt::format("The kubectl user is not allowed to {}.", describe_permissions(missing)),
+      fmt::format(
+          "Grant these permissions in {}; see examples/statefulset/{}.", kubectl.scope(), role))};
 }
 
 base::Error explain_denial(Kubectl& kubectl, const plan::Node& node, base::Error error) {

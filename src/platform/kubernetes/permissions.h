@@ -8,27 +8,29 @@
 
 #include <vector>
 
-// The permissions that a run needs in the namespace of a StatefulSet. They are all tested at once, so
-// that the operator has to ask for them only once.
+// The permissions that a run needs in the StatefulSet's namespace. They are checked together, so
+// that the operator can request all missing permissions at once.
 namespace platform {
 
-// For connections to a Pod that this host does not reach directly.
+// Returns the permission needed to connect to a Pod that is not directly reachable.
 Permission tunnel_permission(const std::string& pod);
 
-// Returns what else examples/statefulset/rbac.yml must grant for a member. Without the StatefulSet's
-// object, it leaves out what depends on the template. Pure.
+// Returns the permissions needed to manage a server Pod, apart from tunnel_permission().
+// examples/statefulset/rbac.yml must grant them. If `set.object` is null, permissions that depend
+// on the template are omitted.
 std::vector<Permission> member_permissions(const StatefulSet& set, const plan::Node& node);
 
-// Returns what examples/statefulset/rbac-temp-node.yml must grant for a temporary Pod. Pure.
+// Returns the permissions needed for a temporary Pod. examples/statefulset/rbac-temp-node.yml must
+// grant them.
 std::vector<Permission> temporary_pod_permissions(const std::string& pod);
 
-// Returns one finding for all the permissions that the user lacks, or none. `role` is the file in
-// examples/statefulset that grants them.
+// Returns a single finding that lists all missing permissions, if there are any. `role` is the file
+// in examples/statefulset that grants them.
 base::Result<findings::Findings> check_permissions(Kubectl& kubectl,
                                                    const std::vector<Permission>& needed,
                                                    const std::string& role);
 
-// Replaces the error of a denied request by one that names all that a member lacks. Returns other
+// Rewrites a permission error to list every permission that is missing for `node`. Returns other
 // errors unchanged.
 base::Error explain_denial(Kubectl& kubectl, const plan::Node& node, base::Error error);
 

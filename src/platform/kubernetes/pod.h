@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-// Pods and StatefulSets as reported by Kubernetes, and the annotations that natsctl stores in the
-// StatefulSet. Pure.
+// Pods and StatefulSets as reported by Kubernetes, and the annotations that natsctl stores on the
+// StatefulSet. No I/O.
 //
 // Source: kubernetes.io/docs/reference/kubernetes-api (v1 Pod, apps/v1 StatefulSet)
 namespace platform {
@@ -21,20 +21,20 @@ constexpr const char* kOnDelete = "OnDelete";
 struct Pod {
   std::string name;
   std::string uid = {};
-  std::string image = {};         // image of the server's container in the Pod's spec
-  std::string node_name = {};     // the Kubernetes node
-  std::string address = {};       // Pod IP
-  std::string revision = {};      // revision of the StatefulSet's template that it was created from
-  bool terminating = false;       // deleted, but still existing
-  bool running = false;           // the server's container has a process
-  bool ready = false;             // Services send clients to it
-  std::string container_id = {};  // ID of that container: "containerd://5f0c…"
-  std::string started_text = {};  // start time for display
-  int restarts = 0;               // number of automatic restarts by the kubelet
-  std::string message = {};       // why the server is not running, in the API's words
-  std::string reason = {};        // reason code of that: "ImagePullBackOff", "Unschedulable"
-  bool exited = false;            // the server ran before and is not running now
-  std::chrono::seconds grace_period{};  // from its deletion until the kubelet kills its processes
+  std::string image = {};               // image of the server's container in the Pod's spec
+  std::string node_name = {};           // the Kubernetes node
+  std::string address = {};             // Pod IP
+  std::string revision = {};            // template revision that the Pod was created from
+  bool terminating = false;             // marked for deletion
+  bool running = false;                 // the server's container has a process
+  bool ready = false;                   // Services route clients to the Pod
+  std::string container_id = {};        // ID of the server's container: "containerd://5f0c…"
+  std::string started_text = {};        // start time for display
+  int restarts = 0;                     // number of automatic restarts by the kubelet
+  std::string message = {};             // why the server is not running, as reported by the API
+  std::string reason = {};              // reason code: "ImagePullBackOff", "Unschedulable"
+  bool exited = false;                  // the server ran before and is not running now
+  std::chrono::seconds grace_period{};  // time from deletion until the kubelet kills the Pod
   base::Json object = {};               // the complete object
 
   bool is_serving() const { return ready && !terminating; }
@@ -42,18 +42,19 @@ struct Pod {
 
 Pod read_pod(const base::Json& object, const std::string& container);
 
-// Identifies the process by its container, because PIDs are local to the Pod.
+// Returns an ID for the server process. It is derived from the container ID because PIDs are local
+// to the Pod.
 base::ProcessId process_of(const Pod& pod);
 
-// Returns the signal's name in `nats-server --signal`. The first process of a container cannot be
-// killed from inside the container, but it can be interrupted.
+// Returns the signal's name for `nats-server --signal`. Signal::kill maps to an interrupt, because
+// PID 1 cannot be killed from inside its container.
 // Source: nats-server server/const.go, commands
 const char* signal_name(Signal signal);
 
 // Returns whether the image cannot be pulled or cannot be started.
 bool is_image_error(const Pod& pod);
 
-// Returns whether Kubernetes prepares the first start of the server, and has met no obstacle.
+// Returns whether the Pod is starting up for the first time, with no errors so far.
 bool is_starting(const Pod& pod);
 
 struct StatefulSet {
@@ -70,22 +71,24 @@ struct StatefulSet {
 
 StatefulSet read_stateful_set(const base::Json& object, const std::string& container);
 
-// Returns whether the StatefulSet of this name owns the object. A name or a label proves nothing.
+// Returns whether `object` has an owner reference to the named StatefulSet. Names and labels are
+// not trusted.
 bool belongs_to(const base::Json& object, const std::string& stateful_set);
 
-// Returns whether a text is a valid name of an object. The API server does not verify the names in
-// annotations and in some fields.
+// Returns whether `text` is a valid Kubernetes object name. The API server does not validate names
+// in annotations and some other fields.
 bool is_object_name(const std::string& text);
 
-// Return the StatefulSet ("nats") and the ordinal (2) of the Pod "nats-2".
+// These functions split a Pod name such as "nats-2" into its StatefulSet ("nats") and ordinal (2).
 std::string stateful_set_of(const std::string& pod);
 int ordinal_of(const std::string& pod);
 
-// Releases of one Pod. Stored in the annotation natsctl/POD of its StatefulSet, where every
-// operator finds them.
+// The releases staged for one Pod. Stored in the StatefulSet's natsctl/POD annotation so that every
+// operator can see them.
 struct PodRecord {
   std::map<std::string, std::string> releases = {};  // images of the staged releases, by version
-  // versions of the images that staging has replaced by another image of the same version
+  // Previously staged images that were superseded by another image of the same version. Maps image
+  // to version.
   std::map<std::string, std::string> replaced = {};
   std::string active = {};  // release that was last adopted or activated
 
@@ -99,29 +102,31 @@ base::Result<PodRecord> read_record(const base::Json& object, const std::string&
 base::Json to_json(const PodRecord& record);
 std::string record_key(const std::string& pod);
 
-// Expands the known variables in a text such as "$(POD_NAME).nats".
+// Expands references to known variables in a string such as "$(POD_NAME).nats".
 // Source: kubernetes.io, "Define Dependent Environment Variables".
 std::string expanded(std::string text, const std::map<std::string, std::string>& variables);
 
 // Returns the staged release with this image; empty if there is none.
 std::string release_of(const PodRecord& record, const std::string& image);
 
-// Returns the release that the next Pod gets, which is that of the template. Empty if natsctl does not
-// manage the Pod yet, or does not know the image.
+// Returns the version of the template's image, which the next Pod will run. Empty if natsctl does
+// not manage the Pod yet or does not recognize the image.
 std::string active_release(const StatefulSet& set, const PodRecord& record);
 
 // Returns whether the container's preStop hook starts lame duck mode.
 // Source: k8s/helm/charts/nats, stateful-set.
 bool has_lame_duck_prestop(const base::Json& container);
 
-// Returns a container of a Pod's or template's spec; null if it does not exist.
+// Returns the named container from a Pod or template spec, or null if it does not exist.
 const base::Json& container_in(const base::Json& spec, const std::string& name);
 
-// Returns the container named "nats", as in the official chart, else one with a NATS image.
+// Returns the name of the server's container: "nats" if it exists, as in the official chart,
+// otherwise the first container with a NATS image.
 std::string server_container(const base::Json& spec);
 
-// Returns the metadata with which `kubectl drain` and the Cluster Autoscaler evict a Pod that nothing would
-// replace. Both ask for a controlling owner. A StatefulSet would disown a Pod that lacks its labels.
+// Extends a standalone Pod's metadata so that `kubectl drain` and the Cluster Autoscaler will evict
+// it. Both require a controlling owner. The owner cannot be the StatefulSet, which would release
+// any Pod that does not match its selector.
 base::Json evictable(base::Json metadata,
                      const std::string& kind,
                      const std::string& name,

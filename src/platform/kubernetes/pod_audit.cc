@@ -23,53 +23,53 @@ constexpr std::chrono::seconds kMinStartupTimeout = std::chrono::minutes(5);
 const findings::Kind kPodProbes(
     {.id = "pod-probes",
      .severity = findings::Severity::note,
-     .why = "A server with much JetStream data may be killed again and again.",
-     .explanation = "/healthz fails until all streams and consumers of a server have caught up, "
+     .why = "A server with a lot of JetStream data may get stuck in a restart loop.",
+     .explanation = "/healthz fails until all of a server's streams and consumers have caught up, "
                     "which can take minutes after a restart. A livenessProbe should therefore use "
-                    "/healthz?js-enabled-only=true, and a startupProbe should be patient. The "
-                    "official chart allows 90 attempts, ten seconds apart.",
+                    "/healthz?js-enabled-only=true, and a startupProbe should allow plenty of "
+                    "time. The official chart allows 90 attempts, ten seconds apart.",
      .source = "nats-server server/monitor.go"});
 
 const findings::Kind kRolloutInProgress(
     {.id = "rollout-in-progress",
      .severity = findings::Severity::error,
-     .why = "Kubernetes may restart another server while natsctl restarts one.",
-     .explanation = "The template of the StatefulSet was changed, and its RollingUpdate has not "
-                    "reached every Pod. The rollout is either running or stuck."});
+     .why = "Kubernetes and natsctl could take down two servers at the same time.",
+     .explanation = "The StatefulSet's template was changed, and the resulting rolling update has "
+                    "not reached every Pod. The rollout is either still in progress or stuck."});
 
 const findings::Kind kTemplateChanged(
     {.id = "template-changed",
      .severity = findings::Severity::note,
-     .why = "The new Pods also get the other changes of the template.",
-     .explanation = "The StatefulSet has the update strategy OnDelete, so changes of its template "
-                    "take effect only when a Pod is deleted. The upgrade deletes every Pod."});
+     .why = "The new Pods will also pick up the other pending template changes.",
+     .explanation = "The StatefulSet uses the OnDelete update strategy, so template changes take "
+                    "effect only when a Pod is deleted. The upgrade deletes every Pod."});
 
 const findings::Kind kManagedStatefulSet(
     {.id = "managed-statefulset",
      .severity = findings::Severity::error,
-     .why = "Its controller would restore the old image.",
+     .why = "The controller that owns the StatefulSet would restore the old image.",
      .explanation =
-         "natsctl changes the image in the template of the StatefulSet. An operator "
-         "that owns the StatefulSet reverts such changes, and restarts Pods by itself."});
+         "natsctl changes the image in the StatefulSet's template. A Kubernetes operator that owns "
+         "the StatefulSet reverts such changes and restarts Pods on its own."});
 
 const findings::Kind kPodUnreachable(
     {.id = "pod-unreachable",
      .severity = findings::Severity::error,
-     .why = "natsctl cannot observe the server.",
-     .explanation = "natsctl connects to the client and monitoring ports of each Pod, directly or "
-                    "through the API server. The way through the API server needs the Pod's name "
-                    "in the headless Service as its address."});
+     .why = "natsctl cannot monitor the server.",
+     .explanation = "natsctl connects to each Pod's client and monitoring ports, either directly "
+                    "or through the API server. To connect through the API server, the plan must "
+                    "address the Pod by its DNS name in the headless Service."});
 
 const findings::Kind kStatefulSetOwner(
     {.id = "statefulset-owner",
      .severity = findings::Severity::note,
-     .why = "It brings back the old image unless it gets the new one, too.",
+     .why = "The next deployment will revert the image unless you update it there too.",
      .explanation =
-         "`natsctl upgrade` changes the image in the template of the StatefulSet, but not in the "
-         "values of Helm or in Git. Its last lines say how to do that. If the owner changes the "
-         "template during the run, natsctl pauses.\n\n"
-         "Alternatively, the owner sets the update strategy OnDelete and the new image. Then "
-         "`natsctl restart` replaces the Pods, and does not write the template."});
+         "`natsctl upgrade` changes the image in the StatefulSet's template, but not in your Helm "
+         "values or in Git. The run summary explains how to update those. If your deployment tool "
+         "changes the template during the run, natsctl pauses.\n\nAlternatively, use the tool to "
+         "set the new image and the OnDelete update strategy. `natsctl restart` then replaces the "
+         "Pods without modifying the template."});
 
 const Json& template_of(const StatefulSet& set) {
   return set.object["spec"]["template"]["spec"];
@@ -96,7 +96,7 @@ void check_pod_stop(AuditReport& report,
   if (!has_lame_duck_prestop(container_in(spec, node.executor.container))) {
     report.add(kAbruptStop,
                "The Pod has no preStop hook that starts lame duck mode.",
-               "Add one with the command [nats-server, -sl=ldm=/var/run/nats/nats.pid].");
+               "Add a preStop hook that runs [nats-server, -sl=ldm=/var/run/nats/nats.pid].");
     if (node.pid_file.empty() && spec["shareProcessNamespace"].boolean()) {
       report.add(kExecutorMismatch,
                  "The Pod's containers share a process namespace, so the server's PID is unknown.",
@@ -120,14 +120,14 @@ void check_probes(AuditReport& report, const Json& container, const PodAuditCont
     report.add(kPodProbes,
                fmt::format("The livenessProbe kills a server that needs more than {} to catch up.",
                            base::format_duration(probe_timeout(liveness))),
-               "Use /healthz?js-enabled-only=true there.");
+               "Use /healthz?js-enabled-only=true for the livenessProbe.");
   }
   const auto& startup = container["startupProbe"];
   if (requires_current_jetstream(startup) && probe_timeout(startup) < kMinStartupTimeout) {
     report.add(kPodProbes,
                fmt::format("The startupProbe kills a server that needs more than {} to catch up.",
                            base::format_duration(probe_timeout(startup))),
-               "Increase its failureThreshold.");
+               "Increase the startupProbe's failureThreshold.");
   }
 }
 
@@ -137,9 +137,9 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
       rollout && !rollout->former_strategy.is_null() && set.strategy == kOnDelete) {
     report.add(
         kInterruptedRun,
-        fmt::format("An interrupted run has left StatefulSet {} with the update strategy OnDelete.",
+        fmt::format("An interrupted run left StatefulSet {} with the update strategy OnDelete.",
                     set.name),
-        "A run that brings all Pods to the template restores the former strategy.");
+        "natsctl restores the original strategy once a run has updated all Pods.");
     return;
   }
   std::vector<std::string> outdated;
@@ -165,8 +165,8 @@ void check_owner(AuditReport& report, const StatefulSet& set) {
         kStatefulSetOwner,
         fmt::format("StatefulSet {} belongs to {}.", set.name, deployer.name),
         deployer.reconciles()
-            ? "Commit the image and OnDelete, and run `natsctl restart`. Or suspend its sync."
-            : "After an upgrade, set the image in its values.");
+            ? "Commit the new image and OnDelete, then run `natsctl restart`. Or suspend syncing."
+            : "After an upgrade, set the new image in the Helm values.");
   }
   for (const auto& owner : set.object["metadata"]["ownerReferences"].items()) {
     if (!owner["controller"].boolean()) continue;
@@ -175,7 +175,7 @@ void check_owner(AuditReport& report, const StatefulSet& set) {
                            set.name,
                            owner["kind"].text(),
                            owner["name"].text()),
-               "Upgrade it through that object.");
+               "Upgrade through the resource that owns the StatefulSet.");
   }
 }
 
@@ -186,8 +186,8 @@ void check_address(AuditReport& report,
   if (!pod.address.empty() &&
       (node.client.host == pod.address || node.monitor.host == pod.address)) {
     report.add(kUnstableAddress,
-               "The plan uses the IP address of the Pod.",
-               "Use its name in the headless Service: POD.SERVICE.NAMESPACE.svc.cluster.local.");
+               "The plan uses the Pod's IP address.",
+               "Use the Pod's DNS name instead: POD.SERVICE.NAMESPACE.svc.cluster.local.");
   } else if (pod.running && !context.is_reachable) {
     report.add(kPodUnreachable,
                "The Pod is running, but its client port is not reachable from this host.",

@@ -8,17 +8,18 @@
 #include <string>
 #include <vector>
 
-// Checks the configuration of a StatefulSet that runs NATS servers. Pure.
+// Checks the configuration of a StatefulSet that runs NATS servers. No I/O.
 namespace platform {
 
-// Input of the checks in addition to the StatefulSet and the Pod.
+// Additional inputs to audit_pod().
 struct PodAuditContext {
   std::vector<Pod> pods;  // all Pods of the StatefulSet
   ConfigSummary config = {};
   bool is_reachable = true;  // the node's client port is reachable from here
 };
 
-// Findings about the StatefulSet as a whole have no subject, so they are equal for all its Pods.
+// Checks a Pod and its StatefulSet. Findings about the StatefulSet itself have no subject, so they
+// are identical for all of its Pods.
 findings::Findings audit_pod(const StatefulSet& set,
                              const std::optional<Pod>& pod,
                              const plan::Node& node,

@@ -6,18 +6,18 @@
 #include <chrono>
 #include <string>
 
-// Timeout for the start of a server in a new Pod. Expires immediately if the server has exited,
-// after 30 seconds if the image cannot be pulled, because the kubelet retries, after a minute if
-// the Pod cannot be scheduled, and otherwise after five minutes, because another Kubernetes node
-// may have to attach the volume and pull the image.
+// Decides how long to wait for the server in a new Pod to start. Gives up immediately if the server
+// exits, after 30 seconds of image pull errors (the kubelet retries), and after one minute if the
+// Pod is unschedulable. Otherwise allows five minutes, since a different Kubernetes node may have
+// to attach the volume and pull the image.
 namespace platform {
 
 class PodStartTimeout {
  public:
-  // Restarts the timeouts for image and scheduling before another Pod is awaited. The five minutes
-  // are for all Pods together.
+  // Resets the image pull and scheduling timeouts before waiting for another Pod. Does not reset
+  // the overall five-minute limit.
   void restart();
-  // Returns whether to stop waiting; `message` of the Pod has the reason.
+  // Returns whether to stop waiting for the Pod. If so, `pod.message` gives the reason.
   bool has_failed(const Pod& pod);
   bool has_expired() const;
   std::string max_duration() const;  // the longest timeout: "5m"

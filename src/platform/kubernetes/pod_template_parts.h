@@ -5,9 +5,9 @@
 
 #include <string>
 
-// The parts of a StatefulSet's template that natsctl's own Pods copy: config, secrets, variables,
-// pull secrets, resources, isolation and placement. Excludes persistent volume claims, which only the
-// servers may use, and the service account token. Pure.
+// The parts of a StatefulSet's template that are copied to trial and temporary Pods: config,
+// secrets, variables, pull secrets, resources, isolation and placement. Excludes the service
+// account token and the persistent volume claims, which are reserved for the servers.
 namespace platform {
 
 struct PodTemplateParts {

@@ -33,15 +33,15 @@ class PodTunnel final : public net::Tunnel {
     const auto pod =
         fmt::format("{}/api/v1/namespaces/{}/pods/{}", where.prefix, where.name_space, spec_.pod);
     auto api = net::connect_local(proxy);
-    if (!api) return Error(ErrorCode::io, "kubectl proxy has ended");
+    if (!api) return Error(ErrorCode::io, "kubectl proxy has exited");
     auto socket = forward_port(*std::move(api), pod, address.port);
     if (socket || socket.error().code == ErrorCode::refused) return socket;
     if (is_stopped(proxy, pod))
       return Error(ErrorCode::refused, fmt::format("Pod {} is not running", spec_.pod));
     if (socket.error().code != ErrorCode::invalid)
-      return std::move(socket).error().in("port forwarding by the Kubernetes API server");
+      return std::move(socket).error().in("port forwarding through the Kubernetes API server");
     return Error(ErrorCode::invalid,
-                 "Kubernetes denies the permission `create pods/portforward`; "
+                 "missing Kubernetes permission `create pods/portforward`; "
                  "examples/statefulset/rbac.yml grants it");
   }
 

@@ -8,14 +8,14 @@
 
 namespace platform {
 
-// Returns the route to `host` through the API server if that is a name of the spec's Pod, such as
-// POD.SERVICE.NAMESPACE.svc.cluster.local. Another host may have other ports than the Pod, and gets
-// no tunnel.
+// Returns a route that tunnels to `host` through the API server, provided that `host` is a DNS name
+// of the Pod in `spec`, such as POD.SERVICE.NAMESPACE.svc.cluster.local. Other hosts are not
+// tunneled because their ports may differ from the Pod's.
 //
-// All Pods share one `kubectl proxy`, which logs in to the API server. Each connection is forwarded
-// separately (port_forward.h), so it reaches the Pod that has the name at that time. The ports of a
-// Pod that does not exist or run count as closed. Needs the permissions `create pods/portforward`
-// and `get pods`. Does no I/O. Thread-safe.
+// All Pods share one `kubectl proxy`, which handles authentication. Each connection is forwarded
+// separately (port_forward.h), so it always reaches the current Pod with that name. If the Pod is
+// missing or not running, its ports appear closed. Requires the `create pods/portforward` and `get
+// pods` permissions. No I/O. Thread-safe.
 net::Route pod_route(const plan::ExecutorSpec& spec, const std::string& host);
 
 }  // namespace platform

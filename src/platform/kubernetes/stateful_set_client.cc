@@ -34,9 +34,9 @@ Result<void> retry_conflicts(const std::function<Result<void>()>& attempt) {
     if (done.error().code == ErrorCode::protocol && attempts_left-- > 0) return false;
     return done.error();
   };
-  TRY(base::wait_until({.progress = "waiting for others to stop changing the StatefulSet",
-                        .interval = kPatchRetryInterval},
-                       is_done));
+  TRY(base::wait_until(
+      {.progress = "retrying a conflicting StatefulSet update", .interval = kPatchRetryInterval},
+      is_done));
   return {};
 }
 
@@ -252,7 +252,7 @@ Result<void> StatefulSetClient::end_run() {
     if (rollout == before) return Change();
     return Change{.annotations = annotations_with(rollout),
                   .reason = before.is_finished ? "RunFinished" : "RunStopped",
-                  .message = fmt::format("The run has left the image {} and the update strategy {}",
+                  .message = fmt::format("The run ended with image {} and update strategy {}",
                                          stateful_set.image,
                                          stateful_set.strategy)};
   };
@@ -265,14 +265,15 @@ Result<void> StatefulSetClient::check_unchanged(const StatefulSet& set) const {
   const auto expected = TRY(read_rollout(set)).fingerprint;
   if (expected.empty() || expected == fingerprint) return {};
   const auto writer = last_writer_of_template(set);
-  return Error(ErrorCode::refused,
-               fmt::format("StatefulSet {} was changed during the run{}. It has the image {} and "
-                           "the update strategy {}. natsctl does not overwrite that. Give its "
-                           "owner the new image, or suspend the owner, before you continue.",
-                           set.name,
-                           writer.empty() ? "" : ", last by " + writer,
-                           set.image,
-                           set.strategy));
+  return Error(
+      ErrorCode::refused,
+      fmt::format("StatefulSet {} was changed during the run{}. It now has image {} and update "
+                  "strategy {}. natsctl will not overwrite this change. Set the new image in your "
+                  "deployment tool, or suspend the tool, before you continue.",
+                  set.name,
+                  writer.empty() ? "" : ", most recently by " + writer,
+                  set.image,
+                  set.strategy));
 }
 
 // Changes the image and the update strategy in one patch, so that no strategy other than OnDelete
@@ -297,7 +298,7 @@ Result<void> StatefulSetClient::update_template_image(const std::string& image) 
         .spec = Json::object(
             {{"updateStrategy", strategy}, {"template", Json::object({{"spec", pods}})}}),
         .reason = "ImageChanged",
-        .message = fmt::format("New Pods get {} instead of {}", image, stateful_set.image)};
+        .message = fmt::format("New Pods will run {} instead of {}", image, stateful_set.image)};
   });
 }
 

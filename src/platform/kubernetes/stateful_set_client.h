@@ -22,15 +22,16 @@ struct Event {
   bool is_warning = false;
 };
 
-// Adds an Event to the StatefulSet, if the user may. Nothing depends on it.
+// Records an Event on the StatefulSet. Best effort: errors, including missing permissions, are
+// ignored.
 void add_event(Kubectl& kubectl, const StatefulSet& set, const Event& event);
 
-// Reads and changes the Pod of one node and its StatefulSet. Every change is idempotent, and is
-// retried after a concurrent one. The fields of the StatefulSet keep their owners, so that Helm and
-// other users of server-side apply meet no conflict. `kubectl` and `node` must outlive this object.
+// Reads and modifies one node's Pod and its StatefulSet. Every update is idempotent and is retried
+// on conflict. Field ownership is preserved, so Helm and other server-side apply clients do not run
+// into conflicts. `kubectl` and `node` must outlive this object.
 //
-// As a RecordStore, it keeps one document for all Pods in the annotation natsctl/run. Whoever can write
-// that can also change the template. Thread-safe.
+// As a RecordStore, this class keeps one document for all Pods in the natsctl/run annotation, which
+// can be written only by users who can also change the template. Thread-safe.
 class StatefulSetClient final : public RecordStore {
  public:
   StatefulSetClient(Kubectl& kubectl, const plan::Node& node) : kubectl_(kubectl), node_(node) {}
@@ -45,44 +46,45 @@ class StatefulSetClient final : public RecordStore {
   base::Result<std::pair<StatefulSet, std::optional<Pod>>> set_and_pod();  // in one round trip
   base::Result<std::vector<Pod>> find_pods(const StatefulSet& set);
 
-  // Change and remove natsctl's annotation about the Pod.
+  // These functions update or remove the annotation that holds the Pod's PodRecord.
   base::Result<void> write_record(const std::function<void(PodRecord& record)>& change);
   base::Result<void> remove_record();
 
-  // Takes the template and the update strategy as they are now. Until end_run(), natsctl does not
-  // overwrite a change that another writer makes to them. This also holds for other objects of
-  // this class.
+  // Records the current template and update strategy as the baseline. Until end_run(), no
+  // StatefulSetClient overwrites external changes to either.
   base::Result<void> begin_run();
-  // After the last step: restores the update strategy, and verifies that nobody has changed it or the
-  // template.
+  // Restores the update strategy and verifies that neither it nor the template was changed
+  // externally. Called after the last step.
   base::Result<void> finish_run();
-  // Also after a pause. Restores the update strategy, and forgets the former image of a finished run.
-  // After a change outside the run, OnDelete stays until the next run ends. The operator is told to
-  // give the owner the new image, which would otherwise start a rolling update.
+  // Restores the update strategy and, if the run finished, discards the saved original image.
+  // Called whenever a run stops, including on a pause. After an external change, the strategy
+  // remains OnDelete until the next run ends, so that the operator can set the new image in their
+  // deployment tool without triggering a rolling update.
   base::Result<void> end_run();
-  // Returns ErrorCode::refused if another writer has made such a change.
+  // Returns ErrorCode::refused if the template or the update strategy was changed externally since
+  // begin_run().
   base::Result<void> check_unchanged(const StatefulSet& set) const;
 
-  // Sets the image of future Pods and the update strategy OnDelete, and records the former ones. Does
-  // nothing if the template has the image.
+  // Sets the template's image, switches the update strategy to OnDelete, and saves the previous
+  // values. Does nothing if the template already uses `image`.
   base::Result<void> update_template_image(const std::string& image);
-  // Adds a replica if the StatefulSet was scaled down and has lost exactly this Pod.
+  // Adds a replica if the StatefulSet was scaled down and this Pod is the next ordinal.
   base::Result<void> scale_up();
 
  private:
   struct Change {
     base::Json annotations = {};
     base::Json spec = {};
-    std::string reason = {};  // of the Event that reports the change; empty: none
+    std::string reason = {};  // reason for the Event; if empty, no Event is recorded
     std::string message = {};
   };
 
-  // Applies what `change` returns for the current StatefulSet, unless that is empty.
+  // Calls `change` with the current StatefulSet and applies the resulting patch, if any.
   base::Result<void> change_set(
       const std::function<base::Result<Change>(const StatefulSet& set)>& change);
   base::Result<void> restore_owners(const StatefulSet& before);
   base::Result<bool> is_rolled_out(const StatefulSet& set);
-  // Does nothing while there are Pods that the former strategy would replace.
+  // Restores the original update strategy, unless doing so would make Kubernetes replace Pods.
   base::Result<void> restore_update_strategy();
 
   Kubectl& kubectl_;

@@ -114,7 +114,8 @@ Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
   for (const auto& volume : pods["volumes"].items()) {
     const auto of_volume = sources_of(volume);
     if (of_volume.empty() && !volume.find("emptyDir") && !volume.find("persistentVolumeClaim"))
-      return base::Error(base::ErrorCode::not_found, volume["name"].text() + ": has no version");
+      return base::Error(base::ErrorCode::not_found,
+                         volume["name"].text() + ": cannot detect changes to this type of volume");
     for (const auto& source : of_volume)
       sources.push_back({source.kind, source.name()});
   }

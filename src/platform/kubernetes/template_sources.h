@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-// Reads what the template of a StatefulSet gives the next server of a Pod, from its ConfigMaps and
-// Secrets. The Pod need not be running. Read-only.
+// Reads the files and variables that a new Pod would get from the StatefulSet's template,
+// ConfigMaps and Secrets. No Pod has to be running. Read-only.
 namespace platform {
 
 struct MountedFile {
   std::string text;
-  base::Json source;  // its ConfigMap or Secret
+  base::Json source;  // the ConfigMap or Secret that holds the file
 };
 
 struct ConfigSource {
@@ -23,13 +23,14 @@ struct ConfigSource {
   std::string name;
 };
 
-// Returns the objects that hold the config file and the variables of the server. Pure.
+// Returns the ConfigMaps and Secrets that hold the server's config file and environment variables.
+// No I/O.
 std::vector<ConfigSource> config_sources(const StatefulSet& set,
                                          const plan::ExecutorSpec& spec,
                                          const plan::fs::path& config);
 
-// Returns every ConfigMap and Secret that a container of the template uses.
-// Fails if one of them cannot be read, or if the container has files from elsewhere.
+// Returns every ConfigMap and Secret that the template's `container` uses. Fails if any cannot be
+// read, or if the container mounts files from another kind of source.
 base::Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
                                                    const StatefulSet& set,
                                                    const std::string& container);
@@ -40,16 +41,18 @@ bool has_current_sources(Kubectl& kubectl,
                          const Pod& pod,
                          const std::string& container);
 
-// Returns whether the Pod is outdated only by the annotation checksum/config, which the official chart derives from its config.
+// Returns whether the Pod differs from the template only in the checksum/config annotation, which
+// the official Helm chart derives from the config.
 bool differs_only_in_config(Kubectl& kubectl, const StatefulSet& set, const Pod& pod);
 
-// Returns a file that the template mounts; nothing if it is not from a ConfigMap or Secret.
+// Returns a file that the template mounts, or nullopt if it does not come from a ConfigMap or
+// Secret.
 base::Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
                                                            const StatefulSet& set,
                                                            const plan::ExecutorSpec& spec,
                                                            const plan::fs::path& file);
 
-// Returns the arguments, the environment and the working directory, as far as the template defines them.
+// Returns the arguments, environment and working directory that the template defines.
 base::Result<ServerContext> read_template_context(Kubectl& kubectl,
                                                   const StatefulSet& set,
                                                   const plan::ExecutorSpec& spec);

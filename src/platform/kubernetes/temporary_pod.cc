@@ -51,7 +51,8 @@ Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
   container.set("name", temporary.container);
   container.set("image", temporary.image);
   container.set("args", Json(temporary.args));
-  if (auto resources = container["resources"]; temporary.requests_little && !resources.is_null()) {
+  if (auto resources = container["resources"];
+      temporary.uses_minimal_requests && !resources.is_null()) {
     resources.set("requests", Json::object({{"cpu", "10m"}, {"memory", "32Mi"}}));
     container.set("resources", resources);
   }

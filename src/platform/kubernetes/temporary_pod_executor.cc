@@ -34,7 +34,7 @@ Result<Json> admitted_pod(Kubectl& kubectl, const StatefulSet& set, TemporaryPod
   const auto small = pod_of(set, temporary);
   const auto admitted = kubectl.try_create(small);
   if (admitted || admitted.error().code == ErrorCode::protocol) return small;
-  temporary.requests_little = false;
+  temporary.uses_minimal_requests = false;
   const auto large = pod_of(set, temporary);
   if (kubectl.try_create(large)) return large;
   return admitted.error();
@@ -139,7 +139,9 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
   if (pod) return findings::Findings();
   if (pod.error().code != ErrorCode::refused) return pod.error();
   return findings::Findings{kTempNodeRefused.at(
-      node_.name, pod.error().what + ".", "Allow one further Pod like those of the StatefulSet.")};
+      node_.name,
+      pod.error().what + ".",
+      "Allow one additional Pod with the same spec as the StatefulSet's Pods.")};
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
@@ -163,7 +165,7 @@ Result<void> TemporaryPodExecutor::activate(const std::string& version) {
 }
 
 Result<void> TemporaryPodExecutor::restart(const RestartSpec&) {
-  return pod_error("a temporary Pod is not restarted");
+  return pod_error("a temporary Pod cannot be restarted");
 }
 
 Result<plan::fs::path> TemporaryPodExecutor::program(const std::string& version) {
@@ -200,7 +202,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
     if (!existing.terminating) TRY(kubectl_.remove(existing.object));
     return false;
   };
-  TRY(base::wait_until({.progress = node_.name + ": waiting for its previous Pod to be deleted",
+  TRY(base::wait_until({.progress = node_.name + ": waiting for the previous Pod to be deleted",
                         .interval = kTemporaryPodPollInterval},
                        is_deleted));
   // A Service that exists may lead elsewhere, and members would send their route password there.
@@ -227,7 +229,7 @@ Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
     }
     return false;
   };
-  TRY(base::wait_until({.progress = node_.name + ": waiting for its Pod to start",
+  TRY(base::wait_until({.progress = node_.name + ": waiting for the Pod to start",
                         .interval = kTemporaryPodPollInterval},
                        is_running));
   return process_of(pod);
@@ -293,7 +295,8 @@ Result<void> TemporaryPodExecutor::write_file(const plan::fs::path& file,
                                               const std::string& text,
                                               bool /*secret*/) {
   if (file.parent_path() != temporary_.dir)
-    return pod_error(file.string() + ": files are written to " + temporary_.dir.string() + " only");
+    return pod_error(file.string() + ": files can be written to " + temporary_.dir.string() +
+                     " only");
   return change_secret([&](Json& secret) {
     auto data = secret["data"].is_null() ? Json::object() : secret["data"];
     data.set(file.filename().string(), base::to_base64(text));

@@ -11,17 +11,18 @@
 #include <optional>
 #include <string>
 
-// Executor for the temporary node in a separate Pod. The Pod is modeled on those of a StatefulSet
-// (temporary_pod.h), with the users of their config and their secrets, but without their storage.
+// Executor for a temporary node that runs in its own Pod. The Pod is derived from a StatefulSet's
+// template (temporary_pod.h), and has the same NATS users and secrets but no persistent storage.
 //
-//   stage     like the executor of the StatefulSet's Pod that is the model
-//   start     creates the Service and the Pod, which is not restarted when its server exits. It
-//             gets no keep_alive(), so it lives for StartSpec::ttl, but at least twelve hours
-//   signal    uses `nats-server --signal`; stop signals other than lame duck then delete the Pod
-//   forget    deletes Pod, Service and Secret; so does remove_file() for the last file
+//   stage     delegates to the executor of the Pod that is being copied
+//   start     creates the Service and the Pod, which is never restarted. keep_alive() has no
+//             effect: the Pod lives for StartSpec::ttl or twelve hours, whichever is longer
+//   signal    uses `nats-server --signal`; stop signals other than lame duck also delete the Pod
+//   forget    deletes the Pod, Service and Secret, as does remove_file() for the last file
 //
-// DIR is in the Pod. write_file() stores files in the Secret and must be called before start(). The
-// Secret is deleted last, so an interrupted cleanup can be completed, also from another host.
+// The node's directory is inside the Pod. write_file() stores files in the Secret and must be
+// called before start(). The Secret is deleted last, so an interrupted cleanup can be completed
+// from any host.
 namespace platform {
 
 class TemporaryPodExecutor final : public Executor {
@@ -29,7 +30,7 @@ class TemporaryPodExecutor final : public Executor {
   explicit TemporaryPodExecutor(const plan::Node& node);
 
   base::Result<Facts> facts() override;
-  base::Result<ServerContext> context() override;  // that of the servers it is modeled on
+  base::Result<ServerContext> context() override;  // same as for the Pod that is being copied
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<void> stage(const plan::Release& release) override;
   base::Result<void> adopt(const std::string& running_version) override;
@@ -63,7 +64,7 @@ class TemporaryPodExecutor final : public Executor {
   plan::Node node_;
   TemporaryPod temporary_;
   Kubectl kubectl_;
-  KubernetesExecutor model_;  // executor of the Pod that is the model
+  KubernetesExecutor model_;  // executor of the Pod that is being copied
 };
 
 }  // namespace platform

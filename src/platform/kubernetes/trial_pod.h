@@ -6,35 +6,37 @@
 #include <string>
 #include <vector>
 
-// A temporary Pod that runs a release's binary to determine its version or to validate a config.
+// A trial Pod is a short-lived Pod that runs a release's binary to determine its version or
+// validate a config.
 namespace platform {
 
 // Prefix that marks an image in place of a binary: "image:nats:2.10.27".
 constexpr const char* kImagePrefix = "image:";
 
-// label of every trial Pod; its value is the Pod that the trial is for
+// The label on every trial Pod. Its value is the name of the target Pod.
 constexpr const char* kTrialLabel = "natsctl/trial";
 constexpr const char* kTrialContainer = "trial";
 
 struct Trial {
-  std::string target_pod;  // the Pod whose release is tried
+  std::string target_pod;  // the server Pod that the trial is run for
   std::string container;   // name of the container in the template
   std::string image;
   std::vector<std::string> args;
-  std::string node_name = {};   // the Kubernetes node to run on; empty: selected by the scheduler
-  std::string target_uid = {};  // empty if that Pod does not exist
-  // A quota demands the kinds of resources that a member has. But the Kubernetes node of a large server
-  // may have no room for a second one, so a trial asks for less, unless a LimitRange forbids that.
+  std::string node_name = {};   // Kubernetes node to run on; if empty, the scheduler decides
+  std::string target_uid = {};  // empty if the target Pod does not exist
+  // The trial Pod's resource size. A quota may require the same resource types as a server Pod, but
+  // the Kubernetes node may not fit a second large server. Trials therefore request less, unless a
+  // LimitRange forbids it.
   enum class Size { small, member };
   Size size = Size::small;
 };
 
-// Builds a Pod like those of the StatefulSet (pod_template_parts.h). It is not restarted,
-// terminates by itself, and has none of the template's labels, so that no Service selects it.
+// Builds a trial Pod from the StatefulSet's template (pod_template_parts.h). The Pod runs once and
+// exits. It has none of the template's labels, so no Service selects it.
 base::Json trial_pod(const StatefulSet& set, const Trial& trial);
 
-// Returns the arguments with which a trial prints the version. They include those of the template, so
-// that the release also rejects a flag that it does not know.
+// Returns the arguments that make a trial print the server version. They include the template's
+// arguments, so the trial also fails if the new version does not support one of the flags.
 std::vector<std::string> version_arguments(const StatefulSet& set, const std::string& container);
 
 }  // namespace platform

@@ -64,11 +64,11 @@ Result<Json> create_trial_within_quota(Kubectl& kubectl, const Json& pod, base::
     return created || !lacks_quota(created.error());
   };
   TRY(base::wait_until(
-      {"waiting for room for a trial Pod in the ResourceQuota", timeout, kQuotaPollInterval},
+      {"waiting for the ResourceQuota to allow a trial Pod", timeout, kQuotaPollInterval},
       is_decided));
   if (created || created.error().code == ErrorCode::canceled) return created;
   return Error(ErrorCode::refused,
-               fmt::format("Kubernetes refuses the trial Pod: {}{}",
+               fmt::format("Kubernetes rejected the trial Pod: {}{}",
                            created.error().what,
                            lacks_quota(created.error())
                                ? "; make room for one small Pod in the ResourceQuota"
@@ -85,7 +85,7 @@ Result<base::CommandResult> result_of_trial(Kubectl& kubectl, const Json& object
       object["status"]["reason"].is_text()) {
     return Error(
         ErrorCode::refused,
-        "Kubernetes has ended the trial Pod: " + object["status"]["message"].text(message));
+        "Kubernetes terminated the trial Pod: " + object["status"]["message"].text(message));
   }
   const auto logs =
       kubectl.logs(object["metadata"]["name"].text(), kTrialContainer, kMaxTrialLines);

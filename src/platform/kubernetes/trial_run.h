@@ -11,24 +11,25 @@
 
 namespace platform {
 
-// Runs trial Pods, and remembers those that have succeeded. Each takes seconds, so it is repeated only
-// if the template, or one of its ConfigMaps and Secrets, may have changed. Not thread-safe.
+// Runs trial Pods and caches successful results. A trial takes several seconds, so it is rerun only
+// if the template or one of its ConfigMaps or Secrets may have changed. Not thread-safe.
 class TrialRunner {
  public:
   explicit TrialRunner(Kubectl& kubectl) : kubectl_(kubectl) {}
 
-  // Creates the Pods, waits until they have terminated, and deletes them. They run together, or one at
-  // a time if a quota demands it. Returns the result of the first. There, `errors` is the ID of the image
-  // as the kubelet reports it. The other trials save the time of later calls. Returns ErrorCode::refused
-  // if Kubernetes does not let the Pod run to its end.
+  // Creates the trial Pods, waits for them to terminate, and deletes them. They run concurrently,
+  // or one at a time if a quota requires it. Returns the result of the first trial, with `errors`
+  // set to the image ID reported by the kubelet; the other results are cached for later calls.
+  // Returns ErrorCode::refused if Kubernetes does not let the Pod run to completion.
   base::Result<base::CommandResult> run(const StatefulSet& set, const std::vector<Trial>& trials);
 
  private:
   Kubectl& kubectl_;
-  std::map<std::string, base::CommandResult> passed_;  // by all that they depend on
+  std::map<std::string, base::CommandResult> passed_;  // keyed by all inputs of the trial
 };
 
-// Returns the line that says why a trial failed. A usage text or a stack trace may follow it.
+// Returns the first line of a failed trial's output, omitting any usage text or stack trace that
+// follows.
 std::string first_line_of(const base::CommandResult& result);
 
 }  // namespace platform

@@ -10,16 +10,18 @@
 
 namespace upgrade {
 
-// What differs between a rolling change, a reload, a repair and a replacement. upgrade/upgrade.cc takes the
-// same steps for each: discover, plan, check, confirm, run. The methods are in the order of their use, and
-// their errors are mistakes of the operator. Each implementation is one file of this directory, and has no
-// state. What lower layers need to know is data: playbook::OperationType.
+// The behavior that differs between a rolling change, a reload, a repair and a replacement.
+// upgrade/upgrade.cc drives each through the same phases: discover, plan, check, confirm, run.
+// Methods are listed in call order, and their errors are usage errors. Each implementation is
+// stateless and has its own file in this directory. Lower layers use the plain data in
+// playbook::OperationType instead.
 class Operation {
  public:
-  // What it does with an unfinished run of another playbook, once that has changed a member or failed.
+  // How the operation treats an unfinished run of a different playbook that has already changed a
+  // member or failed.
   enum class OtherRun {
-    takes_over,     // and completes or undoes its work
-    leaves_paused,  // so that it can be resumed afterwards
+    takes_over,     // completes or undoes the other run's work
+    leaves_paused,  // the other run can be resumed afterwards
     refuses,
   };
 
@@ -30,35 +32,38 @@ class Operation {
   // Returns the servers that the operator wants to remove, and that therefore may be down.
   virtual std::vector<std::string> departing(const PlanSource&) const { return {}; }
 
-  // These apply the options of the command. A resumed run prepares only its session.
+  // These methods apply the command-line options. A resumed run calls only prepare_session().
   virtual base::Result<void> prepare_plan(plan::Plan&, const PlanSource&) const { return {}; }
 
   virtual void prepare_session(Session&) const {}
 
   virtual base::Result<void> prepare_playbook(playbook::Playbook&, const Session&) const = 0;
 
-  // Brings back servers whose absence the checks would refuse. Returns 0 to go on, or an exit code.
+  // Restores broken servers that would fail the preflight checks. Returns 0 to continue, or an exit
+  // code.
   virtual int heal(Session&, const playbook::Playbook&, bool /*yes*/) const {
     return run::kSuccess;
   }
 
-  // Lets the cluster recover from the last step of an unfinished run. Returns like heal().
+  // Lets the cluster recover from the last step of an unfinished run. Returns 0 to continue, or an
+  // exit code.
   virtual int settle(Session&, const run::RunRecord&, bool /*yes*/, const RunOptions&) const {
     return run::kSuccess;
   }
 
-  // Adds to the view what decides about the steps, and to the review what the screen needs.
+  // Gathers operation-specific facts. Adds those that determine the steps to the view, and those
+  // shown at the confirmation prompt to the review.
   virtual void examine(const Session&, Review&, plan::ClusterView&) const {}
 
-  // Fails if the options name something that the cluster does not have.
+  // Fails if the options refer to something that does not exist in the cluster.
   virtual base::Result<void> verify_names(const Session&, const Review&) const { return {}; }
 
-  // Returns the only line to print if there is nothing to do.
+  // Returns the message to print if there is nothing to do, or nullopt otherwise.
   virtual std::optional<std::string> describe_idle(const Review&) const { return std::nullopt; }
 
-  virtual std::string screen(const Session&, const Review&) const = 0;  // precedes the findings
-  virtual std::string question(const Review&) const = 0;                // "Upgrade prod to 2.14.7"
-  virtual std::string result(const Review&) const = 0;                  // "prod runs 2.14.7"
+  virtual std::string overview(const Session&, const Review&) const = 0;  // plan overview
+  virtual std::string question(const Review&) const = 0;  // "Upgrade prod to 2.14.7"
+  virtual std::string result(const Review&) const = 0;    // "prod runs 2.14.7"
 
   // Returns the options of a run that undoes an earlier one; see OperationType::is_undone_by_new_run.
   virtual base::Result<PlanSource> undo(const run::RunState&) const {
@@ -74,10 +79,11 @@ const Operation& replace_operation();
 const Operation& operation_for(const playbook::Steps& steps);
 const Operation& operation_for(const Review& review);
 
-// Before there are steps: by the name of the playbook, which the command selects.
+// Looks up the operation by playbook name, for use before the steps are compiled.
 const Operation& operation_for(const std::string& playbook);
 
-// Returns "prod" or "hub, leaf", since many findings push the first line off the screen.
+// Returns the cluster names for prompts and results: "prod" or "hub, leaf". The prompt repeats them
+// because findings may scroll the overview out of view.
 std::string name_of_cluster(const plan::Plan& plan);
 
 }  // namespace upgrade

@@ -38,7 +38,7 @@ base::Result<void> check_backups(const Session& session) {
   return base::Error(
       base::ErrorCode::not_found,
       "cannot roll back: there is no backup from that run for " + base::first_few(missing, 3) +
-          ".\nHosts keep the files of the last two reloads. Use `natsctl reload --edit`.");
+          ".\nHosts keep backups of the last two reloads only. Use `natsctl reload --edit`.");
 }
 
 // Monitoring shows what the server runs with, whatever has happened to its files.
@@ -60,7 +60,7 @@ std::string describe_pem(const std::string& pem) {
   const auto count = net::subjects_in(pem).size();
   const auto first = net::certificate_in(pem);
   if (!first) return "a key";
-  return fmt::format("{} until {}", base::count_of(count, "certificate"), first->expires_at);
+  return fmt::format("{} valid until {}", base::count_of(count, "certificate"), first->expires_at);
 }
 
 void add_replaced_certificates(ConfigChange& change,
@@ -137,13 +137,14 @@ Examination examine_server(const Session& session,
   // In doubt, a split cluster is worse than losing the chance to stop after the first server.
   result.may_change_route_login =
       (edit || !change.differences.empty()) &&
-      checks::changes_route_login(session.plan, server, *next).value_or(true);
+      checks::changes_route_credentials(session.plan, server, *next).value_or(true);
   result.toggles_jetstream = next->jetstream().enabled != cluster::has_jetstream(*sample);
   add_replaced_certificates(change, executor, *next);
   return result;
 }
 
-// Returns each text that `texts_of` has for any server once. With `names_nodes`, one that only some have names them.
+// Returns the distinct results of `texts_of` for all servers. With `names_nodes`, a text that
+// applies to only some servers lists them.
 Texts collect(const Review& review,
               Texts (*texts_of)(const ConfigChange&),
               bool names_nodes = false) {
@@ -268,10 +269,10 @@ class Reload final : public Operation {
     if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
     if (is_rollback(review))
       return "Nothing to do: every server already has the files from before that run.";
-    return "Nothing to do: every server has loaded these files.";
+    return "Nothing to do: every server has already loaded these files.";
   }
 
-  std::string screen(const Session& session, const Review& review) const override {
+  std::string overview(const Session& session, const Review& review) const override {
     return output::overview_of_reload(
         review.plan,
         review.preview,
@@ -304,7 +305,7 @@ class Reload final : public Operation {
       parts.push_back((is_rollback(review) ? "the previous " : "the new ") +
                       base::first_few(keys, kMaxNames));
     if (const auto files = collect(review, other_files_of); !files.empty())
-      parts.push_back("the present " + base::first_few(files, kMaxNames));
+      parts.push_back("the current " + base::first_few(files, kMaxNames));
     return name_of_cluster(review.plan) + " has loaded " +
            (parts.empty() ? "its config" : base::join(parts, " and "));
   }
@@ -314,8 +315,8 @@ class Reload final : public Operation {
     const auto files = playbook::file_source_of(run.steps);
     if (files.empty())
       return base::Error(base::ErrorCode::invalid,
-                         "cannot roll back: without --config, natsctl has not kept the old "
-                         "files.\nRestore them, and reload again.");
+                         "cannot roll back: without --config, natsctl did not back up the old "
+                         "files.\nRestore them manually, then reload again.");
     const auto* backup = run.find_action("keep-config");
     return PlanSource{.playbook = playbook::kReload,
                       .files = {.restores = files.path.empty() ? files.restores : files.change},

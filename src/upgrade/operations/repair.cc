@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
 #include "cluster/damage.h"
-#include "cluster/gone_peers.h"
+#include "cluster/offline_peers.h"
 #include "cluster/restart_risks.h"
 #include "output/overview.h"
 #include "upgrade/operations/operation.h"
@@ -77,22 +77,23 @@ class Repair final : public Operation {
   std::optional<std::string> describe_idle(const Review& review) const override {
     if (!work_of(review).empty()) return std::nullopt;
     const auto unknown = review.subjects_of(cluster::kStreamNotCompared);
-    if (unknown.empty()) return "nothing to repair: no replica lacks messages, and no peer is gone";
+    if (unknown.empty())
+      return "nothing to repair: no replica is missing messages, and no peer is lost";
     return "no damage found, but these streams could not be compared: " +
            base::first_few(unknown, kMaxNamedStreams);
   }
 
-  std::string screen(const Session& session, const Review& review) const override {
+  std::string overview(const Session& session, const Review& review) const override {
     const auto& backup = review.plan.policy.jetstream.backup;
-    const output::RepairOutlook outlook{
+    const output::RepairDetails details{
         .streams = findings::with_id(review.findings, checks::kStreamCopied.id),
         .peers = playbook::repair_options_of(review.preview.steps).peers,
-        .backup = "of the good replica, below " +
+        .backup = "of the good replica, in " +
                   (backup.empty() ? session.settings.state_dir / "runs" : backup).string(),
         .predecessor = review.predecessor,
         .paused_run = review.paused_run};
     return output::overview_of_repair(
-        review.plan, review.preview, review.now, outlook, session.settings.terminal());
+        review.plan, review.preview, review.now, details, session.settings.terminal());
   }
 
   std::string question(const Review& review) const override {

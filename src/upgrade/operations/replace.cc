@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/jetstream_checks.h"
-#include "cluster/gone_peers.h"
+#include "cluster/offline_peers.h"
 #include "gates/conditions.h"
 #include "output/console.h"
 #include "output/overview.h"
@@ -31,7 +31,7 @@ base::Result<void> exclude_server(plan::Plan& plan, const std::string& name) {
   const auto node = std::ranges::find(plan.nodes, name, &plan::Node::name);
   if (node == plan.nodes.end()) return {};
   if (plan.nodes.size() == 1)
-    return misuse(name + " is the only server; start its successor first");
+    return misuse(name + " is the only server; start its replacement first");
   plan.excluded_servers.push_back(name);
   plan.excluded_nodes.push_back(*node);
   plan.nodes.erase(node);
@@ -53,10 +53,10 @@ class Replace final : public Operation {
   base::Result<void> prepare_plan(plan::Plan& plan, const PlanSource& source) const override {
     const auto& names = source.replacement;
     if (base::contains(names.all(), names.successor))
-      return misuse("--with: the successor needs a name of its own");
+      return misuse("--with: the replacement server must have a different name");
     if (!names.ahead.empty() &&
         !platform::traits_of(plan.nodes.front().executor).starts_from_template)
-      return misuse("only Pods can leave together; replace one server after the other");
+      return misuse("only Pods can be removed together; replace servers one at a time");
     for (const auto& name : names.all())
       TRY(exclude_server(plan, name));
     return {};
@@ -71,7 +71,7 @@ class Replace final : public Operation {
                                       const Session& session) const override {
     const auto& source = session.source;
     if (!source.replacement)
-      return misuse("the playbook replace is that of `natsctl replace SERVER`");
+      return misuse("the replace playbook can only be run with `natsctl replace SERVER`");
     playbook::add_arguments(playbook, source.replacement);
     return {};
   }
@@ -87,7 +87,7 @@ class Replace final : public Operation {
                           {session.plan, step, now, {}, session.clock->now()}));
     };
     if (is_settled()) return run::kSuccess;
-    output::print_error("waiting until the streams that are being moved have leaders");
+    output::print_error("waiting for the streams being moved to elect leaders");
     static_cast<void>(base::wait_until({.timeout = std::chrono::minutes(1)}, is_settled));
     return run::kSuccess;
   }
@@ -103,11 +103,12 @@ class Replace final : public Operation {
     std::vector<std::string> members;
     for (const auto& node : review.plan.nodes)
       members.push_back(node.name);
-    return misuse(fmt::format(
-        "the cluster has no server {}; it has {}", names.front(), base::join(members, ", ")));
+    return misuse(fmt::format("the cluster has no server {}; its servers are {}",
+                              names.front(),
+                              base::join(members, ", ")));
   }
 
-  std::string screen(const Session& session, const Review& review) const override {
+  std::string overview(const Session& session, const Review& review) const override {
     return output::overview_of_replacement(
         review.plan,
         review.preview,
@@ -125,7 +126,8 @@ class Replace final : public Operation {
 
   std::string result(const Review& review) const override {
     const auto servers = playbook::replacement_of(review.preview.steps);
-    if (!servers.successor.empty()) return servers.names() + " is replaced by " + servers.successor;
+    if (!servers.successor.empty())
+      return servers.names() + " was replaced by " + servers.successor;
     return servers.names() + (servers.ahead.empty() ? " has" : " have") + " left the cluster";
   }
 };

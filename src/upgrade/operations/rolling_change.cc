@@ -59,24 +59,24 @@ class RollingChange final : public Operation {
     if (!session.source.only_outdated ||
         platform::traits_of(review.plan.nodes.front().executor).starts_from_template)
       return {};
-    return base::Error(base::ErrorCode::invalid, "--outdated is for the Pods of a StatefulSet");
+    return base::Error(base::ErrorCode::invalid, "--outdated applies only to StatefulSet Pods");
   }
 
-  std::string screen(const Session& session, const Review& review) const override {
+  std::string overview(const Session& session, const Review& review) const override {
     const auto& settings = session.settings;
     auto on_hosts = host_changes(session, review);
     for (const auto& note : findings::with_id(review.findings, kNoTempNode.id))
-      on_hosts.push_back("no temporary server: " + note.what.substr(0, note.what.size() - 1));
+      on_hosts.push_back("no temporary node: " + note.what.substr(0, note.what.size() - 1));
     // Unlike the preview, the checks know to which accounts the run will have access.
-    const output::Outlook outlook{.releases = versions_of(review.path),
-                                  .omitted_hops = review.path.omissions,
-                                  .pauses = review.path.pauses,
-                                  .kept_online = review.subjects_of(checks::kStreamCopied),
-                                  .host_changes = on_hosts,
-                                  .predecessor = review.predecessor};
+    const output::RunDetails details{.releases = versions_of(review.path),
+                                     .omitted_hops = review.path.omissions,
+                                     .pauses = review.path.pauses,
+                                     .kept_online = review.subjects_of(checks::kStreamCopied),
+                                     .host_changes = on_hosts,
+                                     .predecessor = review.predecessor};
     return (settings.verbose ? playbook::to_text(review.plan, review.preview) + "\n" : "") +
            output::overview_of_run(
-               review.plan, review.preview, review.now, outlook, settings.terminal());
+               review.plan, review.preview, review.now, details, settings.terminal());
   }
 
   std::string question(const Review& review) const override {

@@ -1,4 +1,4 @@
-// Draws the curves of web::Timeline with Chart.js. The build joins this file and render.js to one module.
+// Draws the curves of web::Timeline with Chart.js. The build combines this file and render.js into one module.
 
 const NODE_COLORS = ["#3b7ddd", "#1fa089", "#9a6ad8", "#dd8f2c", "#d6609a", "#5fa8c9", "#8a9a3b", "#b07b5b"];
 const MAX_LEGEND_ENTRIES = 12;
@@ -21,7 +21,7 @@ const CHARTS = [
   },
   {
     title: "JetStream lag",
-    hint: "Entries that replicas have yet to copy",
+    hint: "Entries not yet replicated",
     curves: (data) => [curve("all streams and consumers", data.lag, 2)],
   },
   {
@@ -36,7 +36,7 @@ function clockTime(milliseconds) {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }
 
-// Returns the distance of the ticks: a round time, of which about `count` fit.
+// Returns a round tick interval that yields about `count` ticks.
 function tickInterval(end, count) {
   const seconds = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600].find((step) => step * 1000 * count >= end);
   return 1000 * (seconds ?? 3600 * Math.ceil(end / count / 3600000));
@@ -56,7 +56,7 @@ const markers = {
       ctx.globalAlpha = 0.12;
       ctx.fillRect(left, top - 18, width, height + 18);
       ctx.globalAlpha = 1;
-      const label = [`${node} ${failed ? "fails" : "restarts"}`, node].find((text) => ctx.measureText(text).width <= width + 6);
+      const label = [`${node} ${failed ? "failed" : "restart"}`, node].find((text) => ctx.measureText(text).width <= width + 6);
       if (label) ctx.fillText(label, left + width / 2, top - 5);
     }
     ctx.fillStyle = themeColor("--warn");
@@ -109,7 +109,7 @@ function drawChart(figure, kind, data) {
   if (figure.hidden) return;
   const canvas = figure.querySelector("canvas");
   const peak = Math.max(...curves.map(({ values }) => Math.max(...values)));
-  canvas.setAttribute("aria-label", `${kind.title} over time. The highest value of a curve is ${peak}.`);
+  canvas.setAttribute("aria-label", `${kind.title} over time. The peak value is ${peak}.`);
   const datasets = curves.map(({ label, values, color }, index) => ({
     label,
     data: values.map((y, at) => ({ x: data.times[at], y })),

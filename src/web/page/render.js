@@ -1,4 +1,4 @@
-// Renders the data of web::page_data(), and keeps it current if a natsctl serves the page.
+// Renders the data of web::page_data(), and keeps it current when the page is served live.
 //
 // Names and messages come from servers and clients. They reach the document only as text nodes and attribute values.
 
@@ -23,7 +23,7 @@ function el(tag, attributes, ...children) {
 }
 
 // Gives `parent` these children by changing only what differs, so that focus and selection survive an update. A <details> is opened
-// or closed only when its data-open changes, and otherwise belongs to the reader.
+// or closed only when its data-open changes, and otherwise stays as the user left it.
 function patch(parent, children) {
   const wanted = children.flat().filter(Boolean).map((child) => (typeof child === "string" ? new Text(child) : child));
   wanted.forEach((next, index) => {
@@ -56,11 +56,11 @@ function renderHero() {
   ]);
   patch(byId("headline"), [symbol(), el("h1", {}, run.title), el("p", {}, run.details.join(" "))]);
   patch(byId("progress"), run.active ? [
-    el("progress", { max: run.steps, value: run.steps_done, "aria-label": "Steps that are done" }),
+    el("progress", { max: run.steps, value: run.steps_done, "aria-label": "Completed steps" }),
     hint(`${run.steps_done} of ${run.steps} steps`, run.remaining && `, about ${run.remaining} left`),
   ] : []);
   for (const name of ["approve", "pause", "abort"]) byId(name).hidden = !isLive || !mayControl || !run.buttons.includes(name);
-  patch(byId("notice"), [isStale ? "The connection to natsctl is lost. This is the last known state." : run.problem || refusal || run.pending]);
+  patch(byId("notice"), [isStale ? "The connection to natsctl was lost. Showing the last known state." : run.problem || refusal || run.pending]);
   const started = run.started && dateOf(run.started, { year: "numeric", timeZoneName: "short" });
   const facts = [["Version", run.versions], ["Duration", run.duration], ["Started", started], ["Started by", run.user]];
   patch(byId("facts"), facts.filter(([, text]) => text).map((fact) => el("div", {}, definitions([fact]))));
@@ -99,13 +99,13 @@ function renderAttention() {
   const message = el("pre", {}, run.cause);
   const accepted = run.findings.filter(({ severity }) => severity === "accepted");
   patch(byId("attention"), [
-    run.cause && isHeld && card("held", "Why it is held", el("p", {}, run.cause)),
+    run.cause && isHeld && card("held", "Why the run is on hold", el("p", {}, run.cause)),
     run.cause && !isHeld && card("failed", "What went wrong",
-      conditions, conditions ? el("details", {}, el("summary", { class: "hint" }, "The whole message"), message) : message),
-    run.left.length + run.commands.length > 0 && card("", "What is left to do", el("ul", {},
+      conditions, conditions ? el("details", {}, el("summary", { class: "hint" }, "Full error message"), message) : message),
+    run.left.length + run.commands.length > 0 && card("", "What to do next", el("ul", {},
       run.left.map((text) => el("li", {}, text)),
       run.commands.map(({ purpose, command }) => el("li", {}, `${purpose}:`, el("code", { class: "command" }, command))))),
-    accepted.length > 0 && card("undone", "Risks that were accepted", shortList(accepted.map(finding))),
+    accepted.length > 0 && card("undone", "Accepted risks", shortList(accepted.map(finding))),
   ]);
 }
 
@@ -143,7 +143,7 @@ function renderRecord() {
   const others = run.findings.filter(({ severity }) => severity !== "accepted");
   const history = run.history.map(({ time, what, by }) => [dateOf(time, { second: "2-digit" }), by ? `${what} by ${by}` : what]);
   patch(byId("record"), [
-    el("section", {}, el("h2", {}, "Who did what"), el("dl", {}, definitions(history))),
+    el("section", {}, el("h2", {}, "Activity"), el("dl", {}, definitions(history))),
     el("section", {}, el("h2", {}, "Details"), el("dl", {}, definitions(run.record))),
     others.length > 0 && el("section", { class: "findings" }, el("h2", {}, "Findings"), shortList(others.map(finding))),
   ]);
@@ -194,7 +194,7 @@ async function send(request) {
     const response = await fetch(request, { method: "POST", headers: { Authorization: `Bearer ${token}` } });
     refusal = response.ok ? "" : await response.text();
   } catch {
-    refusal = `natsctl did not answer, so the request to ${request} may not have arrived.`;
+    refusal = `natsctl did not respond, so the ${request} request may not have arrived.`;
   }
   renderHero();
 }
@@ -208,7 +208,7 @@ byId("really-abort").onclick = () => {
   send("abort");
 };
 
-// Paper is white, and shows all steps.
+// When printing, use the light theme and expand all steps.
 let openedForPrint = [];
 function setPrinting(isPrinting) {
   if (isPrinting) openedForPrint = [...document.querySelectorAll("details:not([open])")];

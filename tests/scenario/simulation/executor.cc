@@ -150,14 +150,14 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
 
   Result<void> change_files(platform::FileOperation operation,
                             const platform::FileChange& files) override {
-    if (operation == platform::FileOperation::try_out) return reach();
+    if (operation == platform::FileOperation::dry_run) return reach();
     TRY(write_file(platform::backup_marker(node_, files.id), "", false));
     for (const auto& [file, text] : files.files) {
       if (const auto present = base::read_file(file);
           operation == platform::FileOperation::replace) {
         world_.write_file(file, text);
       } else if (present && *present != text) {
-        world_.write_file(platform::copy_of(node_, files.id, file), *present);
+        world_.write_file(platform::backup_path(node_, files.id, file), *present);
       }
     }
     return {};

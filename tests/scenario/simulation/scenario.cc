@@ -176,7 +176,7 @@ void Scenario::follow_journals() {
   }
 }
 
-// ---- The invariants of docs/invariants.md that hold in every scenario, whatever it expects.
+// ---- The invariants of docs/reference/invariants.md that hold in every scenario, whatever it expects.
 
 void Scenario::check_stop(const Host& host) {
   follow_journals();
@@ -220,7 +220,8 @@ void Scenario::check_end(const Words& command, int changes) {
     CHECK_MESSAGE(host.record.text.empty() == (host.is_temporary || !names_leftovers),
                   "I16: leases and records");
     if (host.is_temporary) {
-      CHECK_MESSAGE((!host.server || last_.output.find("still runs") != std::string::npos), "I16");
+      CHECK_MESSAGE((!host.server || last_.output.find("is still running") != std::string::npos),
+                    "I16");
     } else if (host.is_in_plan && has_any(command, "upgrade")) {
       versions.insert(host.is_in_cluster() ? host.server->varz.version : "down");
     }

@@ -53,7 +53,7 @@ std::optional<std::string> digest_of(const Binary& binary, const config::ServerC
 }
 
 bool accepts_login(const Server& server, const std::string& user, const std::string& password) {
-  const auto logins = server.config.logins();
+  const auto logins = server.config.client_auth();
   if (!logins || !logins->needed || (user.empty() && logins->anonymous)) return true;
   const auto expected = logins->passwords.find(user);
   return logins->accounts.contains(user) &&

@@ -73,7 +73,7 @@ END)",
     REQUIRE(client);
     const auto done = natsctl.run(words);
     REQUIRE_MESSAGE(done.exit_code == 0, done.text);
-    CHECK_MESSAGE((done.has("a temporary server joins on h1") && !done.has("continuing without")),
+    CHECK_MESSAGE((done.has("a temporary node joins on h1") && !done.has("continuing without")),
                   done.text);
     for (const auto& host : names) {
       CAPTURE(host);

@@ -296,7 +296,7 @@ TEST_SUITE("rehearsal: containers") {
     cluster.remove_old_user();
     const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
-    CHECK_MESSAGE(failed.has("new authentication failures of 3 clients"), failed.text);
+    CHECK_MESSAGE(failed.has("new authentication failures from 3 clients"), failed.text);
     check_one_recovered(cluster);
   }
 }

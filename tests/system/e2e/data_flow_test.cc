@@ -84,7 +84,7 @@ struct Accounts {
 
 // Returns the member that is upgraded first. The meta leader is last.
 std::string first_upgraded(const Testbed& testbed) {
-  return testbed.natsctl({"status", testbed.before()}).has("A leads the meta group") ? "B" : "A";
+  return testbed.natsctl({"status", testbed.before()}).has("meta leader A (") ? "B" : "A";
 }
 
 void lead(JetStreamClient& client, const std::string& stream, const std::string& node) {

@@ -89,7 +89,7 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(testbed.is_reported(result, "A: new authentication failures of 3 clients"));
+  CHECK(testbed.is_reported(result, "A: new authentication failures from 3 clients"));
   // The other members may be first: that depends on how many clients A has at the start.
   CHECK(testbed.version("A") == options.from.version);
   CHECK(testbed.starts("A", options.from.version) == 2);

@@ -179,7 +179,7 @@ TEST_SUITE("e2e: harm") {
     const auto result = testbed.natsctl(
         {"restart", "--yes", "--only", leader, "--accept", "edited-filter", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(result.has("consumer $G > EV > W has delivered nothing"));
+    CHECK(result.has("consumer $G > EV > W has not delivered any messages"));
     CHECK(result.has("leader-returned"));
     CHECK(result.has("messages-skipped"));
     CHECK_FALSE(result.has("is complete"));

@@ -196,7 +196,7 @@ TEST_CASE("clients that try the same server first do not wait for the grace peri
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);
-  CHECK_FALSE(result.has("disconnected by lame duck mode"));
+  CHECK_FALSE(result.has("lame duck mode will disconnect"));
   // A server logs this at the end of its grace period.
   CHECK(base::read_or_empty(testbed.path("state/A/server.log")).find("Closing existing clients") ==
         std::string::npos);

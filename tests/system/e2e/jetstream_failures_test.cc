@@ -84,7 +84,7 @@ TEST_SUITE("e2e: failures") {
     const auto result = testbed.natsctl({"restart", "--yes", testbed.plan()});
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
-    CHECK(result.has("transferred by lame duck mode"));
+    CHECK(result.has("lame duck mode will transfer"));
   }
 
   TEST_CASE("a stream that is gone after a restart stops the run until the loss is accepted") {

@@ -164,7 +164,7 @@ TEST_SUITE("e2e: jetstream") {
           line == "2.10"
               ? fmt::format("after; stream $G > CACHE: last sequence was {}, now 0\n", kMessages)
               : std::string(
-                    "after; stream $G > CACHE is not verified, because stream-lost was accepted\n");
+                    "after; stream $G > CACHE was not verified because stream-lost was accepted\n");
       CHECK(report.find(reported) != std::string::npos);
     }
     const int taken = traffic.finish();

@@ -99,7 +99,7 @@ TEST_SUITE("e2e: machines") {
     const auto refused = testbed.natsctl({"restart", "--yes", "--reboot", testbed.before()});
     CHECK_MESSAGE(support::problem_ids(refused.text) == support::Ids{"cannot-reboot"},
                   refused.text);
-    CHECK(refused.has("natsctl itself runs on its host"));
+    CHECK(refused.has("natsctl itself is running on the server's host"));
     const auto unknown = testbed.natsctl({"restart", "--yes", "--only", "X", testbed.before()});
     CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("A, B")), unknown.text);
   }
@@ -121,7 +121,7 @@ TEST_SUITE("e2e: machines") {
       const auto done = site.testbed.natsctl(site.replace_a());
       CAPTURE(done.text);
       REQUIRE(done.exit_code == 0);
-      CHECK((done.has("A is replaced by E") && done.has("from the config of B, D, E")));
+      CHECK((done.has("A was replaced by E") && done.has("from the config of B, D, E")));
       CHECK_FALSE(site.testbed.answers("A"));
       CHECK(site.meta_size() == 3);
       load.finish();

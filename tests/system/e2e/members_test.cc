@@ -92,7 +92,7 @@ TEST_CASE("servers without reachable monitoring are found, and check says what i
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 0);
   CHECK(support::finds(checked.text, "not-monitored"));
-  CHECK_FALSE(checked.has("no login specified"));
+  CHECK_FALSE(checked.has("no credentials specified"));
 }
 
 TEST_SUITE_END();

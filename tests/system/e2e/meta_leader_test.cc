@@ -164,8 +164,8 @@ TEST_SUITE("e2e: meta leader") {
     const auto report = testbed.natsctl({"report"});
     CAPTURE(report.text);
     CHECK(report.has("drained in"));
-    CHECK_FALSE(report.has("remaining clients are disconnected by lame duck mode"));
-    CHECK_FALSE(result.has("transferred by lame duck mode"));
+    CHECK_FALSE(report.has("lame duck mode will disconnect the remaining clients"));
+    CHECK_FALSE(result.has("lame duck mode will transfer"));
 
     // Nothing of the access is left, and its password is written nowhere else.
     CHECK(testbed.kept().find("C/") == std::string::npos);

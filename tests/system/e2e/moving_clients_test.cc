@@ -128,8 +128,8 @@ void upgrade_and_rebalance(const Release& from, const Release& to, const std::st
   const auto report = cluster.testbed.natsctl({"report"});
   CAPTURE(report.text);
   CHECK(report.has("drained in"));
-  CHECK_FALSE(report.has("not back after"));
-  CHECK_FALSE(report.has("remaining clients are disconnected by lame duck mode"));
+  CHECK_FALSE(report.has("did not reconnect within"));
+  CHECK_FALSE(report.has("lame duck mode will disconnect the remaining clients"));
   cluster.settle();
   MESSAGE("after, evened out by the last step: " << cluster.text());
   CHECK(cluster.max_over_mean() <= 1.2);
@@ -164,12 +164,13 @@ TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mo
   const auto rebalanced = cluster.testbed.natsctl({"rebalance", cluster.testbed.plan()});
   CAPTURE(rebalanced.text);
   CHECK(rebalanced.exit_code != 0);
-  CHECK(rebalanced.has("servers before 2.10 cannot move single clients"));
+  CHECK(rebalanced.has("servers before 2.10 cannot move individual clients"));
   CHECK(cluster.load()["n1"] == 9);
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
-  CHECK(upgraded.has("remaining clients are disconnected by lame duck mode: it does not answer"));
+  CHECK(upgraded.has(
+      "lame duck mode will disconnect the remaining clients: the server does not respond"));
   cluster.settle();
 }
 

@@ -167,8 +167,8 @@ TEST_CASE_FIXTURE(MirroredCluster, "slow: a rehearsal runs every release of the 
   publish_broker("2.11.17");
   publish_broker("2.12.11");
   const auto result = run({"rehearse", testbed.plan(), "--to", "2.12", "--via", "2.11"});
-  CHECK(result.has("sandbox runs 2.11.17"));
-  CHECK(result.has("sandbox runs 2.12.11"));
+  CHECK(result.has("sandbox server is running 2.11.17"));
+  CHECK(result.has("sandbox server is running 2.12.11"));
   CHECK(runs("2.10.27"));
 }
 

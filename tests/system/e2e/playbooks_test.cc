@@ -45,7 +45,7 @@ TEST_CASE("restart: every member is another process of the same release, and not
   }
   const auto back = testbed.natsctl({"rollback", "--yes"});
   CHECK(back.exit_code == 2);
-  CHECK(back.has("this run changed no release"));
+  CHECK(back.has("this run did not change any server's version"));
 }
 
 TEST_SUITE_END();

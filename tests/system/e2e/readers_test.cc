@@ -131,7 +131,7 @@ TEST_SUITE("e2e: readers") {
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     CHECK(testbed.is_reported(result, "stalled client"));
-    CHECK(result.has("longest pause of a reader"));
+    CHECK(result.has("longest consumer pause"));
     support::eventually("the reader gets messages",
                         [&, before = fast.received.load()] { return fast.received > before; });
     CHECK(one_job.reconnects == 0);
@@ -148,7 +148,7 @@ TEST_SUITE("e2e: readers") {
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     CHECK(result.has("stalled with a backlog"));
-    CHECK_FALSE((result.has(" is back") || result.has(" are back")));
+    CHECK_FALSE((result.has("application reconnected") || result.has("applications reconnected")));
     CHECK(fast.reconnects == 0);
   }
 }

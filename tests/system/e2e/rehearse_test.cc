@@ -158,7 +158,7 @@ TEST_SUITE("e2e: rehearse") {
     upgrade.expect("[y/N/r]", asked);
     upgrade.type("n\n");
     CHECK(upgrade.wait() == 3);
-    CHECK_MESSAGE(upgrade.output().find("The rehearsal has passed: the copy runs " +
+    CHECK_MESSAGE(upgrade.output().find("The rehearsal passed: the copy was upgraded to " +
                                         setup.to.version) != std::string::npos,
                   upgrade.output());
     CHECK(testbed.server_ids() == ids);
@@ -172,17 +172,17 @@ TEST_SUITE("e2e: rehearse") {
     SUBCASE("it passes") {
       const auto result = testbed.natsctl(command);
       CHECK_MESSAGE(result.exit_code == 0, result.text);
-      CHECK(result.has("The rehearsal has passed"));
+      CHECK(result.has("The rehearsal passed"));
       CHECK(testbed.version("A") == setup.to.version);
       return;
     }
-    std::string verdict = "Not rehearsed";
+    std::string verdict = "The rehearsal could not run";
     std::optional<support::ScopedVariable> temporary;
     SUBCASE("the new release exits") {
       testbed.change_plan(setup.to.binary.string(),
                           e2e::fake_server_binary(testbed, setup.to.version, "exit 1"));
       testbed.change_plan("use: always", "use: never");
-      verdict = "The rehearsal has FAILED";
+      verdict = "The rehearsal FAILED";
     }
     SUBCASE("the sandbox has no directory") {
       temporary.emplace("TMPDIR", testbed.file("no-directory", ""));
@@ -332,7 +332,7 @@ TEST_SUITE("e2e: rehearse") {
     CHECK(result->status == 0);
     CHECK(result->output.find("not-checked") != std::string::npos);
     CHECK(result->output.find("4 streams and 3 consumers") != std::string::npos);
-    CHECK(result->output.find("nothing was lost, changed or repeated") != std::string::npos);
+    CHECK(result->output.find("nothing was lost, changed or redelivered") != std::string::npos);
     CHECK(std::filesystem::is_empty(*dir / "tmp"));
     CHECK(std::filesystem::exists(*dir / "rehearsal.xml"));
     CHECK(base::read_or_empty(*dir / "summary.md").find("nothing was lost") != std::string::npos);

@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(PathFixture, "an upgrade is direct if no hop can be had, and s
   const auto path = choose();
   CHECK(versions_of(path) == Versions{"2.15.1"});
   CHECK(path.findings.empty());
-  CHECK(path.omissions.starts_with("not through 2.10.29, 2.11.17, 2.12.15, 2.14.7: "));
+  CHECK(path.omissions.starts_with("skipping 2.10.29, 2.11.17, 2.12.15, 2.14.7: "));
 }
 
 TEST_CASE_FIXTURE(PathFixture, "a series that cannot be had is named, and skipping it is a risk") {
@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(PathFixture, "a series that cannot be had is named, and skippi
   const auto path = choose();
   CHECK(versions_of(path) == Versions{"2.10.29", "2.12.6", "2.14.7", "2.15.1"});
   CHECK(support::problem_ids(path.findings) == support::Ids{"skip-releases"});
-  CHECK(path.omissions.starts_with("not through 2.11.17: "));
+  CHECK(path.omissions.starts_with("skipping 2.11.17: "));
 }
 
 TEST_CASE_FIXTURE(PathFixture, "release.via replaces the path, whose risks are then shown") {

@@ -143,7 +143,7 @@ TEST_CASE(
     CHECK_FALSE(reloaded.has("add-temp-node"));
     CHECK(testbed.server_ids() == first);
     CHECK(servers.all_have("max_payload", 2000000));
-    CHECK(testbed.natsctl({"rollback", "--yes"}).has("has not kept the old files"));
+    CHECK(testbed.natsctl({"rollback", "--yes"}).has("did not back up the old files"));
 
     // Monitoring does not show this key, so only the server knows that it needs a restart.
     testbed.file("B.conf", servers.config("B") + "max_closed_clients: 77\n");

@@ -71,9 +71,9 @@ TEST_SUITE("e2e: screens") {
     const auto before = upgrade.output();
     CAPTURE(before);
     CHECK(lines_of_screen(before).size() <= 24);
-    CHECK(before.starts_with("natsctl: checking the cluster, which changes nothing\ndemo  " +
+    CHECK(before.starts_with("natsctl: checking the cluster (read-only)\ndemo  " +
                              options.from.version + " → " + options.to.version));
-    CHECK(before.find("LOGS gets three replicas") != std::string::npos);
+    CHECK(before.find("LOGS is scaled to R3") != std::string::npos);
     CHECK(support::finds(before, "no-rollback"));
     CHECK(before.find("\nnote ") == std::string::npos);
 

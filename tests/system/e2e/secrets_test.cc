@@ -120,7 +120,7 @@ TEST_CASE("a login that the servers refuse is named with its server, and no run 
     CHECK(output.exit_code == 3);
     CHECK(support::finds(output.text, "login-failed", "A"));
     CHECK(support::finds(output.text, "login-failed", "B"));
-    CHECK(output.has("login of user eve rejected"));
+    CHECK(output.has("credentials for user eve were rejected"));
   }
   CHECK(testbed.newest_run().empty());
 }

@@ -259,14 +259,14 @@ TEST_CASE("a renewed certificate keeps its key usages and a valid chain") {
   install(clients, successor);
   check_rotation_passes(testbed);
   install(clients, successor, false);
-  check_rotation_refused(testbed, "certificate-invalid", "or lacks its chain");
+  check_rotation_refused(testbed, "certificate-invalid", "or is missing its chain");
   install(routes, successor);
   check_rotation_refused(
-      testbed, "certificate-invalid", "routes.pem lacks the key usage clientAuth");
+      testbed, "certificate-invalid", "routes.pem is missing the key usage clientAuth");
   root.shorten({successor.file(), successor.key_file()}, std::chrono::seconds(-1));
   install(clients, successor);
   check_rotation_refused(
-      testbed, "certificate-invalid", "clients.pem or its chain is not valid now");
+      testbed, "certificate-invalid", "clients.pem or its chain is expired or not yet valid");
 }
 
 TEST_CASE("a certificate that clients or other servers would reject is not loaded") {
@@ -291,16 +291,16 @@ TEST_CASE("a certificate that clients or other servers would reject is not loade
     fs::copy_file(other.key, certificate.key, fs::copy_options::overwrite_existing);
   };
   authority.shorten(clients, std::chrono::seconds(-1));
-  refused("clients.pem or its chain is not valid now");
+  refused("clients.pem or its chain is expired or not yet valid");
   authority.issue("clients", "server", {}, "elsewhere");
-  refused("lacks DNS:localhost");
+  refused("is missing DNS:localhost");
   replace_by_stranger(clients);
   replace_by_stranger(routes);
   testbed.file("before.yaml",
                *base::read_file(testbed.before()) +
                    fmt::format("auth: {{ ca: {} }}\n", authority.file().string()));
-  refused("clients.pem is not signed by an authority in");
-  refused("routes.pem is not signed by an authority in");
+  refused("clients.pem is not signed by a CA in");
+  refused("routes.pem is not signed by a CA in");
 }
 
 TEST_CASE("certificates of the other listeners are compared with those in use") {
@@ -320,7 +320,7 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   testbed.up();
   for (const std::string key : {"cluster", "leafnodes", "websocket"}) {
     authority.issue(key, "server", {}, "elsewhere");
-    check_rotation_refused(testbed, "certificate-invalid", key + ".pem lacks DNS:localhost");
+    check_rotation_refused(testbed, "certificate-invalid", key + ".pem is missing DNS:localhost");
     authority.issue(key, "renewed");
     check_rotation_passes(testbed);
   }
@@ -328,7 +328,8 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
   const auto other = stranger.issue("other", "server");
   fs::copy_file(other.cert, own.cert, fs::copy_options::overwrite_existing);
   fs::copy_file(other.key, own.key, fs::copy_options::overwrite_existing);
-  check_rotation_refused(testbed, "certificate-invalid", "leafnodes.pem is signed by another");
+  check_rotation_refused(
+      testbed, "certificate-invalid", "leafnodes.pem is signed by a different CA");
 }
 
 TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
@@ -372,8 +373,7 @@ TEST_CASE("authorities that no longer include that of the clients are not loaded
   testbed.up();
   check_rotation_passes(testbed);
   fs::copy_file(authority.file(), of_clients.file(), fs::copy_options::overwrite_existing);
-  check_rotation_refused(
-      testbed, "certificate-invalid", "client.pem is not signed by an authority");
+  check_rotation_refused(testbed, "certificate-invalid", "client.pem is not signed by a CA");
 }
 
 TEST_CASE("a store that is no longer at its path is refused") {

@@ -68,7 +68,7 @@ TEST_CASE("a full journal disk completes the node in progress and starts no othe
       upgrade_with_fault(testbed, "A/restart-node", [&] { REQUIRE((*disk)->fill()); });
   CAPTURE(result.text);
   CHECK(support::ended_with(result, run::Reason::step_failed));
-  CHECK(result.has("No space left on device; free disk space"));
+  CHECK(result.has("No space left on device; free up disk space"));
   CHECK(result.has("natsctl resume 2"));
   CHECK(all_serve());
   const auto then = testbed.server_ids();

@@ -230,7 +230,7 @@ void check_repair(const std::string& release, const std::string& leader, const s
   e2e::Traffic publisher(shop.urls, "ORDERS.live");
   for (const auto* command : {"status", "check"}) {
     const auto found = shop.expect(run::kRefused, {command, shop.testbed.plan()});
-    CHECK_MESSAGE((found.has("Its replica on D lacks") && found.has(" repair ")), found.text);
+    CHECK_MESSAGE((found.has("The replica on D is missing") && found.has(" repair ")), found.text);
   }
   CHECK(shop.expect(run::kRefused, {"repair", "--yes", shop.testbed.plan(), "--good", "D"})
             .has("repair-drops-messages"));
@@ -238,7 +238,7 @@ void check_repair(const std::string& release, const std::string& leader, const s
             .has("has no server X"));
   if (!kill.empty()) shop.kill(kill, repair);
   const auto repaired = shop.expect(0, repair);
-  CHECK_MESSAGE(repaired.has("publishers to repeat"), repaired.text);
+  CHECK_MESSAGE(repaired.has("publishers to retry"), repaired.text);
   const int confirmed = publisher.finish();
   CHECK(shop.lacking() == "0 0 0");
   CHECK(shop.info("ORDERS")["state"]["messages"].integer() >= kFirstMessages + 600 + confirmed);
@@ -269,7 +269,7 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   const auto directory = shop.testbed.path("backups") / shop.testbed.newest_run().filename();
   const auto report = shop.testbed.natsctl({"report"});
   CHECK(report.has("nats stream restore " + directory.string()));
-  CHECK(report.has("in memory or unhealthy: SHOP > MEMORY") == (from != "newest"));
+  CHECK(report.has("(in-memory or unhealthy): SHOP > MEMORY") == (from != "newest"));
   shop.expect(run::Reason::aborted, {"abort"});
 
   REQUIRE(shop.client->api("STREAM.DELETE.FILE")["success"].boolean());
@@ -329,7 +329,7 @@ TEST_SUITE("e2e: streams") {
              shop.info("MIRROR")["state"]["messages"].integer() >= count;
     };
     support::eventually("the copies are filled", are_complete);
-    CHECK(shop.expect(run::kRefused, shop.restart()).has("can skip a message of its sources"));
+    CHECK(shop.expect(run::kRefused, shop.restart()).has("can skip a message from its sources"));
     shop.testbed.accept({"stream-offline:COPY"});
     e2e::Traffic traffic(shop.urls, "ORIGIN.live");
     shop.kill("after step_finished cluster/add-replicas", shop.restart());
@@ -436,7 +436,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     shop.kill("after step_finished cluster/verify-content", {"resume"});
     CHECK(before > 0);
     CHECK(polls() - before < kStreams);
-    CHECK(shop.testbed.natsctl({"report"}).has("messages of 60 streams are identical"));
+    CHECK(shop.testbed.natsctl({"report"}).has("messages in 60 streams are identical"));
   }
 
   TEST_CASE("verify_content leaves out streams that are deleted or replaced while it runs") {
@@ -461,7 +461,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     shop.add_stream("REPLACED", 3);
     const auto result = run->wait();
     REQUIRE_MESSAGE(result.exit_code == 128 + SIGKILL, result.text);
-    CHECK(shop.testbed.natsctl({"report"}).has("550 messages of 1 stream are identical"));
+    CHECK(shop.testbed.natsctl({"report"}).has("550 messages in 1 stream are identical"));
   }
 
   TEST_CASE("verify_content finds a lost message that the counters do not show") {
@@ -469,7 +469,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     shop.add_stream("ORDERS", 3, R"({"max_msgs":60})");
     shop.set_policy("verify_content: [ORDERS], verify_rate: 4KiB");
     shop.kill("after step_finished cluster/verify-content", shop.upgrade());
-    CHECK(shop.testbed.natsctl({"report"}).has("50 messages of 1 stream are identical"));
+    CHECK(shop.testbed.natsctl({"report"}).has("50 messages in 1 stream are identical"));
     shop.client->api("STREAM.MSG.DELETE.ORDERS", Json::object({{"seq", 7}}));
     REQUIRE(shop.client->publish("ORDERS.more"));
     CHECK(shop.expect(run::Reason::step_failed, {"resume"}).has("deleted-messages"));
@@ -494,7 +494,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     shop.add_consumer("FILE");
     shop.set_policy("backup: backups");
     const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
-    CHECK_MESSAGE(result.has("previous replica count: SHOP > FILE, SHOP > MEMORY"), result.text);
+    CHECK_MESSAGE(result.has("replica count restored: SHOP > FILE, SHOP > MEMORY"), result.text);
     CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
   }
 
@@ -555,7 +555,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     shop.lose_block("ORDERS", "D");
     const auto before = shop.lacking();
     const auto refused = shop.expect(run::kRefused, {"repair", "--yes", shop.testbed.plan()});
-    CHECK_MESSAGE(refused.has("that B and D lack"), refused.text);
+    CHECK_MESSAGE(refused.has("that B and D are missing"), refused.text);
     CHECK(shop.lacking() == before);
     CHECK(shop.client->leader("ORDERS") == "A");
     shop.expect(0, {"repair", "--yes", shop.testbed.plan(), "--good", "ORDERS=A"});
@@ -574,8 +574,8 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
                         [&] { return shop.expect(run::kRefused, repair).has("peer-data-lost"); });
     repair.insert(repair.end(), {"--accept", "peer-data-lost"});
     const auto removed = shop.expect(0, repair);
-    CHECK_MESSAGE(removed.has("lost with it: SHOP/FILE"), removed.text);
-    CHECK_MESSAGE(removed.has("has come back empty"), removed.text);
+    CHECK_MESSAGE(removed.has("lost with the server: SHOP/FILE"), removed.text);
+    CHECK_MESSAGE(removed.has("was recreated empty"), removed.text);
     CHECK(shop.expect(run::kUsageError, repair).has("has no peer " + gone));
   }
 }

@@ -8,7 +8,6 @@
 #include "base/wait.h"
 #include "run/exit_code.h"
 #include "tests/project_paths.h"
-#include "tests/support/replace_part.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/kubernetes/helm_release.h"
 #include "web/http_server.h"
@@ -302,8 +301,8 @@ TEST_SUITE("kubernetes: controller") {
     const auto before = served.uids();
     served.change("{}");
     const auto refused = served.change(with_tag(to.version), run::kRefused);
-    CHECK_MESSAGE(refused.has("Put 2.1"), refused.text);
-    CHECK(refused.has("an eviction would start the refused template"));
+    CHECK_MESSAGE(refused.has("Set the Pod template to 2.1"), refused.text);
+    CHECK(refused.has("an evicted Pod would restart with the refused template"));
     CHECK(served.has_event("Refused"));
     CHECK(served.natsctl({"status", "--statefulset", "nats"}).has("Controller: Refused."));
     CHECK(served.uids() == before);
@@ -392,7 +391,7 @@ TEST_SUITE("kubernetes: controller") {
     served.lab.kubectl({"create", "quota", "no-temporary-node", "--hard=pods=5"});
     served.evict({e2e::JetStreamClient(served.urls_of("logs")).leader("LINES")});
     served.wait();
-    CHECK_MESSAGE(served.has_notified("goes ahead with stream-offline"), served.log());
+    CHECK_MESSAGE(served.has_notified("despite these risks: stream-offline"), served.log());
     CHECK_FALSE(served.has_event("EvictionTimedOut"));
     served.check_nothing_lost_or_left();
   }
@@ -439,7 +438,7 @@ TEST_SUITE("kubernetes: controller") {
     served.lab.kubectl({"scale", "statefulset/nats", "--replicas=2"});
     Served::until("repair advises the former count", [&] {
       return served.natsctl({"repair", "--statefulset", "nats", "--dry-run"})
-          .has("Raise the replicas");
+          .has("scale it back up");
     });
   }
 
@@ -613,6 +612,5 @@ TEST_CASE("controller" * doctest::skip()) {
       fmt::format("\nMeasured with {} chart, in one round. {}\n",
                   base::environment_variable("NATS_CHART").empty() ? "the tests'" : "the official",
                   measure_idle_controller(served));
-  support::replace_part(
-      support::in_project("tests/system/e2e/bench/README.md"), "controller", table);
+  fmt::print("{}:\n{}\n", "controller", table);
 }

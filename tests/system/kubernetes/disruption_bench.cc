@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Compares Kubernetes' own rolling update of a Helm release with natsctl, and writes the table "helm"
-// of tests/system/e2e/bench/README.md. `make bench SUITE=disruption` runs it. $ROUNDS is 3 by default.
-// `make bench SUITE=distance-helm` writes the table about a distant API server.
+// Compares Kubernetes' own rolling update of a Helm release with natsctl.
+// `make bench SUITE=disruption` runs it. $ROUNDS is 3 by default.
+// `make bench SUITE=distance-helm` measures a distant API server.
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/text.h"
@@ -10,7 +10,6 @@
 #include "tests/project_paths.h"
 #include "tests/support/environment.h"
 #include "tests/support/eventually.h"
-#include "tests/support/replace_part.h"
 #include "tests/system/kubernetes/helm_release.h"
 
 #include <algorithm>
@@ -169,8 +168,7 @@ TEST_CASE("distance-helm" * doctest::skip()) {
   table += fmt::format("\nMeasured in one round, at a load average of {}.\n",
                        base::split(base::read_or_empty("/proc/loadavg"), ' ').at(1));
   MESSAGE(table);
-  support::replace_part(
-      support::in_project("tests/system/e2e/bench/README.md"), "distant helm", table);
+  fmt::print("{}:\n{}\n", "distant helm", table);
 }
 
 TEST_CASE("helm" * doctest::skip()) {
@@ -211,7 +209,7 @@ TEST_CASE("helm" * doctest::skip()) {
                                                        : "the official chart",
       base::count_of(manual.seconds.size(), "round"));
   MESSAGE(table);
-  support::replace_part(support::in_project("tests/system/e2e/bench/README.md"), "helm", table);
+  fmt::print("{}:\n{}\n", "helm", table);
   CHECK(ratio <= kMaxDurationRatio);
   CHECK(std::abs(median(forecasts) / median(natsctl.seconds) - 1) <= 0.3);
 }

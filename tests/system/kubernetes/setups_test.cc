@@ -193,7 +193,7 @@ TEST_SUITE("kubernetes: setups") {
     for (const auto& client : clients)
       CHECK(ask_jetstream(*client, "$JS.API.STREAM.INFO.JOBS")["state"]["messages"].integer() > 0);
     auto printed =
-        base::split(Installation::first_match(done.text, "with:\\s+helm (upgrade .*)"), ' ');
+        base::split(Installation::first_match(done.text, "run:\\s+helm (upgrade .*)"), ' ');
     std::ranges::replace(printed, std::string("nats/nats"), chart);
     shop.check_keeps_template(printed);
   }
@@ -222,7 +222,7 @@ TEST_SUITE("kubernetes: setups") {
     INFO(done.text);
     REQUIRE(done.exit_code == 0);
     shop.check_all_ready_with(new_image);
-    CHECK(done.has("no temporary server"));
+    CHECK(done.has("no temporary node:"));
     REQUIRE_FALSE(grace.empty());
     CHECK(std::stoi(grace.front()) > 120);  // the default of lame_duck_duration
     CHECK(client->flush(std::chrono::seconds(10)));

@@ -416,7 +416,7 @@ TEST_SUITE("kubernetes: upgrades") {
     const auto inside = run({"restart", "--run", "true"});
     CHECK_MESSAGE(inside.has("cannot-run-command"), inside.text);
     const auto replaced = run({"replace", "nats-1"});
-    CHECK_MESSAGE(replaced.has("loses its highest Pods first"), replaced.text);
+    CHECK_MESSAGE(replaced.has("scales down from its highest-numbered Pod"), replaced.text);
     CHECK(cluster.replaced_pods() == 0);
 
     const auto machine = cluster.lab.get("pod", "nats-1")["spec"]["nodeName"].text();

@@ -47,7 +47,7 @@ TEST_SUITE("exec: host failures") {
       host.again();
       const auto facts = host.executor->facts();
       REQUIRE_FALSE(facts);
-      CHECK(message(facts.error(), "no listener on the ssh port"));
+      CHECK(message(facts.error(), "nothing is listening on the ssh port"));
       hosts.on("h1", "systemctl start ssh.service");
     }
     SUBCASE("the host key has changed") {

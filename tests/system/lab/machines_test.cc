@@ -343,7 +343,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
             "/mnt/streams /var/lib");
     const auto refused = site.natsctl({"check", "--reboot"});
     CHECK_MESSAGE(refused.has("would not start at boot"), refused.text);
-    CHECK_MESSAGE(refused.has("does not survive a reboot"), refused.text);
+    CHECK_MESSAGE(refused.has("would not survive a reboot"), refused.text);
     CHECK_FALSE(support::finds(refused.text, "cannot-reboot", "n1"));
     site.on(2, "systemctl enable nats-server");
     site.on(3, "umount --lazy /var/lib/streams");  // the server may have opened a file there
@@ -358,7 +358,8 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     site.on(1, "touch /run/reboot-required");
     REQUIRE(base::write_file(site.hosts.dir() / "h1/broken", ""));
     const auto paused = site.natsctl({"restart", "--yes", "--reboot=if-required", "plan.yaml"}, "");
-    CHECK_MESSAGE((paused.exit_code != 0 && paused.has("h1 is not back after")), paused.text);
+    CHECK_MESSAGE((paused.exit_code != 0 && paused.has("h1 did not come back within")),
+                  paused.text);
     site.hosts.boot("h1");
     require_success(site.natsctl({"resume"}, ""));
     CHECK(site.boot_of(1) != boots[0]);
@@ -378,7 +379,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     CAPTURE(stopped.text);
     CHECK(stopped.exit_code != 0);
     CHECK(support::finds(stopped.text, "release-changed"));
-    CHECK(stopped.has("The command has installed nats-server " + next.version));
+    CHECK(stopped.has("The command installed nats-server " + next.version));
     CHECK(stopped.has("--to " + next.version));
     int upgraded = 0;
     for (int k = 1; k <= 3; ++k)
@@ -413,7 +414,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
           old == 3 ? site.natsctl(command, ssh) : site.killed_and_repeated(command, ssh, place, 1);
       require_success(done);
       site.wait_for_meta_group(old + 3, 3);
-      CHECK(done.has("Start no server on it"));
+      CHECK(done.has("Do not start a server on it"));
       if (old == 3) CHECK(done.has("Remove the route to 10.78.0.3:6222"));
     }
     load.finish();

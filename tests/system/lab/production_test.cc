@@ -154,8 +154,8 @@ TEST_SUITE("rehearsal: production hosts") {
     REQUIRE(done.exit_code == 0);
     CHECK_FALSE(done.has("sesame"));
     CHECK_FALSE(done.has("downloading"));
-    CHECK_FALSE(done.has("changes it from"));  // no_advertise
-    CHECK((done.has("a temporary server joins") &&
+    CHECK_FALSE(done.has("changes this setting from"));  // no_advertise
+    CHECK((done.has("a temporary node joins") &&
            !done.has("continuing without")));  // with the binary of a member
     for (std::size_t i = 0; i < cluster.size(); ++i)
       CHECK(cluster.on(i, "journalctl -u nats-server | grep -c 'Server is ready'") == "3\n");

@@ -187,7 +187,7 @@ systemd-run --quiet --unit shop --uid www-data shop -DV -l /tmp/heard -p 5222 --
     const auto undecided = status("h3");
     INFO(undecided.output);
     CHECK_FALSE(undecided.ok());
-    CHECK(undecided.output.find("by its URL") != std::string::npos);
+    CHECK(undecided.output.find("Add the URL of one of your servers") != std::string::npos);
     CHECK(heard().find("CONNECT") == std::string::npos);
   }
 
@@ -217,7 +217,7 @@ nodes:
     CHECK_MESSAGE(right.ok(), right.output);
     const auto swapped = check("h3", "h1");
     CHECK_MESSAGE(support::finds(swapped.output, "wrong-server"), swapped.output);
-    CHECK_MESSAGE(swapped.output.find("Its host h3 runs") != std::string::npos, swapped.output);
+    CHECK_MESSAGE(swapped.output.find("Host h3 runs") != std::string::npos, swapped.output);
   }
 
   TEST_CASE("a stopped unit is shown as down, also if only another host is named") {

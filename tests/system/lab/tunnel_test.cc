@@ -212,7 +212,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     const auto done = natsctl(on_cluster({"upgrade", "--yes", "--accept", "no-rollback"}));
     CAPTURE(done.text);
     CHECK(support::finds(done.text, "no-temp-node"));
-    CHECK(done.has("no temporary server"));
+    CHECK(done.has("no temporary node:"));
     CHECK(done.exit_code == 0);
     check_upgraded();
     hosts.on("h1", "test ! -e /var/lib/natsctl/temp");

@@ -117,7 +117,7 @@ struct UpgradeFixture {
                              .run_id = "run-1",
                              .temp_node_expected = temp_expected,
                              .has_node_failed = is_recovery,
-                             .wait_until_dispensable = [this]() -> base::Result<void> {
+                             .wait_until_safe_to_stop = [this]() -> base::Result<void> {
                                if (is_dispensable) return {};
                                return base::Error(base::ErrorCode::timeout, "B is down");
                              }};

@@ -32,12 +32,12 @@ TEST_SUITE("actions: the good replica") {
 
   TEST_CASE("the fullest replica is not good if only it has a message") {
     CHECK(objection_to(readings_of({}, {7, 20, 21}, {7, 20, 21})) ==
-          "A has 3 messages (sequence 7, 20 to 21) that B and D lack");
+          "A has 3 messages (sequence 7, 20 to 21) that B and D are missing");
   }
 
   TEST_CASE("no replica is given up that has a message which the candidate lacks") {
     CHECK(objection_to(readings_of({7}, {7}, {20, 21})) ==
-          "D has 1 message (sequence 7) that A lacks");
+          "D has 1 message (sequence 7) that A is missing");
   }
 
   TEST_CASE("messages that arrive or are removed between the readings are no difference") {

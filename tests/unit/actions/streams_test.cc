@@ -159,7 +159,8 @@ TEST_SUITE("streams") {
               }),
               "ephemeral"));
     versions["A"] = "2.9.10";
-    CHECK(has(decision([](auto&, auto& stream) { stream.config.storage = "memory"; }), "with 2.9"));
+    CHECK(has(decision([](auto&, auto& stream) { stream.config.storage = "memory"; }),
+              "on 2.9, a restarted replica"));
     versions["A"] = "2.15.1";
     CHECK(has(decision(), "two leaders"));
     versions["B"] = versions["D"] = "2.15.1";
@@ -169,11 +170,11 @@ TEST_SUITE("streams") {
   TEST_CASE_FIXTURE(SingleReplica,
                     "a consumer is not scaled up by releases that would lose its acknowledgments") {
     versions["D"] = "2.9.10";
-    CHECK(has(decision(), "acknowledged messages again"));
+    CHECK(has(decision(), "redelivers acknowledged messages"));
     fixture.plan.policy.jetstream.keep_online.emplace().emplace_back("*");
-    CHECK(has(decision(), "acknowledged messages again"));
+    CHECK(has(decision(), "redelivers acknowledged messages"));
     versions["D"] = "2.9.16";
-    CHECK_FALSE(has(decision(), "acknowledged messages again"));
+    CHECK_FALSE(has(decision(), "redelivers acknowledged messages"));
   }
 
   TEST_CASE_FIXTURE(SingleReplica, "a stream is not scaled up if a crash would then damage it") {

@@ -63,7 +63,7 @@ TEST_SUITE("base: YAML") {
     CHECK(document.problem_text() ==
           "f.yaml:1:1: missing key 'client'\n"
           "f.yaml:1:1: unknown key 'clinet'; did you mean 'client'?\n"
-          "f.yaml:3:1: b: duplicate key 'b'; first defined in line 2\n");
+          "f.yaml:3:1: b: duplicate key 'b'; first defined on line 2\n");
   }
 
   TEST_CASE("a dotted key is reported with the nested form") {
@@ -72,7 +72,7 @@ TEST_SUITE("base: YAML") {
     map.required("policy");
     map.finish();
     CHECK(document.problem_text() ==
-          "f.yaml:2:1: unknown key 'policy.gates.timeout'; move it below `policy:`, as "
+          "f.yaml:2:1: unknown key 'policy.gates.timeout'; move it under `policy:`, as "
           "`gates.timeout`\n");
   }
 

@@ -94,8 +94,9 @@ TEST_SUITE("clients: lost instances") {
     CHECK(expected.count().back == 0);
     expected.update(together({others, {fresh}}));
     CHECK(expected.findings().at(0).what ==
-          "9 of the 10 instances that natsctl disconnected are neither back nor replaced. Only "
-          "21 of its 30 instances are connected.");
+          "9 of the 10 instances that natsctl disconnected have neither reconnected nor been "
+          "replaced. Only "
+          "21 of 30 instances are connected.");
     CHECK_FALSE(pauses(expected, together({others, times(10, fresh)})));
     CHECK(expected.findings().empty());
   }

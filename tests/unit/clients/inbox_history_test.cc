@@ -30,7 +30,7 @@ struct Pulling {
   support::FakeCluster servers{{"A", "B", "D"}};
   support::FakeJetStream jetstream{.streams = {{.consumers = {{.delivered = 5, .ack_floor = 5}}}}};
   support::FakeClock clock;
-  cluster::ReaderWatch watch;
+  cluster::ConsumerWatch watch;
   clients::InboxHistory history;
   std::vector<Subscribing> subscribers = {{"worker"}};
   ClientNames stalled;  // subscribers
@@ -44,7 +44,7 @@ struct Pulling {
   std::vector<support::FakeConsumer>& consumers() { return jetstream.streams.front().consumers; }
 
   void take_census() {
-    clients::Census census{clock.now(), clock.now(), {}, misses_clients};
+    clients::ClientSnapshot census{clock.now(), clock.now(), {}, misses_clients};
     for (auto& one : subscribers) {
       if (!stalled.contains(one.name)) one.messages += one.rate;
       auto& client = census.clients[one.node].emplace_back();

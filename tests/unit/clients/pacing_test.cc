@@ -59,7 +59,7 @@ TEST_SUITE("clients: batches") {
     finished.stop = now;
     finished.reason = "Client Closed";
     CHECK(clients::describe_applications(
-              clients::find_dispensable("A", all, {finished}, {}, now)) == "pricing, shop");
+              clients::find_safe_to_disconnect("A", all, {finished}, {}, now)) == "pricing, shop");
   }
 
   TEST_CASE("an only subscriber may move if it has come back before, and its traffic has pauses") {
@@ -70,12 +70,12 @@ TEST_SUITE("clients: batches") {
     all[1].client.last_activity = all[1].client.start + std::chrono::seconds(1);
     clients::ExpectedClients expected;
     expected.add(clients_of(all), clients_of(all), {});
-    CHECK(clients::find_dispensable("A", all, {}, expected, {}).empty());
+    CHECK(clients::find_safe_to_disconnect("A", all, {}, expected, {}).empty());
     expected.confirm(clients_of(all));
-    CHECK(clients::describe_applications(clients::find_dispensable("A", all, {}, expected, {})) ==
-          "mailer");
+    CHECK(clients::describe_applications(
+              clients::find_safe_to_disconnect("A", all, {}, expected, {})) == "mailer");
     all[0].client.type = "mqtt";
-    CHECK(clients::find_dispensable("A", all, {}, expected, {}).empty());
+    CHECK(clients::find_safe_to_disconnect("A", all, {}, expected, {}).empty());
   }
 
   TEST_CASE("a client has arrived when it has its account and its subscriptions") {

@@ -53,7 +53,7 @@ TEST_SUITE("cluster: damage") {
     poll({state(620, 620), state(621, 621), state(489, 619)});
     CHECK(lacking() == Lacking{{"D", 130}});
     CHECK(damage()->is_majority_full());
-    CHECK(damage()->describe() == "Its replica on D lacks 130 messages.");
+    CHECK(damage()->describe() == "The replica on D is missing 130 messages.");
   }
 
   TEST_CASE_FIXTURE(Replicas, "replicas that only lag are not damaged") {

@@ -68,9 +68,10 @@ TEST_SUITE("cluster: flow watch") {
     pass(12);
     CHECK(news.empty());
     pass(10);
-    CHECK(news == std::vector<std::string>{
-                      "consumer APP > ORDERS > DUR has delivered nothing for 15s, although its "
-                      "clients wait; that began with A/step-down"});
+    CHECK(news ==
+          std::vector<std::string>{
+              "consumer APP > ORDERS > DUR has not delivered any messages for 15s, although "
+              "clients are waiting; the stall began with step A/step-down"});
     REQUIRE(watch.stalls().size() == 1);
     CHECK(watch.stalls()[0].previous_leader == "A");
     CHECK(watch.consumers_in_doubt().empty());
@@ -81,7 +82,7 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.consumers_in_doubt() == std::set<std::string>{"APP/ORDERS/DUR"});
     delivers = true;
     pass(1);
-    CHECK(news.back() == "consumer APP > ORDERS > DUR flows again");
+    CHECK(news.back() == "consumer APP > ORDERS > DUR is no longer stalled");
     CHECK(watch.stalls().empty());
   }
 

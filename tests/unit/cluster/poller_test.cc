@@ -180,7 +180,7 @@ TEST_SUITE("cluster: sample history") {
     const auto requested_at = [&](std::optional<std::int64_t> total) {
       varz.total_connections = total;
       const bool expected = samples.memory.needs_logins(varz, samples.now);
-      if (expected) samples.memory.store_logins(cluster::Logins());
+      if (expected) samples.memory.store_logins(cluster::AuthResults());
       return expected;
     };
     CHECK(requested_at(7));
@@ -210,9 +210,9 @@ TEST_SUITE("cluster: sample history") {
     CHECK(samples.memory.needs_jetstream("A-1", samples.now + 10s));
     CHECK(samples.memory.needs_jetstream("A-2", samples.now));  // restarted
     auto awaited = samples.memory;
-    awaited.hurry_jetstream(samples.now + 2s);
+    awaited.expedite_jetstream(samples.now + 2s);
     CHECK_FALSE(awaited.needs_jetstream("A-1", samples.now + 2s));
-    awaited.hurry_jetstream(samples.now + 3s);
+    awaited.expedite_jetstream(samples.now + 3s);
     CHECK(awaited.needs_jetstream("A-1", samples.now + 3s));
     samples.memory.clear_jetstream();  // no response
     CHECK_FALSE(samples.poll_now("A-1").jetstream);

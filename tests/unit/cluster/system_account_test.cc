@@ -96,7 +96,7 @@ TEST_SUITE("cluster: system account") {
     SystemAccount ordinary({servers.urls(), {}});
     const auto silent = ordinary.verify();
     REQUIRE_FALSE(silent);
-    CHECK(silent.error().what.find("user of the servers' system account") != std::string::npos);
+    CHECK(silent.error().what.find("user in the servers' system account") != std::string::npos);
   }
 
   TEST_CASE(

@@ -56,7 +56,7 @@ TEST_SUITE("config: authentication") {
     CHECK(between(usual, "authorization { users: [ {user: a, password: x}, {user: c} ] }") ==
           Differences{"user 'a' has different permissions",
                       "user 'b' is missing",
-                      "user 'c' is not expected"});
+                      "user 'c' is unexpected"});
   }
 
   TEST_CASE("a different secret is named by its user, and salted hashes are not compared") {
@@ -74,13 +74,13 @@ TEST_SUITE("config: authentication") {
     CHECK(secured("jetstream { ek: k }, cluster { routes: [ 'nats://r:p@h:6222' ] }") ==
           Differences{"routes", "stored streams"});
     CHECK(secured("authorization { token: t }, cluster { routes: [ 'nats://h:6222' ] }") ==
-          Differences{"client logins"});
+          Differences{"client authentication"});
   }
 
   TEST_CASE("a health check and a client with a login of its listener need no user in the config") {
     const auto config = support::server_config("websocket { port: 80, no_auth_user: web }");
     const auto is_subject = [&](const nats::ConnInfo& client) {
-      return config::is_subject_to_logins(client, config);
+      return config::uses_client_auth(client, config);
     };
     CHECK(is_subject({.type = "nats", .lang = "go"}));
     CHECK(is_subject({.type = "nats", .authorized_user = "app"}));
@@ -100,7 +100,7 @@ TEST_SUITE("config: authentication") {
     };
     reported({}, "--tlsca FILE");
     reported({.ca = authority.file()}, "--user NAME");
-    reported({.user = "bob", .ca = authority.file()}, "login of user bob rejected");
+    reported({.user = "bob", .ca = authority.file()}, "credentials for user bob were rejected");
     CHECK(unreachable_reason(support::free_port(), {}).find("start the server") !=
           std::string::npos);
   }

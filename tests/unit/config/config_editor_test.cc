@@ -34,13 +34,13 @@ TEST_CASE("a config without secrets has the same structure and none of its passw
 TEST_CASE("an added user locks nobody out who has a password, or needs none") {
   auto single = support::server_config("authorization { username: ann, pass: p }");
   CHECK(config::ConfigEditor(single).add_user("$G", "natsctl", "q"));
-  CHECK(single.logins()->accounts ==
+  CHECK(single.client_auth()->accounts ==
         std::map<std::string, std::string>{{"ann", "$G"}, {"natsctl", "$G"}});
   CHECK_FALSE(config::ConfigEditor(single).add_user("ABSENT", "other", "q"));
 
   config::ServerConfig open;
   CHECK_FALSE(config::ConfigEditor(open).add_user("$G", "natsctl", "q"));
-  CHECK_FALSE(open.logins()->needed);
+  CHECK_FALSE(open.client_auth()->needed);
 }
 
 TEST_SUITE_END();

@@ -108,7 +108,7 @@ TEST_CASE("a confined config has the values of its variables, which are no loss"
   CHECK(confine_to_box(config).removed_keys == KeyNames{});
   CHECK(config.text().find('$') == std::string::npos);
   CHECK(config.accounts() == std::vector<std::string>{"APP"});
-  CHECK(config.logins()->passwords.at("u") == "p");
+  CHECK(config.client_auth()->passwords.at("u") == "p");
 }
 
 TEST_CASE("a confined server does not ask the account server that its operator names") {

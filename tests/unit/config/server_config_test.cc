@@ -29,7 +29,7 @@ TEST_SUITE("config: server config") {
     CHECK(other.advertised(Listener::leafnodes)->text() == "hub:7422");
     CHECK(other.jetstream().store_dir == "/data");
     CHECK(other.jetstream_accounts()->at("App").file == 7);
-    CHECK(other.logins()->accounts.at("u") == "App");
+    CHECK(other.client_auth()->accounts.at("u") == "App");
   }
 
   TEST_CASE("operator mode is recognized by each of its keys") {
@@ -44,7 +44,7 @@ TEST_SUITE("config: server config") {
       CAPTURE(key);
       const auto config = server_config(key + ": eyJ.o.s");
       CHECK(config.is_operator_mode());
-      CHECK_FALSE(config.logins());
+      CHECK_FALSE(config.client_auth());
       CHECK_FALSE(config.jetstream_accounts());
     }
     CHECK_FALSE(server_config("accounts { root { } }").is_operator_mode());

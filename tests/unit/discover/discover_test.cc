@@ -144,7 +144,7 @@ TEST_SUITE("discover: discover") {
     const auto found = discover::discover({server("a", 0)}, to());
     CHECK(found.plan.release.version == "2.10.27");
     CHECK(found.plan.release.binary == "/opt/nats/nats-server");
-    CHECK(found.comments.at("release").starts_with("The running release."));
+    CHECK(found.comments.at("release").starts_with("The running version."));
   }
 
   TEST_CASE("a server without a name of its own gets one, and a made-up cluster name is left out") {

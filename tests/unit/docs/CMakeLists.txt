@@ -1,2 +1,2 @@
-tests(docs_tests DEPENDS cli)
+tests(docs_tests DEPENDS cli test_support)
 add_dependencies(docs_tests natsctl)

@@ -11,6 +11,7 @@
 #include "playbook/playbook_reader.h"
 #include "run/exit_code.h"
 #include "tests/project_paths.h"
+#include "tests/support/replace_part.h"
 
 #include <regex>
 #include <set>
@@ -111,9 +112,37 @@ std::set<std::string> anchors_of(const fs::path& document) {
   return anchors;
 }
 
+// Returns the output of the README's scenario as a code block, with "…" for its progress lines.
+std::string readme_sample() {
+  static const std::regex progress(R"(^\d\d:\d\d:\d\d )");
+  const auto scenario = base::read_or_empty(support::in_project("tests/scenario/cases/readme.txt"));
+  std::string output;
+  for (const auto& line : base::split(scenario, '\n')) {
+    if (!line.starts_with("|") || line == "| exit 0") continue;
+    const auto text = line.substr(line == "|" ? 1 : 2);
+    if (!std::regex_search(text, progress)) {
+      output += text + "\n";
+    } else if (!output.ends_with("…\n")) {
+      output += "…\n";
+    }
+  }
+  REQUIRE_FALSE(output.empty());
+  return "```\n" + output + "```\n";
+}
+
 }  // namespace
 
 TEST_SUITE("manual") {
+  TEST_CASE("the sample output in the README matches its scenario") {
+    const auto file = support::in_project("README.md");
+    const auto sample = readme_sample();
+    if (!base::environment_variable("DOCS_UPDATE").empty())
+      support::replace_part(file, "sample", sample);
+    const auto block = "<!-- sample -->\n" + sample + "<!-- end of sample -->";
+    const bool is_current = base::read_or_empty(file).find(block) != std::string::npos;
+    CHECK_MESSAGE(is_current, "README.md is outdated; run make generate");
+  }
+
   TEST_CASE("the reference of commands is current") {
     auto text = "# Commands\n\n```\n" + natsctl({"--help-all"}) + "\n```\n";
     for (const auto& command : cli::command_table())
@@ -133,17 +162,18 @@ TEST_SUITE("manual") {
 
   TEST_CASE("the reference of plan keys is current") {
     std::set<std::string> done;
-    check_reference("plan.md",
-                    "# Plan keys\n\nPaths are relative to the plan file. A value may contain "
-                    "`${VARIABLE}` of the environment, and the values of a node `{node}`.\n"
-                    "`$${VARIABLE}` and `{{node}}` stand for these texts themselves.\n" +
-                        plan_sections("", plan::plan_schema(), done));
+    check_reference(
+        "plan.md",
+        "# Plan keys\n\nPaths are relative to the plan file. A value may contain "
+        "environment variables as `${VARIABLE}`, and node values may contain `{node}`.\n"
+        "To use them literally, write `$${VARIABLE}` and `{{node}}`.\n" +
+            plan_sections("", plan::plan_schema(), done));
   }
 
   TEST_CASE("the reference of findings is current") {
     std::string text =
-        "# Findings\n\n`natsctl explain ID` prints the same texts. "
-        "[Findings and risks](../findings-and-risks.md) shows how to accept a risk.\n";
+        "# Findings\n\n`natsctl explain ID` prints the same explanations. "
+        "[Findings and risks](../concepts/findings.md) shows how to accept a risk.\n";
     const auto kinds = finding_kinds();
     for (const auto& [severity, heading] :
          {std::pair("risk", "Risks"), {"error", "Errors"}, {"note", "Notes"}}) {
@@ -163,8 +193,8 @@ TEST_SUITE("manual") {
   TEST_CASE("the reference of exit codes is current") {
     std::string text =
         "# Exit codes\n\nThe exit code tells a script what to do next. With `--output json`, the "
-        "key `reason` tells exactly what happened.\n"
-        "[Troubleshooting](../troubleshooting.md) shows how to go on.\n";
+        "`reason` key identifies the exact outcome.\n"
+        "[Troubleshooting](../how-to/troubleshoot.md) explains how to recover.\n";
     for (int code = 0; const auto& meaning : run::kExitCodeMeanings) {
       text += fmt::format("\n## {}: {}\n\n| Reason | Meaning |\n|---|---|\n", code, meaning);
       for (const auto& reason : run::kReasons) {
@@ -178,7 +208,7 @@ TEST_SUITE("manual") {
 
   TEST_CASE("the reference of playbooks is current") {
     std::string text =
-        "# Actions and conditions of playbooks\n\n[Playbooks](../../playbooks/README.md) shows how "
+        "# Playbook actions and conditions\n\n[Playbooks](../../playbooks/README.md) shows how "
         "to use them.\n\n## Order\n\n| Word | Meaning |\n|---|---|\n";
     for (const auto& word : playbook::order_words())
       text += fmt::format("| `{}` | {} |\n", word.name, word.meaning);

@@ -92,7 +92,7 @@ TEST_SUITE("gates: conditions") {
     CHECK(gates::main_cause(results).text == "C answers, expected none (and 2 more problems)");
     CHECK(gates::main_cause({results.front()}).text.empty());
     CHECK(gates::main_cause({{"raft-groups-have-leader", "", ConditionStatus::not_met, "", ""}})
-              .hint == "start the servers that have its other replicas");
+              .hint == "start the servers that host the other replicas");
   }
 
   TEST_CASE("an unknown condition is never met") {
@@ -279,7 +279,7 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("clients have moved when the node has none, or has ended") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two"}; });
-    CHECK(mentions(fixture.unmet("clients-drained"), "2 clients of one"));
+    CHECK(mentions(fixture.unmet("clients-drained"), "2 clients from one"));
     fixture.change("A", [](auto& a) { a.clients.clear(); });
     CHECK(fixture.is_met("clients-drained"));
     fixture.change("A", [](auto& a) { a.up = false; });
@@ -292,7 +292,7 @@ TEST_SUITE("gates: conditions") {
   TEST_CASE("only the rejection of an application that could log in before counts as new") {
     ConditionFixture fixture;
     const auto instances = [](const std::string& name, int count) {
-      cluster::Logins logins;
+      cluster::AuthResults logins;
       for (int i = 0; i < count; ++i)
         logins.rejected[name + "-" + std::to_string(i)] = name + "-*";
       return logins;

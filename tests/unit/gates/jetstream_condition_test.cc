@@ -102,7 +102,7 @@ TEST_SUITE("gates: jetstream") {
     CHECK(has(fixture.unmet("jetstream-enabled"), "D: JetStream is disabled"));
     CHECK(has(fixture.unmet("meta-leader-agreed"), "D: no meta leader"));
     fixture.cluster.change("D", [](auto& d) { d.jsz.reset(); });
-    CHECK(has(fixture.unmet("jetstream-enabled"), "JetStream was enabled before"));
+    CHECK(has(fixture.unmet("jetstream-enabled"), "JetStream is no longer enabled"));
     CHECK_FALSE(has(fixture.unmet("jetstream-enabled"), "C"));
   }
 
@@ -126,7 +126,7 @@ TEST_SUITE("gates: jetstream") {
     fixture.show_twice([](const auto& node, auto& jsz) {
       if (node == "B") jsz.meta_cluster->leader = "B";
     });
-    CHECK(has(fixture.unmet("meta-peers-current"), "no server of this plan leads the meta group"));
+    CHECK(has(fixture.unmet("meta-peers-current"), "no server in this plan is the meta leader"));
     CHECK_FALSE(fixture.is_met({"meta-quorum-without-node"}));
   }
 
@@ -153,9 +153,9 @@ TEST_SUITE("gates: jetstream") {
     CHECK(sentences(fixture.evaluate(kBack)) == "");
     fixture.show(silent(4200ms));
     CHECK(has(fixture.unmet("meta-peers-current"),
-              "D: meta group: its leader A has had no contact with it for 4.2s"));
+              "D: meta group: no contact with leader A for 4.2s"));
     CHECK(has(fixture.unmet("replicas-current"),
-              "D: stream APP > ORDERS: its leader A has had no contact with it for 4.2s"));
+              "D: stream APP > ORDERS: no contact with leader A for 4.2s"));
   }
 
   TEST_CASE("a peer called current and offline is offline") {
@@ -164,8 +164,9 @@ TEST_SUITE("gates: jetstream") {
       if (node == "A") support::meta_peer(jsz, "B").offline = true;
     });
     CHECK(has(fixture.unmet("meta-peers-current"),
-              "B: meta group: its leader A reports it as offline"));
-    CHECK(has(fixture.unmet("meta-quorum-without-node"), "without it, the meta group of 3 has A"));
+              "B: meta group: leader A reports the peer as offline"));
+    CHECK(has(fixture.unmet("meta-quorum-without-node"),
+              "would cost the meta group of 3 its quorum (remaining: A)"));
   }
 
   TEST_CASE("a server that was removed from the meta group is no peer after its restart") {
@@ -229,7 +230,7 @@ TEST_SUITE("gates: jetstream") {
     });
     const auto ways = gates::main_cause(fixture.evaluate({"meta-peers-match"})).hint;
     CHECK(has(ways, "natsctl repair --remove-peer C7B8kAbl"));
-    CHECK(has(ways, "would recreate a stream"));
+    CHECK(has(ways, "would leave its R1 streams empty"));
     fixture.jetstream.peers = {"A", "B"};  // a missing peer is no reason to remove a server
     fixture.show_twice();
     const auto missing = gates::main_cause(fixture.evaluate({"meta-peers-match"})).hint;

@@ -39,8 +39,9 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().ends_at["D"] = 1484;
     fixture.show();
     CHECK(fixture.is_met({"replicas-current"}));
-    CHECK(has(fixture.unmet("streams-caught-up"),
-              "D: stream APP > ORDERS ends at sequence 1484, but its leader A was at 5028 before"));
+    CHECK(has(
+        fixture.unmet("streams-caught-up"),
+        "D: stream APP > ORDERS ends at sequence 1484, but its leader A had already reached 5028"));
   }
 
   // 2.10.27 reported this for an empty replica in one of ten restarts, for a few milliseconds.
@@ -53,8 +54,9 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice([](const auto& node, auto& jsz) {
       if (node == "A") jsz.account_details.front().stream_detail.front().cluster->leader = "A";
     });
-    CHECK(has(fixture.unmet("streams-caught-up"),
-              "A: stream APP > ORDERS ends at sequence 0, but its leader B was at 20000 before"));
+    CHECK(has(
+        fixture.unmet("streams-caught-up"),
+        "A: stream APP > ORDERS ends at sequence 0, but its leader B had already reached 20000"));
     CHECK(fixture.is_met({"raft-groups-have-leader"}));
   }
 
@@ -457,7 +459,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
       }
       return fixture.unmet("streams-caught-up");
     };
-    CHECK(has(unmet_with(true), "from sequence 1, its leader A"));
+    CHECK(has(unmet_with(true), "from sequence 1, but its leader A"));
     CHECK(unmet_with(false) == "");
   }
 
@@ -500,7 +502,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().consumers[0].ack_floor = 4;
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-consumer-state-lost"),
-              "consumer APP > ORDERS > DUR had acknowledgments up to 5 and now has them up to 4"));
+              "the ack floor of consumer APP > ORDERS > DUR dropped from 5 to 4"));
     fixture.stream().consumers[0].ack_floor = 0;
     fixture.show_twice([](const auto&, auto& jsz) {
       first_stream(jsz).consumer_detail[0].num_ack_pending = 1;  // it holds the floor down
@@ -537,9 +539,9 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show([](const auto& node, auto& jsz) {
       if (node == "A") support::stream_peer(jsz, "ORDERS", "B").offline = true;
     });
-    CHECK(
-        has(fixture.unmet("raft-quorum-without-node"),
-            "D: without it, stream APP > ORDERS of 3 replicas has A, expected 2 current replicas"));
+    CHECK(has(fixture.unmet("raft-quorum-without-node"),
+              "D: stopping this server would cost stream APP > ORDERS (R3) its quorum (remaining: "
+              "A), expected 2 current replicas"));
     fixture.step.node = "B";  // this replica is already offline
     CHECK(fixture.is_met({"raft-quorum-without-node"}));
   }
@@ -567,7 +569,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
         support::meta_peer(jsz, away).offline = true;
     });
     CHECK(has(fixture.unmet("meta-quorum-without-node"),
-              "without it, the meta group of 5 has A, B, expected 3"));
+              "would cost the meta group of 5 its quorum (remaining: A, B), expected 3"));
   }
 
   TEST_CASE("R1 and R2 streams are reported unless the plan accepts them") {
@@ -576,7 +578,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
          {.name = "PAIR", .copies = {"B", "D"}, .leader = "B", .replicas = 2},
          {.name = "ELSEWHERE", .copies = {"B"}, .leader = "B", .replicas = 1}});
     const auto unmet = fixture.unmet("offline-accepted");
-    CHECK(has(unmet, "stream APP > SINGLE has its only replica there"));
+    CHECK(has(unmet, "stream APP > SINGLE has one replica"));
     CHECK(fixture.risks("offline-accepted") ==
           Risks{"stream-offline:APP/PAIR", "stream-offline:APP/SINGLE"});
     CHECK(has(unmet, "stream APP > PAIR has two replicas"));
@@ -595,7 +597,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
         .name = "CACHE", .copies = {"D"}, .leader = "D", .replicas = 1, .storage = "memory"});
     fixture.plan.policy.accept = {{"stream-offline"}};
     CHECK(has(fixture.unmet("loss-accepted"),
-              "stream APP > CACHE has its 100 messages only in the memory of D"));
+              "stream APP > CACHE stores its 100 messages only in memory on D"));
     fixture.plan.policy.accept = {{"stream-lost:CACHE"}};
     CHECK(fixture.is_met(kStop));
     fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
@@ -606,8 +608,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
   TEST_CASE("a consumer with fewer replicas than its stream is reported unless it is ephemeral") {
     JetStreamFixture fixture(
         FakeStream{.consumers = {{.name = "ONE", .leader = "D", .replicas = 1}}});
-    CHECK(
-        has(fixture.unmet("offline-accepted"), "consumer APP > ORDERS > ONE has its only replica"));
+    CHECK(has(fixture.unmet("offline-accepted"), "consumer APP > ORDERS > ONE has one replica"));
     fixture.show([](const auto& node, auto& jsz) {
       if (node == "D")
         jsz.account_details[0].stream_detail[0].consumer_detail[0].config = {.num_replicas = 1};
@@ -622,8 +623,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
                                  {.name = "FILE", .leader = "D", .replicas = 1}}});
     fixture.plan.policy.accept = {{"stream-offline"}};
     const auto unmet = fixture.unmet("loss-accepted");
-    CHECK(has(unmet,
-              "consumer APP > ORDERS > ONE keeps its acknowledgments only in the memory of D"));
+    CHECK(has(unmet, "consumer APP > ORDERS > ONE stores its acks only in memory on D"));
     CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/ONE"});
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
@@ -634,7 +634,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().storage = "memory";
     fixture.show_twice();
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
-    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > FILE keeps"));
+    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > FILE stores"));
   }
 
   TEST_CASE("a non-durable memory consumer is reported too, unless it has no acknowledgments") {
@@ -650,12 +650,12 @@ TEST_SUITE("gates: jetstream data and quorum") {
     };
     with_policy("explicit");
     CHECK(fixture.is_met({"offline-accepted"}));
-    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m keeps"));
+    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m stores"));
     CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/*"});
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;
     with_policy("explicit");
-    CHECK(has(fixture.unmet("no-consumer-state-lost"), "had acknowledgments up to 5"));
+    CHECK(has(fixture.unmet("no-consumer-state-lost"), "dropped from 5"));
     with_policy("none");
     CHECK(fixture.is_met(kStop));
     fixture.stream().consumers.clear();  // its client has left

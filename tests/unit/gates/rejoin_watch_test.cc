@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/rejoin_watch.h"
 
-#include "canary/logins.h"
+#include "canary/locked_out.h"
 #include "tests/support/jetstream_fixture.h"
 
 #include <doctest/doctest.h>

@@ -100,7 +100,7 @@ TEST_SUITE("gates: losses in a restart") {
     SUBCASE("messages") {
       stream().messages -= 30;
       publish(50);
-      expected = "stream APP > ORDERS lacks 30 of its 100 messages";
+      expected = "stream APP > ORDERS is missing 30 of its 100 messages";
     }
     api["D"] = {.total = 2, .errors = 2};  // a failed request changes nothing
     start();
@@ -131,7 +131,7 @@ TEST_SUITE("gates: losses in a restart") {
     remove_oldest(30);
     api["D"].total = 9;
     start();
-    CHECK(has(losses(), "lacks 30"));
+    CHECK(has(losses(), "is missing 30"));
   }
 
   TEST_CASE_FIXTURE(Restart, "what applications were seen to delete may go in the last moment") {
@@ -173,7 +173,7 @@ TEST_SUITE("gates: losses in a restart") {
     stop();
     remove_oldest(30);
     start();
-    CHECK(has(losses(), "lacks 30"));
+    CHECK(has(losses(), "is missing 30"));
     reach();
     report();
     auto seen = now();
@@ -187,7 +187,7 @@ TEST_SUITE("gates: losses in a restart") {
     stop();
     remove_oldest(30);
     start();
-    CHECK(has(losses(), "lacks 20"));
+    CHECK(has(losses(), "is missing 20"));
     stream().consumers[0].delivered = 30;
     start();
     CHECK(losses() == "");
@@ -258,7 +258,7 @@ TEST_SUITE("gates: losses in a restart") {
     }
     remove_oldest(30);
     start();
-    CHECK(has(losses(), "lacks 30 of its 100 messages") == is_lost);
+    CHECK(has(losses(), "is missing 30 of its 100 messages") == is_lost);
   }
 
   TEST_CASE_FIXTURE(Restart, "a stream that shrinks by more than was delivered is in doubt") {
@@ -293,14 +293,14 @@ TEST_SUITE("gates: losses in a restart") {
     stream().first = stream().last = stream().messages = 0;
     stream().created = kAfterTheStop;
     start();
-    CHECK(has(losses(), "lacks 100 of its 100 messages"));
+    CHECK(has(losses(), "is missing 100 of its 100 messages"));
   }
 
   TEST_CASE_FIXTURE(Restart, "a loss for which the run has stopped stays until it is accepted") {
     stop();
     start();
     before["D"].lost = {"APP/ORDERS"};
-    CHECK(has(losses(), "APP/ORDERS has lost data"));
+    CHECK(has(losses(), "APP/ORDERS lost data"));
     plan.policy.accept.add("data-lost");
     CHECK(losses() == "");
   }

@@ -246,7 +246,7 @@ TEST_SUITE("gates: JetStream's domains") {
     }
     const auto groups = cluster::raft_groups(seen);
     CHECK(groups.contains("leaf: APP > ORDERS"));
-    CHECK(groups.at("leaf: APP > ORDERS").name() == "stream APP > ORDERS of domain leaf");
+    CHECK(groups.at("leaf: APP > ORDERS").name() == "stream APP > ORDERS in domain leaf");
     CHECK(cluster::raft_groups(fixture.now()).contains("APP > ORDERS"));
   }
 }

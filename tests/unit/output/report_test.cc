@@ -200,13 +200,13 @@ TEST_CASE("an approval shows the upgraded server, and again when its health chan
   view.show({.data = run::ClusterSampled{{{"A", status}}}});
   CHECK_FALSE(has(out.text(), "5 clients"));
   view.show({.data = run::ClusterSampled{{{"A", {.state = "unreachable"}}}}});
-  CHECK(has(out.text(), "A does not respond."));
+  CHECK(has(out.text(), "A is not responding."));
 }
 
 TEST_CASE("the result counts the instances against the start") {
   const run::Ending ending{.applications = {1, 1, 30, 1}};
-  CHECK(output::what_was_verified({}, ending) ==
-        "1 of 1 application is back, with 1 of 30 instances");
+  CHECK(output::describe_verification({}, ending) ==
+        "1 of 1 application reconnected (1 of 30 instances)");
 }
 
 TEST_CASE("an event round-trips as one line of JSON") {
@@ -309,7 +309,7 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
   std::string report;
   SUBCASE("acknowledged messages") {
     line = "2 of 2 streams are complete";
-    report = "41 messages before and 1 after; limits or acknowledgments explain";
+    report = "41 messages before and 1 after; all removed messages are accounted for by limits";
   }
   SUBCASE("removed messages") {
     held.streams["APP > JOBS"].removed = 40;
@@ -318,7 +318,7 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
   }
   SUBCASE("dead letters") {
     events.insert(events.begin() + 1, run::Event{.data = run::RisksAccepted{{"dead-letters"}}});
-    report = "stream APP > JOBS is not verified, because dead-letters was accepted";
+    report = "stream APP > JOBS was not verified because dead-letters was accepted";
     line += report;
   }
   SUBCASE("another stream in place of one") {
@@ -330,11 +330,11 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
   SUBCASE("a run that has not succeeded") {
     final_ending(events).reason = run::Reason::step_failed;
     line.clear();
-    report = "the run has not verified the data";
+    report = "the run did not verify the data";
   }
   final_ending(events).jetstream = baseline;
   const auto result = output::make_run_result(events);
-  CHECK(output::what_was_verified(result.state, final_ending(events)) == line);
+  CHECK(output::describe_verification(result.state, final_ending(events)) == line);
   CHECK(has(output::jetstream_summary(result), report));
   CHECK_FALSE(has(output::jetstream_summary(result), "no data lost"));
 }

@@ -58,8 +58,9 @@ TEST_SUITE("plan: files a plan names") {
     CHECK(cluster.problems_of(
               with("monitor: 127.0.0.1:8333", "monitor: 127.0.0.1:8333, config: b.conf")) ==
           "plan.yaml:6:3: release.binary: file releases/2.10.29/nats-server not found; relative "
-          "paths start at the plan's directory\n"
-          "plan.yaml:9:88: nodes[1].config: file b.conf not found; relative paths start at the "
+          "paths are resolved against the plan's directory\n"
+          "plan.yaml:9:88: nodes[1].config: file b.conf not found; relative paths are resolved "
+          "against the "
           "plan's directory\n");
   }
 
@@ -67,7 +68,7 @@ TEST_SUITE("plan: files a plan names") {
     Cluster cluster;
     CHECK(cluster.problems_of(with("binary: releases", "binary: ${NATSCTL_NO_SUCH}/releases")) ==
           "plan.yaml:6:3: release.binary: environment variable NATSCTL_NO_SUCH is not set; export "
-          "it, or replace it by its value\n");
+          "it, or use a literal value\n");
   }
 
   TEST_CASE("a binary that is not executable is reported with a remedy") {
@@ -86,13 +87,14 @@ TEST_SUITE("plan: files a plan names") {
     CHECK(cluster.problems_of(sha256(base::sha256("#!/bin/sh\n"))) == "");
     CHECK(cluster.problems_of(sha256(std::string(64, 'a'))) ==
           "plan.yaml:6:3: release.sha256: SHA-256 mismatch: releases/2.10.29/nats-server has " +
-              base::sha256("#!/bin/sh\n") + "; the file is damaged or is another release\n");
+              base::sha256("#!/bin/sh\n") +
+              "; the file is corrupt or belongs to a different release\n");
   }
 
   TEST_CASE("a directory is rejected as a binary") {
     Cluster cluster;
     CHECK(cluster.problems_of(with("/nats-server", "")) ==
           "plan.yaml:6:3: release.binary: releases/2.10.29 is not a regular file; relative paths "
-          "start at the plan's directory\n");
+          "are resolved against the plan's directory\n");
   }
 }

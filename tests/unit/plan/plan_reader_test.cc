@@ -121,7 +121,8 @@ TEST_SUITE("plan: plan reader") {
     CHECK(own.container == "server");
     // A StatefulSet would adopt it.
     CHECK(read(with("{ type: kubernetes }\n", "{ type: kubernetes, pod: nats-7 }\n", text))
-              .problems.find("'nats-7' is a name for Pods of a StatefulSet") != std::string::npos);
+              .problems.find("'nats-7' looks like the name of a StatefulSet Pod") !=
+          std::string::npos);
   }
 
   TEST_CASE("by default a temporary node copies the first member and derives its monitoring port") {
@@ -163,7 +164,7 @@ TEST_SUITE("plan: plan reader") {
     CHECK(plan->release.binary == "/home/ann/releases/2.10.29/nats-server");
     CHECK(read(with("releases/", "${RELEASES}/")).problems ==
           "/cluster/plan.yaml:6:3: release.binary: environment variable RELEASES is not set; "
-          "export it, or replace it by its value\n");
+          "export it, or use a literal value\n");
   }
 
   TEST_CASE("all further parts of a plan are read") {
@@ -262,8 +263,9 @@ TEST_SUITE("plan: plan errors") {
     const std::vector<Row> rows = {
         {"kind: ClusterPlan",
          "kind: Playbook",
-         "2:1: kind: this file is a Playbook, expected a ClusterPlan; pass the plan file, and "
-         "specify this file in its policy.playbook"},
+         "2:1: kind: this file is a Playbook, expected a ClusterPlan; pass the plan file instead, "
+         "and "
+         "set policy.playbook to this file"},
         {"natsctl/v1", "natsctl/v2", "1:1: apiVersion: expected 'natsctl/v1', got 'natsctl/v2'"},
         {"name: B",
          "name: A",
@@ -271,12 +273,12 @@ TEST_SUITE("plan: plan errors") {
          "name close each other's routes; use a unique name for each"},
         {"name: B",
          "name: cluster",
-         "9:7: nodes[1].name: the node name 'cluster' is reserved; it identifies steps of the "
-         "whole cluster"},
+         "9:7: nodes[1].name: the node name 'cluster' is reserved; natsctl uses this name for "
+         "cluster-wide steps"},
         {"name: B",
          "name: B/2",
-         "9:7: nodes[1].name: invalid node name 'B/2'; allowed are letters, digits, '_' and ':', "
-         "and after those '.' and '-'"},
+         "9:7: nodes[1].name: invalid node name 'B/2'; use letters, digits, '_', ':', '.' and '-', "
+         "and do not start with '.' or '-'"},
         {"127.0.0.1:4333",
          "localhost:6222",
          "9:16: nodes[1].client: localhost:6222 is already used by A's route port; use a different "
@@ -309,8 +311,8 @@ TEST_SUITE("plan: plan errors") {
         {"grace: 10s",
          "grace: 30s",
          "15:27: policy.drain.grace: the grace period (30s) must be shorter than the duration "
-         "(30s); nats-server rejects such values; they are lame_duck_duration and "
-         "lame_duck_grace_period in its config"},
+         "(30s); these values correspond to lame_duck_duration and "
+         "lame_duck_grace_period, and nats-server rejects this combination"},
         {"  drain:",
          "  on_failure: panic\n  drain:",
          "15:3: policy.on_failure: invalid value 'panic'; expected one of pause, rollback"},
@@ -323,9 +325,9 @@ TEST_SUITE("plan: plan errors") {
          "5:3: release.version: invalid server version 'newest'; expected a version like 2.10.27"},
         {"  version: 2.10.29",
          "  version: 2.10.29\n  sha256: abc",
-         "6:3: release.sha256: expected a SHA-256 of 64 hex digits, got 3 characters; `sha256sum "
-         "FILE` "
-         "prints it"},
+         "6:3: release.sha256: expected a SHA-256 of 64 hex digits, got 3 characters; compute the "
+         "checksum "
+         "with `sha256sum FILE`"},
         {"releases/{release.version}",
          "https://example.com",
          "6:3: release.binary: expected a path on this host, got the URL "
@@ -353,8 +355,9 @@ TEST_SUITE("plan: plan errors") {
          "container; use type: process, on a host that can reach the containers' networks"},
         {"  name: C",
          "  name: C\n  executor: { type: kubernetes }",
-         "12:3: temp_node.executor: a temporary node in a Pod requires a node in a Pod to copy; "
-         "specify one in temp_node.copy_from, or use type: process"},
+         "12:3: temp_node.executor: a temporary Pod can only be copied from a node that runs in a "
+         "Pod; "
+         "set temp_node.copy_from to such a node, or use type: process"},
         {"  binary: releases",
          "  mirror: https://ann:secret@example.com\n  binary: releases",
          "6:3: release.mirror: expected an http or https URL without credentials; for example "
@@ -370,7 +373,7 @@ TEST_SUITE("plan: plan errors") {
          "monitor: 127.0.0.1:8333, executor: { service: nats-server, start: ./go } }",
          "9:88: nodes[1].executor: executor.service cannot be combined with start, stop or "
          "install; "
-         "keep one"},
+         "use either the service or the commands"},
         {"monitor: 127.0.0.1:8333 }",
          "monitor: 127.0.0.1:8333, executor: { service: -Hevil } }",
          "9:100: nodes[1].executor.service: '-Hevil' must not start with '-', or it would be "
@@ -385,7 +388,7 @@ TEST_SUITE("plan: plan errors") {
          "characters; use a single line; put longer commands into a script"},
         {"cluster: demo",
          "cluster: demo\ncluster: other",
-         "4:1: cluster: duplicate key 'cluster'; first defined in line 3"},
+         "4:1: cluster: duplicate key 'cluster'; first defined on line 3"},
     };
     for (const auto& [from, to, problem] : rows) {
       CAPTURE(to);

@@ -259,7 +259,7 @@ TEST_SUITE("platform: kubernetes executor") {
     REQUIRE(store.replace(empty, "first")->has_value());
     CHECK_FALSE(peer->records()->replace(empty, "second")->has_value());
     CHECK(peer->records()->read()->text == "first");
-    CHECK(host.executor->find_foreign_change().empty());
+    CHECK(host.executor->find_external_change().empty());
   }
 
   TEST_CASE("a finished run has restored the strategy, and leaves the new image to the owner") {
@@ -268,7 +268,7 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(host.executor->manual_follow_ups().empty());
     REQUIRE(host.executor->activate(new_server().version));
     host.restart();
-    CHECK(host.executor->find_foreign_change().empty());
+    CHECK(host.executor->find_external_change().empty());
     REQUIRE(host.executor->finish_change());
     REQUIRE(host.executor->finish_change());
     CHECK(strategy(host.set()).text() == "RollingUpdate");
@@ -284,7 +284,7 @@ TEST_SUITE("platform: kubernetes executor") {
     host.begin_run();
     REQUIRE(host.executor->activate(new_server().version));
     host.set_image(image_of(old_server()));
-    CHECK_FALSE(host.executor->find_foreign_change().empty());
+    CHECK_FALSE(host.executor->find_external_change().empty());
     CHECK_FALSE(host.executor->activate(new_server().version));
     host.restart();
     CHECK(host.facts().running->release == old_server().version);
@@ -293,7 +293,7 @@ TEST_SUITE("platform: kubernetes executor") {
     // The operator resumes the run.
     host.executor->end_change();
     REQUIRE(host.executor->begin_change());
-    CHECK(host.executor->find_foreign_change().empty());
+    CHECK(host.executor->find_external_change().empty());
     CHECK(host.executor->activate(new_server().version));
   }
 
@@ -320,14 +320,14 @@ TEST_SUITE("platform: kubernetes executor") {
     REQUIRE(host.executor->activate(new_server().version));
     REQUIRE(host.api().patch(
         "statefulset", "nats", *Json::parse(R"({"metadata":{"labels":{"team":"shop"}}})")));
-    CHECK(host.executor->find_foreign_change().empty());
+    CHECK(host.executor->find_external_change().empty());
     SUBCASE("a variable") {
       host.change_container(R"("env":[{"name":"A","value":"1"}])");
     }
     SUBCASE("the strategy") {
       host.change(R"({"updateStrategy":{"type":"RollingUpdate"}})");
     }
-    CHECK_FALSE(host.executor->find_foreign_change().empty());
+    CHECK_FALSE(host.executor->find_external_change().empty());
   }
 
   TEST_CASE("a run that is resumed after its template was reverted does not finish") {

@@ -271,7 +271,7 @@ TEST_SUITE("platform: pods") {
                                      "labels":{"helm.sh/chart":"nats-1.3.9"}})");
     set.image = "hub:5000/nats:2.11.9-alpine";
     const auto advice = [&](const Json& release) {
-      return platform::how_to_keep_image(set, "hub:5000/nats:2.10.27-alpine", {}, release);
+      return platform::image_update_instructions(set, "hub:5000/nats:2.10.27-alpine", {}, release);
     };
     const auto official = official_release(R"({"registry":"hub:5000"})");
     CHECK(advice(official).ends_with(
@@ -304,9 +304,9 @@ TEST_SUITE("platform: pods") {
       auto set =
           set_with_metadata(R"({"annotations":{"meta.helm.sh/release-name":")" + release + "\"}}");
       set.image = image;
-      return has(
-          platform::how_to_keep_image(set, "nats:2.10.27-alpine", {}, official_release("{}")),
-          "--set");
+      return has(platform::image_update_instructions(
+                     set, "nats:2.10.27-alpine", {}, official_release("{}")),
+                 "--set");
     };
     CHECK(has_command("bus", "nats:2.11.9"));
     CHECK_FALSE(has_command("--post-renderer=x", "nats:2.11.9"));

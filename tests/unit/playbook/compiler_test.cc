@@ -328,17 +328,18 @@ TEST_SUITE("playbook: temporary node") {
     cluster.view.nodes["A"].advertises = false;
     CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used"));
     cluster.view.nodes["B"].advertises = false;
-    CHECK(cluster.make_preview().steps.temp_node.starts_with("C takes no clients"));
+    CHECK(cluster.make_preview().steps.temp_node.starts_with("C serves no clients"));
     cluster.plan.system_auth.emplace();
     CHECK(cluster.make_preview().steps.temp_node.find("no_advertise") != std::string::npos);
     cluster.plan.temp_node->use = plan::TempNode::Use::always;
-    CHECK(cluster.make_preview().steps.temp_node.starts_with("C is used: the plan says always"));
+    CHECK(cluster.make_preview().steps.temp_node.starts_with(
+        "C is used: temp_node.use is set to always"));
   }
 
   TEST_CASE("auto uses no temporary node without clients") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
     CHECK(steps.temp_node ==
-          "C is not used: the members can share the clients, which then lose fewer messages");
+          "C is not used: the other servers can absorb the clients with less message loss");
     CHECK(ids(steps).size() == 29);
   }
 
@@ -355,9 +356,9 @@ TEST_SUITE("playbook: temporary node") {
   TEST_CASE("an explicit temp_node.use overrides the automatic choice") {
     Cluster cluster({{"A", 50}, {"B", 50}});
     cluster.plan.temp_node->use = plan::TempNode::Use::never;
-    CHECK(cluster.make_preview().steps.temp_node == "C is not used: the plan says never");
+    CHECK(cluster.make_preview().steps.temp_node == "C is not used: temp_node.use is set to never");
     cluster.plan.temp_node->use = plan::TempNode::Use::always;
-    CHECK(cluster.make_preview().steps.temp_node == "C is used: the plan says always");
+    CHECK(cluster.make_preview().steps.temp_node == "C is used: temp_node.use is set to always");
   }
 
   TEST_CASE("a playbook without a temporary node does not mention one") {

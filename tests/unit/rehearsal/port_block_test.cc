@@ -18,7 +18,7 @@ TEST_CASE("sandboxes get different ports although no server listens yet, or a cl
   support::in_own_network([] {
     const auto too_many = PortBlock::reserve(2000);
     REQUIRE_FALSE(too_many);
-    CHECK(too_many.error().what.starts_with("ports 25000 to 32767: free ports for only"));
+    CHECK(too_many.error().what.starts_with("ports 25000 to 32767: only enough free ports for"));
   });
 }
 

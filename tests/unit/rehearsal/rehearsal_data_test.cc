@@ -70,7 +70,7 @@ TEST_CASE("the load of a work queue has distant schedules, and messages for its 
           R"({"name":"TIMERS","subjects":["t.>"],"retention":"workqueue","allow_msg_schedules":true})")};
   const rehearsal::StreamModel due{
       .config = json(R"({"name":"DUE","sources":[{"name":"TIMERS","filter_subject":"t.due"}]})")};
-  const auto readers = rehearsal::find_readers(timers, {timers, due});
+  const auto readers = rehearsal::find_stream_filters(timers, {timers, due});
   const rehearsal::LoadWrites writes(timers.config, readers.filters);
   const auto schedule = writes.write(0, 32, {});
   CHECK(schedule.kind == rehearsal::Write::Kind::message);
@@ -137,7 +137,7 @@ TEST_CASE("a consumer must keep its position and repeat no confirmed delivery") 
   ledger.delivered("READER", 2);
   const auto violations = ledger.consumer_violations(at(2));
   REQUIRE(violations.size() == 1);
-  CHECK(violations.front().find("repeated") != std::string::npos);
+  CHECK(violations.front().find("redelivered") != std::string::npos);
 }
 
 TEST_CASE("a fault excuses only the repeats of what was confirmed during it") {
@@ -146,7 +146,7 @@ TEST_CASE("a fault excuses only the repeats of what was confirmed during it") {
   ledger.delivered("READER", 2);
   CHECK(ledger.forget_repeats(base::WallTime(std::chrono::seconds(100)),
                               base::WallTime(std::chrono::seconds(130))) == 1);
-  CHECK(ledger.consumer_violations({}).front().ends_with("acknowledgment: 1"));
+  CHECK(ledger.consumer_violations({}).front().ends_with("confirmed ack: 1"));
 }
 
 TEST_CASE("an election excuses the repeats of its last second, and no longer series") {
@@ -156,7 +156,7 @@ TEST_CASE("an election excuses the repeats of its last second, and no longer ser
   for (const std::uint64_t sequence : {1U, 2U, 4U, 5U})
     ledger.delivered("READER", sequence);
   CHECK(ledger.forget_last_acknowledgments() == 2);
-  CHECK(ledger.consumer_violations({}).front().ends_with("acknowledgment: 1, 2"));
+  CHECK(ledger.consumer_violations({}).front().ends_with("confirmed ack: 1, 2"));
 }
 
 TEST_CASE("generated messages match the subjects of their stream") {

@@ -97,7 +97,7 @@ TEST_CASE("no hop of the recommended path has a risk, and the direct upgrade nam
   for (const auto& facts : {plain, with(plain, kMirror)}) {
     const auto direct = rules::evaluate_upgrade(rules::built_in_rules(), facts);
     CHECK(findings::with_id(direct, "skip-releases").at(0).remedy ==
-          "Take the path 2.9.10 → 2.9.25 → 2.10.29 → 2.11.17 → 2.12.15 → 2.14.7 → 2.15.1.");
+          "Follow the path 2.9.10 → 2.9.25 → 2.10.29 → 2.11.17 → 2.12.15 → 2.14.7 → 2.15.1.");
     const auto path = base::split("2.9.10 " + recommended_for(facts) + " 2.15.1", ' ');
     for (std::size_t i = 1; i < path.size(); ++i)
       CHECK(problems(rules::facts_of_hop(facts, path[i - 1], path[i])).empty());

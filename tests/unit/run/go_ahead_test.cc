@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
-#include "run/ways_out.h"
+#include "run/recovery_options.h"
 #include "tests/unit/run/runner_fixture.h"
 
 #include <algorithm>
@@ -119,7 +119,8 @@ TEST_SUITE("run: approvals and holds") {
     }
     CHECK(fixture.upgrade().reason == reason);
     CHECK(fixture.servers["B"].version == "1.0");
-    CHECK(run::ways_out(run::fold(fixture.events())).front().purpose == "To approve and continue");
+    CHECK(run::recovery_options(run::fold(fixture.events())).front().purpose ==
+          "To approve and continue");
     request.reset();
     fixture.options.graceful = {};
     fixture.options.deadline.reset();

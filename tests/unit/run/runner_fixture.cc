@@ -87,7 +87,7 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
     if (failing_steps.contains(context.step.id))
       return base::Error(base::ErrorCode::io, "it did not work");
     if (context.step.type().restarts_member() && servers[context.step.node].running)
-      TRY(context.wait_until_dispensable());
+      TRY(context.wait_until_safe_to_stop());
     if (effect) effect(servers[context.step.node]);
     if (++effects_ == killed_after_effect) throw Killed{};
     return {};

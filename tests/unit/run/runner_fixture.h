@@ -121,7 +121,7 @@ class FakeExecutor final : public platform::Executor {
 
   base::Result<std::string> find_unready_peers() override { return unready_peers; }
 
-  std::string find_foreign_change() override { return foreign_change; }
+  std::string find_external_change() override { return foreign_change; }
 
   base::Result<void> finish_change() override {
     if (foreign_change.empty()) return {};

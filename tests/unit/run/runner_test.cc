@@ -309,7 +309,7 @@ TEST_CASE("no serving node is rolled back while another one is unhealthy") {
   fixture.failing_gates = {"B/restart-node", "recover/A/wait/other-nodes-healthy"};
   const auto outcome = fixture.upgrade();
   CHECK(outcome.reason == Reason::step_failed);
-  CHECK(outcome.text.find("A was not rolled back and keeps running") != std::string::npos);
+  CHECK(outcome.text.find("A was not rolled back and is still running") != std::string::npos);
   CHECK(fixture.servers["A"].version == "2.0");
   CHECK(fixture.servers["A"].starts["1.0"] == 0);
   CHECK(fixture.servers["B"].version == "1.0");

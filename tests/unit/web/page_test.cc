@@ -90,7 +90,7 @@ TEST_CASE("the page of a failed upgrade names the node, its recovery and the way
   auto events = fixture.events();
   const auto data = data_of(events);
   CHECK(data["title"].text() == "The upgrade of demo to 2.0 failed at A");
-  CHECK(has_part(data["details"].texts().at(0), "returned to its previous release"));
+  CHECK(has_part(data["details"].texts().at(0), "rolled back to its previous version"));
   CHECK(has_part(data["cause"].text(), "node-healthy stayed shut"));
   CHECK(each(data["nodes"], "state") == Texts{"failed", "pending", "done"});
   CHECK(each(data["groups"], "title") ==

@@ -104,12 +104,12 @@ TEST_CASE("the token is random unless it is given, and a given one is never prin
   const auto random = *web::Access::from(options);
   CHECK(random.token.value != web::Access::from(options)->token.value);
   CHECK(random.url() == "http://127.0.0.1:8080/?token=" + random.token.value);
-  CHECK(random.url(web::Role::spectator).ends_with("=" + random.read_token.value));
+  CHECK(random.url(web::Role::viewer).ends_with("=" + random.read_token.value));
   const support::ScopedVariable given(web::kTokenVariable, kToken);
   CHECK(web::Access::from(options)->url() == "http://127.0.0.1:8080/?token=$NATSCTL_WEB_TOKEN");
-  CHECK(web::Access::from(options)->url(web::Role::spectator).empty());
+  CHECK(web::Access::from(options)->url(web::Role::viewer).empty());
   const support::ScopedVariable same(web::kReadTokenVariable, kToken);
-  CHECK(names(refusal_of(options), "use two tokens"));
+  CHECK(names(refusal_of(options), "use two different tokens"));
   const support::ScopedVariable weak(web::kTokenVariable, "secret");
   CHECK(names(refusal_of(options), "NATSCTL_WEB_TOKEN: expected"));
 }
@@ -255,7 +255,7 @@ TEST_CASE_FIXTURE(SiteFixture,
 TEST_CASE_FIXTURE(SiteFixture, "spectators leave room for the operator's page") {
   serve();
   std::list<support::Wire> readers;
-  for (int count = 0; count < web::Site::kMaxSpectators; ++count)
+  for (int count = 0; count < web::Site::kMaxViewers; ++count)
     readers.emplace_back(send(request("GET /events", kReader))).line_with("data: ");
   CHECK(status("GET /events", kReader) == 503);
   CHECK(status("GET /events", kBearer) == 200);

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // `make bench SUITE=disruption`: what 88 plain clients notice of an upgrade, by hand and by natsctl. Each
-// case writes the table of its name to README.md, and fails if natsctl misses a target.
-#include "tests/project_paths.h"
-#include "tests/support/replace_part.h"
+// case prints a table, and fails if natsctl misses a target.
 #include "tests/system/e2e/bench/methods.h"
 
 #include <doctest/doctest.h>
@@ -62,8 +60,7 @@ std::vector<Method> measure(const std::string& table, std::vector<Method> method
                  fmt::join(run.final_clients, "/"));
     }
   }
-  support::replace_part(
-      support::in_project("tests/system/e2e/bench/README.md"), table, table_of(methods));
+  fmt::print("{}:\n{}\n", table, table_of(methods));
   return methods;
 }
 

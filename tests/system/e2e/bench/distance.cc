@@ -9,7 +9,6 @@
 #include "tests/project_paths.h"
 #include "tests/support/delaying_proxy.h"
 #include "tests/support/eventually.h"
-#include "tests/support/replace_part.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/lab/lab.h"
 
@@ -197,5 +196,5 @@ TEST_CASE("distance") {
                        support::Release::real("newest").version,
                        base::split(base::read_or_empty("/proc/loadavg"), ' ').at(1));
   fmt::print("{}", table);
-  support::replace_part(support::in_project("tests/system/e2e/bench/README.md"), "distance", table);
+  fmt::print("{}:\n{}\n", "distance", table);
 }

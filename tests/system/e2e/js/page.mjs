@@ -56,7 +56,7 @@ async function showsSuccess() {
   await shows(page.locator("header"), /2\.10\.27 → 2\.10\.29[^]*Duration[^]*Started by\s+\S+@/);
   for (const name of ["A", "B"]) await shows(server(name), /done\s+2\.10\.29 was 2\.10\.27\s+healthy · \d+ client/);
   await shows(server("C"), /removed[^]*temporary/);
-  await shows(section("Who did what"), /Approved after [AB] by the web page \(127\.0\.0\.1\)/);
+  await shows(section("Activity"), /Approved after [AB] by the web page \(127\.0\.0\.1\)/);
   for (const chart of ["Connected clients", "Messages per second", "Gaps in test traffic"]) assert(await paintedPixels(chart) > 50, chart);
   assert.equal(await page.getByRole("img", { name: "JetStream lag" }).count(), 0);
   assert.deepEqual(await buttons(), []);
@@ -90,9 +90,9 @@ const scenarios = {
     await page.goto(url.href);
     await endTheHold();
     await headline(/The upgrade of demo to 2\.10\.29 failed at [AB]/);
-    await shows(page.locator("header"), /returned to its previous release/);
+    await shows(page.locator("header"), /rolled back to its previous version/);
     await shows(section("What went wrong").getByRole("table"), /Expected\s+Actual[^]*full-mesh/);
-    await shows(section("What is left to do"), /natsctl resume \d+-/);
+    await shows(section("What to do next"), /natsctl resume \d+-/);
     await shows(section("Servers"), /failed, recovered\s+2\.10\.27\s+healthy/);
     await shows(section("Steps"), /restart-node[^]*failed[^]*: recovery/);
     await isAccessible();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// `make test-long SUITE=matrix`: upgrades and rollbacks between real releases. Writes docs/compatibility.md.
+// `make test-long SUITE=matrix`: upgrades and rollbacks between real releases. Writes docs/reference/compatibility.md.
 #include "base/contains.h"
 #include "base/environment.h"
 #include "base/text.h"
@@ -168,9 +168,9 @@ TEST_CASE("upgrades and rollbacks between real releases harm no application") {
   if (!only.empty()) return;
   for (const auto& [name, lines] : tables) {
     support::replace_part(
-        support::in_project("docs/compatibility.md"),
+        support::in_project("docs/reference/compatibility.md"),
         name,
-        "| change | result | accepted risks | duration | failed publishes | rightly rejected |\n"
+        "| change | result | accepted risks | duration | failed publishes | correctly rejected |\n"
         "|---|---|---|--:|--:|--:|\n" +
             lines);
   }

@@ -117,12 +117,12 @@ class Cluster {
     base::Problems problems;
     plan_ = plan::read_plan(testbed_.plan(), problems).value();
     const rehearsal::LoadSettings settings{.streams = streams_of(from, {"n1", "n2", "n3"}),
-                                           .logins = {{"APP", {}}},
+                                           .credentials = {{"APP", {}}},
                                            .max_bytes = 10'000'000};
     load_ = value_or_throw(rehearsal::JetStreamLoad::start(plan_, settings, {}));
     // The load also verifies itself, so that the upgrade is not blamed for a fault of the old release.
     Row before;
-    judge(before);
+    evaluate(before);
     if (!before.detail.empty()) throw std::runtime_error("before the upgrade: " + before.detail);
   }
 
@@ -148,7 +148,7 @@ class Cluster {
       if (!base::contains(row.accepted, id) && result.has("accepted " + id))
         row.accepted.push_back(id);
     }
-    judge(row);
+    evaluate(row);
     if (result.exit_code != 0) row.detail = fmt::format("natsctl exits with {}", result.exit_code);
     for (const auto& node : plan_.nodes) {
       if (row.detail.empty() && testbed_.version(node.name) != row.to)
@@ -177,7 +177,7 @@ class Cluster {
     if (!is_by_rule) fmt::print(stderr, "==== {} → {}\n{}", row.from, row.to, output);
   }
 
-  void judge(Row& row) {
+  void evaluate(Row& row) {
     cluster::Poller poller(base::current_clock());
     for (const auto& node : plan_.nodes)
       poller.add(node);

@@ -8,7 +8,7 @@
 #include <vector>
 
 // One cluster of the matrix: three real servers under the load of a rehearsal, changed by natsctl with
-// its default settings. The load judges whether anything was harmed.
+// its default settings. The load generator detects any impact.
 namespace matrix {
 
 struct Row {

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/sample.h"
+
+#include <string>
+#include <vector>
+
+namespace canary {
+
+// The clients and leaf nodes whose authentication failures can only be explained by a server's
+// update.
+struct LockedOut {
+  std::vector<std::string> instances = {};  // see cluster::instance_name()
+  std::size_t tolerated = 1;                // how many may fail for unrelated reasons
+  bool is_served_by_old_server = false;     // an affected application is connected to an old server
+
+  bool is_significant() const { return instances.size() > tolerated || is_served_by_old_server; }
+};
+
+// Returns the clients that `node` has locked out since `before`. Empty if there is no
+// authentication data for the node. No I/O.
+LockedOut find_locked_out(const cluster::Baseline& before,
+                          const cluster::Snapshot& now,
+                          const std::string& node);
+
+}  // namespace canary

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/raft_groups.h"
+#include "plan/plan.h"
+
+#include <string>
+#include <vector>
+
+// Finds JetStream meta group peers that are no longer running. No I/O.
+namespace cluster {
+
+struct MetaPeer {
+  nats::RaftPeer peer;  // as reported by the meta leader
+  std::string domain;
+
+  // Returns the peer's name, or else its ID. A restarted server does not know the names of peers
+  // that it has not heard from since the restart.
+  const std::string& label() const { return peer.has_name() ? peer.name : peer.peer; }
+
+  bool is_named(const std::string& name) const { return peer.name == name || peer.peer == name; }
+
+  bool is_silent() const;
+};
+
+// Returns the meta group peers that do not match any responding server in the snapshot.
+std::vector<MetaPeer> peers_outside_of(const Snapshot& now);
+
+// Returns the named server as reported by its meta leader, whether or not the server is responding.
+// Finds followers only.
+std::optional<MetaPeer> find_follower(const Snapshot& now, const std::string& name);
+
+// Returns whether the server has left the meta group. If there is no meta leader, relies on the
+// server's own report.
+bool has_left_meta_group(const Snapshot& now, const std::string& name);
+
+// Returns whether a server in the snapshot is the meta leader of the domain.
+bool has_meta_leader(const Snapshot& now, const std::string& domain);
+
+}  // namespace cluster

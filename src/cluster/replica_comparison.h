@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/raft_groups.h"
+#include "findings/acceptances.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+// Determines whether a stream's replicas are equal, using the last two samples from each server. It
+// is used by preflight checks, `status`, health gates, and every step that copies or drops a
+// replica. Raft cannot detect this damage: a replica that has lost a storage block still counts as
+// current and can be elected. No I/O.
+//
+// Servers are polled at different times and remove messages independently, so replicas with
+// different counters may still be equal. The comparison therefore looks for evidence both ways.
+//
+// A replica is missing messages that another replica has if:
+// - it has removed more sequences than a replica that is at least as far along in the log, and
+//   neither expiry nor acks explain the difference. Removal counts only grow, so this works under
+//   load.
+// - both are idle at the same last sequence, but their counters differ.
+// - it has stopped short of the other's last sequence, although the leader reports it as current.
+// - the same message has a different sequence on each.
+//
+// A replica has all of another's messages if its range has no gaps and covers the other's range, or
+// if their counters agree in both samples. Any other case is unknown.
+// tests/unit/cluster/replica_comparison_accuracy_test.cc validates the verdicts against real
+// servers, and docs/reference/operations.md lists the inconclusive cases.
+//
+// Equal counters do not prove equal content. actions/common/replica_readings.h reads the sequences.
+// Source: nats-server issue 7549; observed on 2.10.27, 2.12.15 and 2.15.1.
+namespace cluster {
+
+// Ordered from best to worst.
+enum class Verdict { equal, unknown, different };
+
+struct Damage {
+  // The number of messages missing from each node's replica. Under load, this is a lower bound.
+  std::map<std::string, std::uint64_t> lacking;
+  // Nodes whose replica is not missing any messages. If they are a minority, they may instead have
+  // extra messages.
+  std::vector<std::string> complete_nodes;
+  // Nodes whose replica is truncated. If elected leader, such a replica would reuse sequence
+  // numbers.
+  std::set<std::string> truncated = {};
+  // True if replicas store the same message at different sequences, which never resolves on its
+  // own.
+  bool is_shifted = false;
+
+  bool is_majority_full() const { return complete_nodes.size() > lacking.size(); }
+
+  std::string describe() const;  // "The replica on n3 is missing 130 messages."
+};
+
+struct ReplicaComparison {
+  std::map<std::string, Verdict> replicas = {};  // by node: whether its replica has every message
+  std::optional<Damage> damage = {};             // set if any replica differs
+  // Differences, by node, that the server may still resolve or that appear in only one sample, e.g.
+  // "still holds messages that n2 has removed". They make the verdict unknown, and health gates
+  // wait for them to clear.
+  std::map<std::string, std::string> unsettled = {};
+
+  Verdict verdict() const;  // worst verdict of any replica; `equal` for an R1 stream
+};
+
+// Context from the current run that can explain more differences in work queues and interest
+// streams.
+struct RunKnowledge {
+  const findings::Acceptances* accepted = nullptr;
+  const Baseline* before = nullptr;
+};
+
+// Compares the replicas of `stream`, which must be one of the `groups` built from `now`. A
+// difference may be transient, for example when a purge has reached only one replica.
+// io/compare_streams.h waits for such differences to clear.
+ReplicaComparison compare_replicas(const Snapshot& now,
+                                   const RaftGroups& groups,
+                                   const RaftGroupView& stream,
+                                   const RunKnowledge& run = {});
+
+// Returns whether messages removed from one replica may remain on another permanently, or reappear
+// when that replica rejoins.
+bool may_keep_removed_messages(const RaftGroups& groups,
+                               const RaftGroupView& stream,
+                               const RunKnowledge& run);
+
+// Returns whether a message with this timestamp may have expired under max_age. `clock` is the
+// server's own time, which determines expiry.
+bool may_have_expired(const nats::StreamSettings& stream,
+                      base::WallTime message,
+                      base::WallTime clock);
+
+// Returns whether all messages from the timestamp `oldest` up to the server's own first message may
+// have expired. Checking `oldest` alone is not enough: once a stream reaches max_age, its oldest
+// message is always about to expire.
+bool may_have_expired_all(const nats::StreamSettings& stream,
+                          base::WallTime oldest,
+                          base::WallTime own_first,
+                          base::WallTime clock);
+
+}  // namespace cluster

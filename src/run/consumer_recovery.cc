@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/consumer_recovery.h"
+
+#include "actions/common/query_servers.h"
+#include "base/log.h"
+#include "base/wait.h"
+#include "cluster/sample_history.h"
+
+#include <algorithm>
+
+namespace run {
+
+namespace {
+
+constexpr base::milliseconds kConsumerPollInterval{200};
+constexpr base::nanoseconds kCensusInterval = std::chrono::seconds(1);
+constexpr int kCensusIdleFactor =
+    10;  // times its duration, for many subscriptions or a slow network
+constexpr int kMaxClientsInCensus = 1024;
+
+// An earlier poll would only load the servers, and show the same consumers.
+bool is_jetstream_due(const cluster::Snapshot& now, base::Time time) {
+  return std::ranges::all_of(now.nodes, [&](const auto& node) {
+    const auto& sample = node.second;
+    return !sample.jetstream ||
+           time - sample.taken >=
+               std::min<base::nanoseconds>(
+                   sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor,
+                   kCensusInterval / 2);
+  });
+}
+
+bool fits_census(const cluster::Sample& sample) {
+  return !sample.varz || (sample.clients && sample.clients->total <= kMaxClientsInCensus &&
+                          sample.varz->subscriptions <= cluster::kMaxSubscriptions);
+}
+
+}  // namespace
+
+ConsumerRecovery::ConsumerRecovery(const plan::Plan& plan,
+                                   cluster::Poller& poller,
+                                   base::Clock& clock,
+                                   std::function<bool()> may_act)
+    : plan_(plan),
+      poller_(poller),
+      clock_(clock),
+      may_act_(std::move(may_act)),
+      thread_([this](const std::stop_token& stop) { work(stop); }) {}
+
+void ConsumerRecovery::work(const std::stop_token& stop) {
+  const base::WaitScope scope({.clock = &clock_, .stop = stop});
+  const bool may_get_access = cluster::system_settings(plan_).has_value();
+  auto due = clock_.now();
+  do {
+    const bool is_urgent = watch_.is_unsettled(clock_.now());
+    auto now = poller_.latest();
+    if (is_urgent && is_jetstream_due(now, clock_.now())) now = poller_.poll_now();
+    const auto time = clock_.now();
+    watch_.observe(now, time);
+    if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
+    if (take_census(now)) disconnect_stalled_clients(now);
+    due = time +
+          std::max<base::nanoseconds>(kCensusInterval, kCensusIdleFactor * (clock_.now() - time));
+  } while (clock_.wait(kConsumerPollInterval, stop));
+}
+
+// Returns false if the clients of a running server are unknown.
+bool ConsumerRecovery::take_census(const cluster::Snapshot& now) {
+  clients::ClientSnapshot census{.requested = clock_.now(),
+                                 .taken = {},
+                                 .clients = {},
+                                 .misses_clients = plan_.has_unmonitored_servers()};
+  for (const auto& [node, sample] : now.nodes) {
+    if (!fits_census(sample)) return false;
+    census.misses_clients = census.misses_clients || cluster::has_leafs(sample) ||
+                            (!sample.varz && !sample.refused && plan_.is_member(node));
+  }
+  const auto options = base::Json::object(
+      {{"auth", true}, {"subscriptions_detail", true}, {"limit", kMaxClientsInCensus}});
+  const auto servers = actions::responsive_servers(now);
+  auto lists =
+      actions::query_servers(servers, [&](const std::string& node) -> base::Result<nats::Connz> {
+        return nats::Connz::from_json(
+            TRY(poller_.request(node, cluster::MonitoringEndpoint::connz, options)));
+      });
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (!lists[i]) return false;
+    census.clients[servers[i]] = std::move(lists[i]->connections);
+  }
+  census.taken = clock_.now();
+  inboxes_.add(census);
+  return true;
+}
+
+bool ConsumerRecovery::is_due(const clients::StalledClient& client) const {
+  const std::lock_guard lock(mutex_);
+  const auto helped = disconnected_at_.find(client.inbox);
+  return helped == disconnected_at_.end() || helped->second < std::min(step_began_, client.since);
+}
+
+void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) {
+  auto* system = poller_.system();
+  const auto lost = watch_.lost_pulls();
+  const auto stalled = inboxes_.identify(lost);
+  if (!lost.empty())
+    base::log::debug("{} lost pull requests, including one for {}; identified {} clients",
+                     lost.size(),
+                     lost.front().consumer,
+                     stalled.size());
+  for (const auto& client : stalled) {
+    if (!system || !may_act_()) return;
+    if (!is_due(client)) continue;
+    const auto kicked = system->request_server(
+        now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
+    base::log::debug("{} lost its pull request; disconnecting {} from {}: {}",
+                     client.consumer,
+                     client.name,
+                     client.node,
+                     kicked ? "done" : kicked.error().what);
+    const std::lock_guard lock(mutex_);
+    // A repeated request cannot hit the client's next connection, which has another ID.
+    if (!kicked && kicked.error().code == base::ErrorCode::timeout) return;
+    for (const auto& other : stalled) {
+      if (other.node == client.node && other.cid == client.cid)
+        disconnected_at_[other.inbox] = clock_.now();
+    }
+    if (kicked) disconnected_.push_back(client.name);
+  }
+}
+
+void ConsumerRecovery::begin_step() {
+  const std::lock_guard lock(mutex_);
+  step_began_ = clock_.now();
+}
+
+bool ConsumerRecovery::is_settled() {
+  if (!watch_.has_active_pulls(clock_.now())) return true;
+  poller_.refresh_jetstream();
+  const auto now = poller_.poll_now();
+  watch_.observe(now, clock_.now());
+  return !watch_.is_unsettled(clock_.now());
+}
+
+ConsumerReport ConsumerRecovery::report() const {
+  const auto pause = watch_.longest_pause();
+  ConsumerReport report{
+      .paused_consumer = pause.consumer,
+      .longest_pause = std::chrono::duration_cast<base::milliseconds>(pause.duration)};
+  report.stalled = watch_.stalled_consumers();
+  const std::lock_guard lock(mutex_);
+  report.disconnected = disconnected_;
+  return report;
+}
+
+}  // namespace run

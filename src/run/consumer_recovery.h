@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/clock.h"
+#include "clients/inbox_history.h"
+#include "cluster/consumer_watch.h"
+#include "cluster/io/poller.h"
+#include "plan/plan.h"
+#include "run/event.h"
+
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <thread>
+
+namespace run {
+
+// Clears consumer stalls on a best-effort basis (I29) by disconnecting clients whose pull request
+// was lost. Client libraries resend the request when they reconnect. Runs on its own thread,
+// because steps may block.
+//
+// A reconnect would disrupt a healthy consumer, so a client is disconnected only if its request is
+// known to be lost and the client has been identified (clients/inbox_history.h). Each client is
+// disconnected at most once per stall and once per step. Without system account access, or with
+// more than 1,024 clients on a server, stalls are only observed.
+//
+// Thread-safe.
+class ConsumerRecovery {
+ public:
+  // The referenced objects must outlive this object. `may_act` is called on the background thread.
+  ConsumerRecovery(const plan::Plan& plan,
+                   cluster::Poller& poller,
+                   base::Clock& clock,
+                   std::function<bool()> may_act);
+
+  void begin_step();
+
+  // Polls the cluster. Returns false during the few seconds in which a consumer may still turn out
+  // to be stalled.
+  bool is_settled();
+
+  ConsumerReport report() const;
+
+ private:
+  void work(const std::stop_token& stop);
+  bool take_census(const cluster::Snapshot& now);
+  bool is_due(const clients::StalledClient& client) const;
+  void disconnect_stalled_clients(const cluster::Snapshot& now);
+
+  const plan::Plan& plan_;
+  cluster::Poller& poller_;
+  base::Clock& clock_;
+  const std::function<bool()> may_act_;
+  cluster::ConsumerWatch watch_;
+  clients::InboxHistory inboxes_;  // used only by the background thread
+
+  mutable std::mutex mutex_;
+  base::Time step_began_;
+  std::map<std::string, base::Time> disconnected_at_;  // last disconnect, by client inbox
+  std::vector<std::string> disconnected_;              // as in ConsumerReport
+  base::Thread thread_;                                // declared last, so it stops first
+};
+
+}  // namespace run

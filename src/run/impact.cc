@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/impact.h"
+
+#include "actions/common/reconnects.h"
+#include "base/first_few.h"
+#include "base/text.h"
+#include "canary/analysis.h"
+#include "clients/expected_clients.h"
+#include "cluster/data_loss.h"
+#include "cluster/restart_risks.h"
+#include "rules/rule_reader.h"
+#include "run/next_steps.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace run {
+
+namespace {
+
+const findings::Kind kReplicasSplit(
+    {.id = "replicas-split",
+     .severity = findings::Severity::note,
+     .why = "The stream will be offline while the next server hosting it restarts.",
+     .explanation =
+         "Replicas on the new version cannot reach replicas on the old version. You accepted a "
+         "risk that describes this split, which resolves once the upgrade is complete. natsctl "
+         "therefore continues without quorum for this stream, and verifies the stream after the "
+         "last restart. It never does this for a memory stream, which would lose its messages."});
+
+using Lines = std::vector<std::string>;
+
+constexpr std::size_t kMaxAffected = 2;
+
+// Returns the ID of the rule; empty if there is none.
+std::string find_accepted_split(const RunState& state) {
+  for (const auto& finding : state.findings) {
+    const auto* rule = rules::built_in_rules().find(finding.id);
+    if (rule && rule->ends_with_upgrade && state.accepted.mentions(finding.id)) return finding.id;
+  }
+  return {};
+}
+
+bool has_member_to_restart(const RunState& state) {
+  return std::ranges::any_of(playbook::members_of(state.steps), [&](const auto& node) {
+    return state.phase_of(node) < NodePhase::restarting;
+  });
+}
+
+// Returns "APP/ORDERS, APP/JOBS and 3 more"; empty if the stop has no such risk.
+std::string subjects_of(const ImpactEvidence& evidence, const findings::Kind& kind) {
+  std::vector<std::string> subjects;
+  for (const auto& risk : evidence.risks) {
+    if (risk.starts_with(kind.id + ":")) subjects.push_back(risk.substr(kind.id.size() + 1));
+  }
+  return base::first_few(subjects, kMaxAffected);
+}
+
+std::string rollback_advice(const ImpactEvidence& evidence) {
+  return evidence.is_rollback_blocked ? "There is no safe rollback between these versions."
+                                      : "A rollback should fix this.";
+}
+
+std::string stall_advice(const RunState& state, const ImpactEvidence& evidence) {
+  const auto& stall = evidence.stalls.front();
+  if (stall.cause == cluster::Stall::Cause::no_requests)
+    return "Check the consuming application, and restart it if it does not resume pulling.";
+  if (stall.cause == cluster::Stall::Cause::no_leader && !evidence.unresponsive_members.empty())
+    return "Start " + base::first_few(evidence.unresponsive_members, kMaxAffected) +
+           " to restore service.";
+  if (stall.cause == cluster::Stall::Cause::no_leader && !find_accepted_split(state).empty())
+    return "Resuming the run will fix this.";
+  const auto* step = state.find(stall.step);
+  if (step != nullptr && step->type().restarts_member() && !keeps_release(state.steps))
+    return fmt::format("The stall began when {} was upgraded to {}. {}",
+                       step->node,
+                       state.release,
+                       rollback_advice(evidence));
+  return fmt::format(
+      "Rolling back won't fix this: the stall began with {}, which does not change the version. {} "
+      "may help.",
+      stall.step,
+      evidence.reason == Reason::succeeded ? "A leader change" : "Resuming");
+}
+
+Lines describe_stalls(const RunState& state, const ImpactEvidence& evidence) {
+  const auto& stalls = evidence.stalls;
+  const auto more =
+      stalls.size() > 1 ? fmt::format(" {} more also stalled.", stalls.size() - 1) : "";
+  return {"Applications are stalled: " + stalls.front().what + "." + more,
+          stall_advice(state, evidence)};
+}
+
+Lines describe_lag(const RunState& state, const ImpactEvidence& evidence) {
+  const auto& lag = evidence.lag;
+  const auto what = fmt::format(
+      "The replicas on {} are out of sync, so their streams cannot tolerate another server outage.",
+      lag.node);
+  if (!lag.is_stuck())
+    return {what, "You can resume the run, because " + lag.node + " is catching up."};
+  if (keeps_release(state.steps))
+    return {what, "Resuming won't fix this, because " + lag.node + " is not catching up."};
+  return {what, "Resuming would take these streams offline. " + rollback_advice(evidence)};
+}
+
+// Describes the impact that stopped the run, if that impact is certain.
+Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
+  const auto remedy =
+      keeps_release(state.steps) || actions::may_apply_config_edits(state.steps, state.findings)
+          ? "Check the recent config changes."
+          : rollback_advice(evidence);
+  if (const auto subjects = subjects_of(evidence, canary::kRegression); !subjects.empty())
+    return {"These worked before, but fail on the changed servers: " + subjects + ".", remedy};
+  if (const auto nodes = subjects_of(evidence, canary::kLoginRejected); !nodes.empty())
+    return {"Applications that could authenticate before are now rejected by " + nodes + ".",
+            remedy + " Resuming would lock them out of every server."};
+  if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
+    return {"Data was lost in " + lost + ".",
+            "Resuming or rolling back won't recover the data. Restore it from a backup."};
+  if (const auto gone = subjects_of(evidence, clients::kMissingClients); !gone.empty())
+    return {"These applications have not reconnected: " + gone + ".",
+            "Resuming or rolling back won't reconnect them. Restart the applications."};
+  return {};
+}
+
+Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evidence) {
+  if (const auto damaged = subjects_of(evidence, cluster::kStreamDamaged); !damaged.empty())
+    return {"Consumers of " + damaged + " may miss messages or receive duplicates.",
+            "Resuming or rolling back won't fix this. Run `natsctl repair`."};
+  const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
+    return {"Subscribers may miss messages published on other servers.",
+            "Resuming won't fix this. Reconnect the affected subscribers."};
+  if (!evidence.lag.names.empty()) return describe_lag(state, evidence);
+  return {};
+}
+
+}  // namespace
+
+std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence) {
+  const auto reason = evidence.reason;
+  const bool has_failed = changed_the_cluster(state) &&
+                          (reason == Reason::step_failed || reason == Reason::recovery_failed ||
+                           reason == Reason::clients_missing);
+  if (auto lines = describe_loss(state, evidence); has_failed && !lines.empty()) return lines;
+  // A stream without new messages is the weakest evidence, since its publishers may have ended.
+  auto certain = evidence;
+  std::erase_if(certain.stalls, [](const auto& stall) {
+    return stall.cause == cluster::Stall::Cause::no_messages;
+  });
+  if (!certain.stalls.empty()) return describe_stalls(state, certain);
+  if (reason == Reason::failed_and_rolled_back && evidence.unresponsive_members.empty() &&
+      (evidence.risks.empty() || canary::is_regression(evidence.risks.front())))
+    return {"natsctl rolled back to the old version and sees no remaining application impact."};
+  if (!has_failed) return {};
+  if (auto lines = describe_possible_impact(state, evidence); !lines.empty()) return lines;
+  // All other risks already describe their impact on applications.
+  if (!evidence.risks.empty() || evidence.reason == Reason::clients_missing) return {};
+  if (evidence.unresponsive_members.empty() && !evidence.stalls.empty())
+    return {"All servers are responding, but " + evidence.stalls.front().what + "."};
+  if (evidence.unresponsive_members.empty())
+    return {"No application impact seen: all servers are responding and no stream is stalled."};
+  const auto silent = base::first_few(evidence.unresponsive_members, kMaxAffected);
+  return {"The cluster is running without " + silent + ".",
+          "Resuming or rolling back won't fix this. Start " + silent + " first."};
+}
+
+findings::Findings note_split(const RunState& state, const gates::Lag& lag) {
+  findings::Findings notes;
+  const auto rule = find_accepted_split(state);
+  if (rule.empty() || !has_member_to_restart(state)) return notes;
+  for (const auto& stream : lag.streams)
+    notes.push_back(kReplicasSplit.at(
+        stream,
+        fmt::format("The replica on {} is cut off. The run continues because {} was accepted.",
+                    lag.node,
+                    rule)));
+  return notes;
+}
+
+std::vector<std::string> risks_of_split(const RunState& state) {
+  std::vector<std::string> risks;
+  for (const auto& split : findings::with_id(state.findings, kReplicasSplit.id))
+    risks.push_back(findings::entry_for(cluster::kStreamUnhealthy.at(split.subject, {})));
+  return risks.empty() || has_member_to_restart(state) ? risks : std::vector<std::string>();
+}
+
+}  // namespace run

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/recovery_options.h"
+
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cluster/restart_risks.h"
+#include "findings/acceptances.h"
+#include "playbook/maintenance.h"
+#include "playbook/operation_type.h"
+#include "playbook/reload.h"
+#include "playbook/repair.h"
+#include "run/next_steps.h"
+#include "run/status.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include <fmt/format.h>
+
+namespace run {
+
+namespace {
+
+constexpr std::size_t kMaxSubjectsToAccept = 10;  // of one risk
+
+using Arguments = std::vector<std::string>;
+
+constexpr std::size_t kMaxNamedServers = 4;
+
+Arguments with(Arguments arguments, const Arguments& more) {
+  arguments.insert(arguments.end(), more.begin(), more.end());
+  return arguments;
+}
+
+// The run's plan stores all credential sources except the sudo password file.
+Arguments with_sudo_password(const RunState& state, Arguments arguments) {
+  const auto option = std::ranges::find(state.arguments, "--sudo-password-file");
+  if (state.arguments.end() - option < 2 || base::contains(arguments, *option)) return arguments;
+  return with(std::move(arguments), {option, option + 2});
+}
+
+bool can_roll_back(const RunState& state) {
+  if (const auto files = playbook::file_source_of(state.steps); !files.path.empty())
+    return !playbook::nodes_with_new_config(state.steps, state.done).empty();
+  const auto nodes = nodes_to_roll_back(state);
+  return state.command == "upgrade" && !keeps_release(state.steps) &&
+         state.request != ControlRequest::rollback && state.reason != Reason::drift &&
+         state.reason != Reason::findings && state.reason != Reason::superseded &&
+         !state.is_rollback_blocked && findings::with_id(state.findings, "no-rollback").empty() &&
+         std::ranges::any_of(nodes,
+                             [&](const auto& node) { return is_changed(state.phase_of(node)); });
+}
+
+// A finished run cannot be resumed, but its command can be repeated.
+bool is_worth_repeating(const RunState& state) {
+  // A repeated command verifies these results again. Steps remain only if they were rolled back.
+  const bool are_steps_done = state.remaining_steps().empty();
+  if (state.reason == Reason::clients_missing || state.reason == Reason::drill_failed)
+    return are_steps_done;
+  return !are_steps_done && state.reason != Reason::rolled_back &&
+         state.reason != Reason::superseded;
+}
+
+std::string continue_label(const RunState& state) {
+  const bool needs_repair =
+      status_of(state, false) == Status::failed && state.reason != Reason::findings;
+  if (state.phase == Phase::finished)
+    return needs_repair ? "To retry once fixed" : "To start again";
+  if (needs_repair) return "To continue once fixed";
+  if (!state.unanswered.empty()) return "To approve and continue";
+  return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
+}
+
+bool has_ever(const RunState& state, bool (*is_meant)(const playbook::ActionType&)) {
+  return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
+    return is_meant(step.type()) && state.ever_touched.contains(step.id);
+  });
+}
+
+std::string describe_unchanged_servers(const RunState& state) {
+  const auto stages = [](const playbook::ActionType& type) {
+    return type.effect == playbook::Effect::stages_release;
+  };
+  if (!has_ever(state, stages)) return "No server was restarted.";
+  return "No server was restarted. The staged files remain on the hosts, unused.";
+}
+
+std::string describe_moves(const RunState& state) {
+  const auto moves_clients = [](const playbook::ActionType& type) {
+    return (type.needs_leases() && !type.changes()) ||
+           type.effect == playbook::Effect::drains_server;
+  };
+  const auto moves_leaders = [](const playbook::ActionType& type) {
+    return !type.needs_leases() && type.effect != playbook::Effect::backs_up_streams;
+  };
+  std::string text;
+  if (has_ever(state, moves_clients)) text += " Clients may have moved to other servers.";
+  if (has_ever(state, moves_leaders)) text += " JetStream leaders may have moved.";
+  return text;
+}
+
+std::string state_of(const RunState& state, const std::string& node) {
+  const auto phase = state.phase_of(node);
+  if (phase >= NodePhase::activated && !is_changed(phase)) return "partly changed";
+  if (keeps_release(state.steps)) return is_changed(phase) ? "done" : "not changed";
+  if (is_changed(phase)) return "on " + state.release;
+  const auto version = state.version_before(node);
+  return "on " + (version.empty() ? "the previous version" : version);
+}
+
+}  // namespace
+
+std::string command_line(const std::string& state_dir, Arguments arguments) {
+  if (!state_dir.empty()) arguments = with(arguments, {"--state-dir", state_dir});
+  return "natsctl " + base::shell_line(arguments);
+}
+
+Arguments arguments_of_repair(Arguments arguments) {
+  std::erase_if(arguments, [](const auto& word) {
+    return word == "--yes" || word == "-y" || word == "--dry-run";
+  });
+  if (const auto option = std::ranges::find(arguments, "--playbook"); arguments.end() - option >= 2)
+    arguments.erase(option, option + 2);
+  constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
+  const auto command = std::ranges::find_first_of(arguments, kCommands);
+  if (command == arguments.end()) return {};
+  *command = playbook::kRepair;
+  return arguments;
+}
+
+std::vector<RecoveryOption> recovery_options(const RunState& state) {
+  std::vector<RecoveryOption> ways;
+  if (state.succeeded() || state.run.empty()) return ways;
+  const auto add = [&](std::string purpose, Arguments arguments) {
+    ways.push_back(
+        {std::move(purpose),
+         command_line(state.state_dir, with_sudo_password(state, std::move(arguments)))});
+  };
+  const bool is_finished = state.phase == Phase::finished;
+  const auto continue_args = is_finished ? state.arguments : Arguments{"resume", state.run};
+  const Arguments roll_back = {"rollback", state.run};
+  const bool can_continue = !is_finished || is_worth_repeating(state);
+  const bool has_damage = std::ranges::any_of(state.open_risks, [](const auto& risk) {
+    return findings::id_of(risk) == cluster::kStreamDamaged.id;
+  });
+  if (const auto repair = arguments_of_repair(state.arguments); has_damage && !repair.empty())
+    add("To repair", repair);
+  if (can_continue) add(continue_label(state), continue_args);
+  if (can_continue && !state.open_risks.empty()) {
+    // Only a refused rollback pauses a run for its findings.
+    add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
+        with(state.reason == Reason::findings ? roll_back : continue_args,
+             {"--accept", findings::value_that_accepts(state.open_risks, kMaxSubjectsToAccept)}));
+  }
+  const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
+  if (is_locked && can_continue)
+    add("If the other run is dead", with(continue_args, {"--take-over"}));
+  if (is_locked) return ways;
+  if (!is_finished && state.request != ControlRequest::abort)
+    add("To abort the run", {"abort", state.run});
+  if (!can_roll_back(state)) return ways;
+  if (state.rollback_risks.empty()) {
+    add("To roll back", roll_back);
+  } else {
+    add("To roll back anyway",
+        with(roll_back,
+             {"--accept",
+              findings::value_that_accepts(state.rollback_risks, kMaxSubjectsToAccept)}));
+  }
+  return ways;
+}
+
+std::string describe_wait(const RunState& state) {
+  if (state.hold) return "On hold because " + *state.hold;
+  if (!state.question) return {};
+  return fmt::format("{} To approve: {}",
+                     state.question->text,
+                     command_line(state.state_dir, {"resume", state.run}));
+}
+
+std::string describe_servers(const RunState& state) {
+  if (state.reason == Reason::superseded) return "This run will make no further changes.";
+  if (state.ever_touched.empty()) return "Nothing was changed.";
+  if (auto progress = playbook::describe_progress(state.steps, state.done, state.undo))
+    return *std::move(progress);
+  const auto changes_member = [](const playbook::ActionType& type) {
+    return !type.concerns_temp_node() &&
+           (type.stops_server() || type.effect == playbook::Effect::reloads_config);
+  };
+  if (const auto* command = state.find_action(playbook::kMaintainHost);
+      command != nullptr && state.ever_touched.contains(command->id) &&
+      !has_ever(state, changes_member))
+    return "Your command was started only for " + command->node + ". No other server was touched.";
+  if (!has_ever(state, changes_member))
+    return describe_unchanged_servers(state) + describe_moves(state);
+  std::map<std::string, std::vector<std::string>> nodes_by_state;
+  for (const auto& node : playbook::members_of(state.steps))
+    nodes_by_state[state_of(state, node)].push_back(node);
+  std::vector<std::string> sentences;
+  for (const auto& [text, nodes] : nodes_by_state) {
+    sentences.push_back(fmt::format("{} {} {}.",
+                                    base::first_few(nodes, kMaxNamedServers),
+                                    nodes.size() == 1 ? "is" : "are",
+                                    text));
+  }
+  return base::join(sentences, " ");
+}
+
+}  // namespace run

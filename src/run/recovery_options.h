@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "run/run_state.h"
+
+#include <string>
+#include <vector>
+
+// Describes the operator's recovery options after a run has stopped (I25), and the state in which
+// the run left the servers. No I/O.
+namespace run {
+
+struct RecoveryOption {
+  std::string purpose;  // "To continue"
+  std::string command;  // shell command: "natsctl resume 20261123-082216-demo-5c0f1e"
+};
+
+// Returns the commands that the operator can run next, omitting any that natsctl would refuse.
+// Returns none for a successful run. A run without a final event is treated as killed.
+std::vector<RecoveryOption> recovery_options(const RunState& state);
+
+// Returns a shell-quoted natsctl command line. `state_dir` is empty for the default directory.
+std::string command_line(const std::string& state_dir, std::vector<std::string> arguments);
+
+// Summarizes the server versions according to the journal: "A, B are on 2.10.29. D is on 2.10.27."
+// Returns "Nothing was changed." only if no step ever started a change.
+std::string describe_servers(const RunState& state);
+
+// Describes what an active run is waiting for: the pending approval and the command that grants it,
+// or the reason for a hold. Returns an empty string if neither applies.
+std::string describe_wait(const RunState& state);
+
+// Converts another command's arguments into those of `natsctl repair` for the same cluster. Returns
+// an empty list if the command cannot be converted.
+std::vector<std::string> arguments_of_repair(std::vector<std::string> arguments);
+
+}  // namespace run

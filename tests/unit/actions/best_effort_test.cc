@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "actions/common/replicas.h"
+#include "cluster/restart_risks.h"
+#include "net/nats_connection.h"
+#include "tests/support/fake_cluster.h"
+#include "tests/support/fake_jetstream.h"
+#include "tests/support/server_process.h"
+
+#include <atomic>
+
+#include <doctest/doctest.h>
+
+namespace {
+
+using actions::Failures;
+
+// Streams that A leads. The API accepts every request at once, and no leader ever changes.
+struct StubbornLeaders {
+  explicit StubbornLeaders(std::size_t count = 1) {
+    support::FakeJetStream jetstream{.streams = {}};
+    while (jetstream.streams.size() < count)
+      jetstream.streams.push_back({.name = "S" + std::to_string(jetstream.streams.size())});
+    jetstream.show(cluster);
+    cluster.serve();
+    plan = cluster.plan();
+    server.emplace(support::ServerSettings{.port = plan.find("A")->client.port});
+    net::ConnectSettings settings;
+    settings.servers = {net::client_url(*plan.find("A"))};
+    auto opened = net::NatsConnection::open(settings);
+    REQUIRE(opened);
+    api = *std::move(opened);
+    REQUIRE(api->subscribe("$JS.API.>", {}, [this](const net::Message& request) {
+      if (request.subject.find("STEPDOWN") != std::string::npos) ++step_downs;
+      CHECK(api->publish(request.reply, "{}"));
+    }));
+    REQUIRE(api->flush(std::chrono::seconds(20)));
+    for (const auto& node : plan.nodes)
+      poller.add(node);
+  }
+
+  support::FakeCluster cluster{{"A", "B", "D"}};
+  plan::Plan plan;
+  std::optional<support::ServerProcess> server;
+  std::atomic<int> step_downs = 0;
+  std::unique_ptr<net::NatsConnection> api;
+  base::Clock& clock = base::current_clock();
+  cluster::Poller poller{clock};
+  playbook::Step step;
+  cluster::Baseline before;
+  std::map<std::string, std::unique_ptr<platform::Executor>> executors;
+  std::string notes;
+  actions::Context context{.plan = plan,
+                           .step = step,
+                           .before = before,
+                           .executors = executors,
+                           .poller = poller,
+                           .clock = clock,
+                           .stop = {},
+                           .run_id = "run-1",
+                           .add_note = [this](const std::string& note) { notes += note; }};
+};
+
+}  // namespace
+
+TEST_SUITE("actions: help") {
+  TEST_CASE("at most 256 leaders move per second, even if the servers respond at once") {
+    constexpr std::size_t kLeaders = 256;
+    StubbornLeaders fixture(kLeaders);
+    const auto now = fixture.poller.poll_now();
+    const auto groups = cluster::raft_groups(now);
+    cluster::LeaderMoves moves;
+    for (const auto& [key, group] : groups)
+      moves[key] = "B";
+
+    const auto started = fixture.clock.now();
+    const auto accepted = actions::request_step_downs(fixture.context, groups, moves);
+    REQUIRE(accepted);
+    CHECK(*accepted == kLeaders);
+    CHECK(fixture.clock.now() - started >= std::chrono::seconds(1));
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders, "a group gets a limited number of elections") {
+    const auto failures =
+        actions::transfer_leaders(context, {{"APP > S0", "B"}}, std::chrono::hours(1));
+    REQUIRE(failures);
+    CHECK(failures->contains("APP > S0"));
+    CHECK(step_downs == 30);
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders, "a group that has the wanted leader gets no election") {
+    CHECK(actions::transfer_leaders(context, {{"APP > S0", "A"}})->empty());
+    CHECK(step_downs == 0);
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders, "the deadline ends the elections") {
+    context.deadline = clock.now() + std::chrono::seconds(1);
+    const auto failures = actions::transfer_leaders(context, {{"APP > S0", "B"}});
+    REQUIRE_FALSE(failures);
+    CHECK(failures.error().code == base::ErrorCode::canceled);
+    CHECK(step_downs < 10);
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders, "help that fails is undone, and is a risk until accepted") {
+    actions::GroupKeys undone;
+    const actions::BestEffortTask task{
+        .failure = "task failed",
+        .attempt = []() -> base::Result<Failures> {
+          return Failures{{"APP > S0", "no room"}, {"APP > DELETED", "not found"}};
+        },
+        .undo =
+            [&](const actions::GroupKeys& keys) {
+              undone = keys;
+              return base::Result<void>();
+            },
+        .risk =
+            [](const cluster::RaftGroupView& group, const std::string& reason) {
+              return cluster::kStreamOffline.at(group.path(), reason);
+            }};
+    const auto refused = actions::run_best_effort(context, task);
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().risks == std::vector<std::string>{"stream-offline:APP/S0"});
+    CHECK(undone.contains("APP > S0"));
+    plan.policy.accept.add("stream-offline");
+    CHECK(actions::run_best_effort(context, task));
+  }
+
+  TEST_CASE_FIXTURE(StubbornLeaders, "help without a risk never fails its step") {
+    const auto fail = []() -> base::Result<Failures> {
+      return base::Error(base::ErrorCode::timeout, "no response");
+    };
+    CHECK(actions::run_best_effort(context, {.failure = "task failed", .attempt = fail}));
+    CHECK(notes == "task failed: no response");
+  }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "run/impact.h"
+
+#include "base/text.h"
+#include "tests/unit/run/runner_fixture.h"
+
+#include <doctest/doctest.h>
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// A has the new release, and B the old one.
+struct HalfUpgraded {
+  run::RunState state;
+  run::ImpactEvidence evidence{.reason = run::Reason::step_failed};
+  gates::Lag lag{.node = "A", .names = {"stream APP > ORDERS"}, .streams = {"APP/ORDERS"}};
+
+  HalfUpgraded() {
+    runner_fixture::RunnerFixture fixture;
+    fixture.failing_gates = {"B/wait"};
+    fixture.upgrade();
+    state = run::fold(fixture.events());
+  }
+
+  // Returns whether the first line and the second have these words.
+  bool says(const std::string& suffering, const std::string& way) const {
+    const auto lines = describe_impact(state, evidence);
+    CAPTURE(base::join(lines, "\n"));
+    REQUIRE(lines.size() == 2);
+    return lines[0].find(suffering) != std::string::npos && lines[1].starts_with(way);
+  }
+};
+
+}  // namespace
+
+TEST_SUITE("run: impact") {
+  TEST_CASE_FIXTURE(HalfUpgraded, "a failure without impact says so, and a pause says nothing") {
+    REQUIRE(state.impact.size() == 1);
+    CHECK(state.impact[0].starts_with("No application impact seen"));
+    evidence.reason = run::Reason::paused;
+    CHECK(describe_impact(state, evidence).empty());
+  }
+
+  TEST_CASE_FIXTURE(HalfUpgraded, "a stall is named at every stop, with the step that began it") {
+    evidence.reason = run::Reason::succeeded;
+    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/move-clients"}};
+    CHECK(says("EV is silent", "Rolling back won't fix this: the stall began with A/move-clients"));
+    evidence.stalls[0].cause = cluster::Stall::Cause::no_requests;
+    CHECK(says("EV is silent", "Check the consuming application"));
+    evidence.stalls[0].cause = cluster::Stall::Cause::no_messages;  // a publisher may end
+    CHECK(describe_impact(state, evidence).empty());
+  }
+
+  TEST_CASE_FIXTURE(HalfUpgraded, "resuming clears a lag only if the server catches up") {
+    evidence.lag = lag;
+    CHECK(says("replicas on A are out of sync", "You can resume the run"));
+    evidence.lag.without_progress = 1min;
+    CHECK_FALSE(says("replicas on A are out of sync", "You can resume the run"));
+  }
+
+  TEST_CASE_FIXTURE(HalfUpgraded, "the risk of a stop says what applications suffer") {
+    evidence.risks = {"login-rejected:A"};
+    evidence.is_rollback_blocked = false;
+    CHECK(says("rejected by A", "A rollback should fix this"));
+    evidence.is_rollback_blocked = true;
+    CHECK(says("rejected by A", "There is no safe rollback"));
+    evidence.risks = {"data-lost:APP/ORDERS"};
+    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/restart-node"}};
+    CHECK(says("Data was lost in APP/ORDERS", "Resuming or rolling back won't"));
+    evidence.risks.clear();
+    evidence.stalls.clear();
+    evidence.unresponsive_members = {"B"};
+    CHECK(says("running without B", "Resuming or rolling back won't"));
+  }
+
+  TEST_CASE_FIXTURE(HalfUpgraded,
+                    "a run goes through a split only by a rule, and verifies its end") {
+    state.findings = {{.id = "skip-releases"}, {.id = "cluster-traffic"}};
+    state.accepted.add("skip-releases");
+    CHECK(note_split(state, lag).empty());
+    state.accepted.add("cluster-traffic");
+    findings::append(state.findings, note_split(state, lag));
+    CHECK(findings::with_id(state.findings, "replicas-split").size() == 1);
+    CHECK(risks_of_split(state) == std::vector<std::string>{"stream-unhealthy:APP/ORDERS"});
+    state.nodes["B"] = run::NodePhase::restarting;
+    CHECK(risks_of_split(state).empty());
+    CHECK(note_split(state, lag).empty());
+  }
+}
