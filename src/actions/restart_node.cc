@@ -5,6 +5,7 @@
 #include "actions/common/manual_commands.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
+#include "gates/conditions.h"
 #include "playbook/maintenance.h"
 
 // restart-node: brings the node to a new process of its active release, from any state. natsctl hands
@@ -75,7 +76,25 @@ Result<void> wait_for_eviction(Context& context) {
   const auto server = TRY(verified_server(context, *node));
   TRY(DrainRecorder(context, *node).confirm_stop());
   // The controller ends the run if the eviction does not come.
-  TRY(context.wait_until({playbook::kReadyForEviction}, is_evicted));
+  base::Wait wait;
+  const auto cache = std::make_shared<cluster::RaftGroupCache>();
+  TRY(context.wait_until(wait, [&] {
+    // The evictor may be slow, and another replica may fall behind before it retries.
+    const auto now = context.poller.latest();
+    const auto obstacle =
+        gates::main_cause(gates::evaluate({"meta-quorum-without-node", "raft-quorum-without-node"},
+                                          {context.plan,
+                                           context.step,
+                                           now,
+                                           context.before,
+                                           context.clock.now(),
+                                           context.temp_node_expected,
+                                           cache}));
+    wait.progress = obstacle.text.empty()
+                        ? playbook::kReadyForEviction
+                        : node->name + " is no longer safe to evict: " + obstacle.text;
+    return is_evicted();
+  }));
   const auto facts = TRY(facts_of(context, *node));
   const bool is_draining = facts.is_restarting && facts.running && facts.running->id == server.id;
   return is_draining ? stop_by_lame_duck_mode(context, *node, server) : Result<void>();
