@@ -57,6 +57,7 @@ class SampleHistory {
   std::optional<base::Time> direct_gets_counted;
   Outline outline;
   std::optional<base::nanoseconds> round_trip;  // fastest /varz response, across restarts
+  base::nanoseconds jsz_effort{};  // duration of the last /jsz request, minus the round trip
 
  private:
   void prune(base::Time now);

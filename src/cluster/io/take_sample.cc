@@ -276,7 +276,11 @@ class Poll {
     std::optional<JetStreamSample> data;
     store(data, jetstream_.get());
     if (!data) return history_.clear_jetstream();
-    const base::nanoseconds effort = data->taken - data->requested - *history_.round_trip;
+    // One slow response is typical of a recovery. Backing off for it would hide the end of that
+    // recovery from a waiting health gate.
+    const auto previous_effort = history_.jsz_effort;
+    history_.jsz_effort = data->taken - data->requested - *history_.round_trip;
+    const auto effort = std::min(previous_effort, history_.jsz_effort);
     const auto groups = static_cast<std::int64_t>(data->jsz.streams + data->jsz.consumers);
     const auto interval = std::max(kJszIntervalPerGroup * groups, effort * kJszIdleFactor);
     sort_by_name(data->jsz);

@@ -2,6 +2,7 @@
 #include "cluster/io/take_sample.h"
 
 #include "base/wait.h"
+#include "tests/support/fake_clock.h"
 
 #include <condition_variable>
 #include <mutex>
@@ -70,4 +71,23 @@ TEST_CASE_FIXTURE(GatheringServer, "a poll of a distant server takes one round t
     CHECK(requests.size() == 2 * count - 1);
     CHECK(requests.back() == MonitoringEndpoint::jsz);
   }
+}
+
+TEST_CASE("JetStream polling backs off only if /jsz stays slow") {
+  struct SlowServer : GatheringServer {
+    base::Result<base::Json> request(MonitoringEndpoint endpoint,
+                                     const base::Json& options,
+                                     base::nanoseconds timeout) override {
+      if (endpoint == MonitoringEndpoint::jsz) clock.advance(std::chrono::seconds(4));
+      return GatheringServer::request(endpoint, options, timeout);
+    }
+
+    support::FakeClock clock;
+  } server;
+
+  const auto next_interval = [&] {
+    return take_sample(server, "A", server.history, server.clock).jetstream_interval;
+  };
+  CHECK(next_interval() < std::chrono::seconds(4));
+  CHECK(next_interval() > std::chrono::seconds(4));
 }
