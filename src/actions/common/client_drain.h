@@ -40,10 +40,13 @@ base::Result<void> disconnect(const Context& context,
 // Disconnects clients in batches, paced by how fast they reconnect. The first batch has one client.
 // The batch size doubles while all clients reconnect quickly and the servers are not busy, and
 // halves otherwise.
+//
+// In lame duck mode, the first batch has eight clients. Each batch then includes the clients'
+// reconnect backoff of 2 s, so a slower start would use up the server's grace period.
 class BatchMover {
  public:
   explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal)
-      : context_(context), mode_(mode) {}
+      : context_(context), mode_(mode), size_(mode == ServerMode::lame_duck ? 8 : 1) {}
 
   // Returns the next batch: at most `limit` of the `candidates`, in order. `all` must contain the
   // current connections with their subjects.
@@ -60,7 +63,7 @@ class BatchMover {
  private:
   const Context& context_;
   const ServerMode mode_;
-  int size_ = 1;
+  int size_;
 };
 
 // The result of draining a node.

@@ -145,7 +145,10 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
-  TRY(model_.stage(release));
+  // An image that is staged for the copied Pod has already passed its trial.
+  const auto image = release.image.empty() ? TRY(set()).image : release.image;
+  const auto known = model_.program(release.version);
+  if (!known || known->string() != kImagePrefix + image) TRY(model_.stage(release));
   const auto staged = TRY(model_.program(release.version)).string();
   auto pod_record = TRY(record());
   pod_record.releases[release.version] = staged.substr(std::string_view(kImagePrefix).size());
