@@ -128,8 +128,10 @@ Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evid
   if (const auto damaged = subjects_of(evidence, cluster::kStreamDamaged); !damaged.empty())
     return {"Consumers of " + damaged + " may miss messages or receive duplicates.",
             "Resuming or rolling back won't fix this. Run `natsctl repair`."};
+  // The subscription check also fails if a server is down, which says nothing about subscribers.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
+  if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest &&
+      evidence.unresponsive_members.empty())
     return {"Subscribers may miss messages published on other servers.",
             "Resuming won't fix this. Reconnect the affected subscribers."};
   if (!evidence.lag.names.empty()) return describe_lag(state, evidence);
