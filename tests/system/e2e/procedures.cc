@@ -3,6 +3,7 @@
 
 #include "base/proc.h"
 #include "base/text.h"
+#include "net/http_client.h"
 #include "net/listeners.h"
 #include "probe/traffic_probe.h"
 #include "tests/support/eventually.h"
@@ -32,6 +33,35 @@ bool is_healthy(int monitor_port) {
   } catch (const std::exception&) {
     return false;
   }
+}
+
+// Returns whether each of the server's Raft groups has a leader, and those it leads are current.
+bool are_replicas_current(int monitor_port) {
+  net::HttpClient http(
+      {.host = "127.0.0.1", .port = monitor_port, .max_response_bytes = 1U << 28U});
+  const auto jsz = base::Json::parse(
+      http.request({.path = "/jsz?consumers=1", .timeout = std::chrono::seconds(10)}).body);
+  if (!jsz) return false;
+  const auto is_current = [](const base::Json& asset) {
+    const auto& group = asset["cluster"];
+    const auto& peers = group["replicas"].items();
+    if (peers.empty()) return true;
+    if (group["leader"].text().empty()) return false;
+    const auto is_leader = [&](const auto& peer) { return peer["name"] == group["leader"]; };
+    const auto is_in_sync = [](const auto& peer) {
+      return peer["current"].boolean() &&
+             base::nanoseconds(peer["active"].integer()) < std::chrono::seconds(3);
+    };
+    return std::ranges::any_of(peers, is_leader) || std::ranges::all_of(peers, is_in_sync);
+  };
+  for (const auto& account : (*jsz)["account_details"].items()) {
+    for (const auto& stream : account["stream_detail"].items()) {
+      if (!is_current(stream) ||
+          !std::ranges::all_of(stream["consumer_detail"].items(), is_current))
+        return false;
+    }
+  }
+  return true;
 }
 
 TestbedOptions config_of(const Trial& trial, const support::Authority& authority) {
@@ -131,6 +161,15 @@ std::string TrialCluster::upgrade() const {
       start_until_healthy("C");
       upgrade_as_documented();
       stop("C", SIGUSR2);
+      break;
+    case Procedure::recovery_only:
+      for (const auto& node : config_.members) {
+        stop(node, SIGTERM);
+        start_until_healthy(node);
+        for (const auto& member : config_.members)
+          wait_until("the replicas are current",
+                     [&] { return are_replicas_current(cluster_.monitor_port(member)); });
+      }
       break;
     case Procedure::natsctl:
       const auto* command = trial_.from == trial_.to ? "restart" : "upgrade";

@@ -19,6 +19,9 @@ enum class Procedure {
   // docs.nats.io/running-a-nats-service/nats_admin/upgrading_cluster
   documented,
   documented_with_temp_node,  // the same page until July 2025
+  // SIGTERM, start, and wait until all replicas are current. No procedure that waits for the
+  // replicas can be faster.
+  recovery_only,
   natsctl,
 };
 

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // `make bench SUITE=disruption`: what the clients of JetStream notice of an upgrade, by hand and by natsctl
-// with its default settings. Each case writes the table of its name to README.md, and fails if
+// with its default settings. Each case prints a table, and fails if
 // natsctl misses a target.
 #include "base/files.h"
 #include "base/text.h"
 #include "plan/plan.h"
-#include "tests/project_paths.h"
-#include "tests/support/replace_part.h"
 #include "tests/system/e2e/bench/methods.h"
 #include "tests/system/e2e/bench/server_costs.h"
 #include "tests/system/e2e/bench/stream_load.h"
@@ -75,7 +73,8 @@ Run run_once(const e2e::Trial& trial, const e2e::StreamShape& shape) {
   return run;
 }
 
-std::string table_of(const Method& manual, const Method& natsctl) {
+std::string table_of(const std::vector<Method*>& methods) {
+  const auto& manual = *methods.front();
   std::string text =
       "| method | seconds | in each run | forecast | failed publishes | seconds without "
       "acknowledgments | in each run "
@@ -83,8 +82,8 @@ std::string table_of(const Method& manual, const Method& natsctl) {
       "seconds of the servers | added by "
       "monitoring |\n"
       "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
-  for (const auto* method : {&manual, &natsctl}) {
-    const bool is_manual = method == &manual;
+  for (const auto* method : methods) {
+    const bool is_manual = method->trial.procedure != e2e::Procedure::natsctl;
     text += fmt::format(
         "| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} | {} | {} | {} |\n",
         method->name,
@@ -121,13 +120,15 @@ void measure(const std::string& table,
   Method natsctl{"natsctl", {.system_account = false, .stable_for = stable_for, .jetstream = true}};
   manual.trial.from = natsctl.trial.from = from;
   manual.trial.to = natsctl.trial.to = to;
+  Method recovery{"server recovery only", manual.trial};
+  recovery.trial.procedure = e2e::Procedure::recovery_only;
+  const std::vector methods = {&manual, &recovery, &natsctl};
   for (unsigned round = 0; round < e2e::rounds(); ++round) {
-    for (auto* method : {&manual, &natsctl})
+    for (auto* method : methods)
       method->runs.push_back(run_once(method->trial, shape));
-    fmt::print(stderr, "{}, after round {}:\n{}", table, round + 1, table_of(manual, natsctl));
+    fmt::print(stderr, "{}, after round {}:\n{}", table, round + 1, table_of(methods));
   }
-  support::replace_part(
-      support::in_project("tests/system/e2e/bench/README.md"), table, table_of(manual, natsctl));
+  fmt::print("{}:\n{}\n", table, table_of(methods));
   CHECK(natsctl.median(kSeconds) <= manual.median(kSeconds) * max_duration);
   CHECK(natsctl.median(kUnacknowledged) <= manual.median(kUnacknowledged) * 0.5);
   if (from != "2.10") CHECK(natsctl.median(kFailed) <= manual.median(kFailed));
