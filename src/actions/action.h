@@ -42,7 +42,7 @@ struct Context {
       executors;  // by node name, including the temporary node
   cluster::Poller& poller;
   base::Clock& clock;
-  std::stop_token stop;  // when triggered, return as soon as no change is half done
+  std::stop_token stop;  // when triggered, return at the next safe point
   std::string run_id;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
   bool has_node_failed = false;     // the step is recovering a failed node, so skip the drain
@@ -61,25 +61,28 @@ struct Context {
   // immediately before stopping the server: since the last health gate, another server may have
   // failed, or a stream may have been created on this one. On error, leave the server running.
   std::function<base::Result<void>()> wait_until_safe_to_stop = [] { return base::Result<void>(); };
-  // Set by the test-reconnect action, and journaled when the step finishes.
+  // Whether and how the tested application reconnected. Set by the test-reconnect action, and
+  // written to the journal when the step finishes.
   std::optional<ReconnectVerdict> verdict = {};
   // All steps of the run; nullptr outside of a run.
   const playbook::Steps* steps = nullptr;
   std::filesystem::path run_directory = {};  // contains the journal
   // The streams and consumers that this run has scaled and not yet restored.
   ScaledGroups scaled = {};
-  // Writes a new value of `scaled` to the journal and to the run record in the cluster.
+  // Persists the list of temporarily scaled streams and consumers, both in the local journal and in
+  // the run record stored in the cluster.
   std::function<base::Result<void>(const ScaledGroups&)> record_scaled = {};
 
   const findings::Findings* found = nullptr;  // findings so far; nullptr outside of a run
 
-  // Set for best-effort steps (best_effort.h), which stop at this time even if a node is in
-  // progress.
+  // The time at which a best-effort step (best_effort.h) gives up, even in the middle of updating a
+  // node. Unset for other steps.
   std::optional<base::Time> deadline = {};
   canary::Observer* canary = nullptr;  // nullptr if neither the version nor the config changes
 
-  // Calls base::wait_until() with this step's clock and stop token. `deadline` also cancels the
-  // wait. Cached host facts are discarded between polls.
+  // Polls `is_done` until it returns true, and returns false on timeout. Fails with
+  // ErrorCode::canceled if a stop is requested or `deadline` passes. Cached host state is discarded
+  // between polls.
   base::Result<bool> wait_until(const base::Wait& wait,
                                 const std::function<base::Result<bool>()>& is_done) const;
 
@@ -87,7 +90,7 @@ struct Context {
   base::Result<void> pause(base::nanoseconds duration) const;
 };
 
-struct Manual;  // common/manual_commands.h
+struct Manual;  // defined in common/manual_commands.h
 
 struct Action {
   std::string name;  // must match an entry in playbook/action_type.h

@@ -3,7 +3,7 @@
 
 #include "actions/action.h"
 
-// Factory functions for the entries of the action table.
+// Each function creates one action that a playbook step can run. action_table() collects them.
 namespace actions {
 
 Action preflight_action();

@@ -12,7 +12,7 @@ namespace actions {
 
 const std::vector<Action>& action_table();
 
-// Returns nullptr if there is no such action.
+// Returns the action with the given name, or nullptr if there is none.
 const Action* find_action(const std::string& name);
 
 }  // namespace actions

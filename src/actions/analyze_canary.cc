@@ -31,7 +31,8 @@ using base::Result;
 const findings::Kind kNotExercised(
     {.id = "not-exercised",
      .severity = findings::Severity::note,
-     .why = "natsctl could not compare their behavior on updated and old servers.",
+     .why = "natsctl could not compare how these clients, streams or requests behave on updated "
+            "and old servers.",
      .explanation =
          "Before the last old server restarts, every application and every kind of leaf node "
          "should have connected to an updated server, and every active stream should have had its "
@@ -202,7 +203,7 @@ class CanaryStep {
                    budget - observer_.time_waited,
                    [&] { return has_failed_before || analysis_.expects_requests(); }));
     observer_.time_waited += context_.clock.now() - started;
-    return wait_while("a JetStream request failed on an updated server; watching further requests",
+    return wait_while("a JetStream request failed on an updated server; waiting for a retry",
                       kMaxWaitAfterError,
                       [&] { return analysis_.has_new_errors(); });
   }
@@ -288,9 +289,9 @@ class CanaryStep {
     if (names.empty()) return;
     context_.record_findings(
         {kNotExercised.at("",
-                          fmt::format("Not tested before the last restart: {}.",
+                          fmt::format("Not covered by canary analysis: {}.",
                                       base::first_few(names, kMaxUntestedNames)),
-                          "Check them after the run.")});
+                          "Verify manually after the run.")});
   }
 
   Context& context_;

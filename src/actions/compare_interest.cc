@@ -135,8 +135,8 @@ Result<void> apply(Context& context) {
   }
   if (moved.empty()) return {};
   context.add_note(
-      fmt::format("{}: missed messages published on servers that did not have the stream's "
-                  "subscriptions; resolved by a leadership transfer",
+      fmt::format("{} missed messages because some servers were unaware of the stream's "
+                  "subscriptions; a leadership transfer restored the subscriptions",
                   name_streams(moved)));
   return {};
 }

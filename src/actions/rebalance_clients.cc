@@ -147,7 +147,8 @@ class Rebalance {
     if (!arrivals) return Error(arrivals.error()).in(node);
     if (!arrivals->missing.empty()) {
       return Error(ErrorCode::timeout,
-                   "not yet reconnected: " + clients::describe_applications(arrivals->missing));
+                   "some clients have not reconnected yet: " +
+                       clients::describe_applications(arrivals->missing));
     }
     TRY(confirm_reconnects(context_, batch));
     futile_moves_ += arrivals->returned - arrivals->moved;

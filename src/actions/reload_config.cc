@@ -255,7 +255,7 @@ Result<void> refuse_if_store_is_converted(const Context& context, const plan::No
   return Error(ErrorCode::refused,
                node.name +
                    " may have re-encrypted its store with the new key, so the previous config "
-                   "could not open it");
+                   "might be unable to open the store");
 }
 
 Result<void> restore_previous_config(Context& context) {

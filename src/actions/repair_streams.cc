@@ -74,7 +74,8 @@ class StreamRebuilder {
     const auto root =
         configured.empty() ? context_.run_directory / "backup" : configured / context_.run_id;
     const auto directory = TRY(back_up_stream(context_, stream_, root));
-    context_.add_note("backup for nats stream restore: " + base::shell_word(directory.string()));
+    context_.add_note("backup saved (use `nats stream restore` to restore it): " +
+                      base::shell_word(directory.string()));
     return {};
   }
 

@@ -60,7 +60,7 @@ class Evacuation {
     if (requested_.empty()) return {};
     TRY(require_success(
         wait_for_replicas(context_, keys_of(requested_), context_.plan.policy.gates.timeout)));
-    context_.add_note(fmt::format("moved {} with {} away from {}",
+    context_.add_note(fmt::format("moved {} ({}) off {}",
                                   base::count_of(requested_.size(), "stream"),
                                   base::format_bytes(total_bytes()),
                                   server_));

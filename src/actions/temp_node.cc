@@ -41,8 +41,8 @@ const findings::Kind kTempNodeUnreachable(
      .why =
          "Clients and leaders will be moved by lame duck mode instead, which is more disruptive.",
      .explanation = "The temporary node started, but natsctl cannot connect and authenticate on "
-                    "its client port. A firewall may be blocking the port. If a stream depends on "
-                    "this access, the run stops before the first restart."});
+                    "its client port. A firewall may be blocking the port. If natsctl needs this "
+                    "connection to manage a stream, the run stops before the first restart."});
 
 Result<const plan::TempNode*> temp_of(const Context& context) {
   if (!context.plan.temp_node) return Error(ErrorCode::invalid, "the plan has no temporary node");
@@ -108,7 +108,8 @@ Result<platform::ServerContext> model_context(const Context& context) {
   if (!server.attribute("user").empty()) return server;
   return Error(ErrorCode::refused,
                model->name +
-                   " is not running, so the user for the temporary node is unknown; start " +
+                   " is not running, so natsctl cannot tell which OS user should run the temporary "
+                   "node; start " +
                    model->name);
 }
 

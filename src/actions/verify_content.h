@@ -21,8 +21,9 @@ struct ReplicaContent {
   std::vector<Message> messages = {};  // ascending
 };
 
-// Compares two readings of a stream up to `earlier.last_sequence`, and returns the number of
-// messages removed in between. Returns an error if a message has changed or appeared. No I/O.
+// Compares two sets of message digests from the same stream, up to `earlier.last_sequence`, and
+// returns the number of messages removed in between. Returns an error if a message was changed or
+// added. No I/O.
 base::Result<std::size_t> compare_content(const ReplicaContent& earlier,
                                           const ReplicaContent& later);
 

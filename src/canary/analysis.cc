@@ -18,7 +18,8 @@ namespace canary {
 const findings::Kind kRegression(
     {.id = "regression",
      .severity = findings::Severity::risk,
-     .why = "This works on the old servers and would fail everywhere once the last one is updated.",
+     .why = "The failure occurs only on updated servers, so finishing the run would spread it to "
+            "all servers.",
      .explanation =
          "natsctl compares how applications behave on updated and old servers: their JetStream API "
          "requests, their subscriptions, and the progress of streams and consumers. If it finds a "
@@ -30,7 +31,7 @@ const findings::Kind kRegression(
 const findings::Kind kLoginRejected(
     {.id = "login-rejected",
      .severity = findings::Severity::risk,
-     .why = "After the last restart, no server would accept these clients.",
+     .why = "Once every server is updated, these clients would be unable to connect.",
      .explanation =
          "An updated server rejects clients or leaf nodes that the old servers accept. natsctl "
          "rolls back the upgrade if that is safe. Otherwise the run pauses.\n\nThe server log "
@@ -78,11 +79,12 @@ std::string kind_of(const nats::LeafInfo& leaf) {
 
 findings::Finding login_rejected(const cluster::Sample& node,
                                  const std::vector<std::string>& instances) {
-  return kLoginRejected.at(node.node,
-                           fmt::format("On {}, the server rejects {}: Authentication Failure.",
-                                       node.varz->version,
-                                       base::first_few(instances, kMaxNames)),
-                           "Check the server log.");
+  return kLoginRejected.at(
+      node.node,
+      fmt::format("On version {}, the server rejects {} with an authentication failure.",
+                  node.varz->version,
+                  base::first_few(instances, kMaxNames)),
+      "Check the server log.");
 }
 
 void Analysis::observe(const cluster::Snapshot& now,

@@ -12,7 +12,7 @@
 
 namespace canary {
 
-// Canary analysis (I33) compares how applications behave on the servers that a run has already
+// Canary analysis (invariant I33) compares how applications behave on the servers that a run has already
 // updated (the canaries) and on the old servers. It needs no version-specific knowledge and does no
 // I/O.
 //
@@ -24,7 +24,7 @@ namespace canary {
 // - Progress: a stream or consumer stalls with a canary as its leader, and resumes with an old
 //   server.
 //
-// Applications also break for unrelated reasons, such as a deployment (I23).
+// Applications also break for unrelated reasons, such as a deployment (invariant I23).
 // actions/analyze_canary.cc therefore moves the leaders or the client back to an old server first,
 // and reports a regression only if the failure goes away. If no old server can take over, an API
 // request that used to succeed and keeps failing counts as a regression without that confirmation.
@@ -51,18 +51,19 @@ std::string kind_of(const nats::LeafInfo& leaf);
 // Accumulates observations during a run and reports failures on canaries. Not thread-safe.
 class Analysis {
  public:
-  // Updates the analysis from a new snapshot. `release` is the version that canaries run. If it is
-  // empty, the version does not change, and any server that has restarted or reloaded since
-  // `before` is a canary.
+  // Updates the analysis from a new snapshot. Servers that run version `release` count as canaries.
+  // Pass an empty `release` if the run does not change the version; any server that has restarted
+  // or reloaded since `before` then counts as a canary.
   void observe(const cluster::Snapshot& now,
                const cluster::Baseline& before,
                const std::string& release);
-  // These two add data to the most recent observe() call. The connections must include their
-  // subjects.
+  // These functions add data to the snapshot last passed to observe(): client connections, and
+  // stalled streams and consumers. Each connection must include its subscriptions.
   void add_connections(const clients::Connections& all);
   void add_stalls(const std::vector<cluster::Stall>& stalls);
-  // Queues an API call. It is counted once observe() sees a later sample of its server, which shows
-  // whether the server was a canary at the time.
+  // Queues a JetStream API call for analysis. The call is counted once observe() receives a newer
+  // sample from the server that handled it, because that sample shows whether the server was a
+  // canary at the time.
   void add_call(ApiCall call);
 
   bool is_canary(const std::string& node) const { return canaries_.contains(node); }
@@ -72,21 +73,23 @@ class Analysis {
   const std::set<std::string>& old_servers() const { return old_servers_; }
 
   std::vector<Failure> failures() const;
-  // Discards the failures that did not go away on an old server.
+  // Discards the failures that were not confirmed as regressions, because moving the workload back
+  // to a server that has not been updated did not fix them.
   void dismiss_unconfirmed();
 
-  // Returns whether a request has only just started failing, so that it is worth waiting for more
-  // attempts.
+  // Returns whether a JetStream API request has only just started failing on canaries. If so, the
+  // caller should wait for the application to retry before drawing a conclusion.
   bool has_new_errors() const;
-  // Returns whether a frequent request is now routed to a canary, but no canary has handled it yet.
+  // Returns whether it is worth waiting for more JetStream API requests. This is true if a frequent
+  // type of request has not yet been tested on an updated server and would now be routed to one.
   bool expects_requests() const;
 
   // Returns the keys of the active streams that no canary has led. Streams that receive API
   // requests come first.
   std::vector<std::string> untested_streams() const;
 
-  // Returns the connected applications and kinds of leaf nodes that have never connected to a
-  // canary.
+  // Returns the connected applications and groups of similar leaf nodes that have not yet connected
+  // to an updated server.
   const std::set<std::string>& untested_clients() const { return untested_clients_; }
 
   // Returns the kinds of requests that only old servers have handled, e.g. "STREAM.INFO by
@@ -139,15 +142,16 @@ class Analysis {
   std::shared_ptr<const cluster::RaftGroups> groups_;
   std::vector<ApiCall> uncounted_;
   std::map<RequestKind, Requests> requests_;
-  std::map<std::string, Stream> streams_;          // by key
-  std::map<std::string, Failure> stalls_;          // by key
+  std::map<std::string, Stream> streams_;          // by Raft group key
+  std::map<std::string, Failure> stalls_;          // by Raft group key
   std::map<std::string, Subscriber> subscribers_;  // by application
   findings::Findings rejected_logins_;
   std::set<std::string> tested_clients_;
   std::set<std::string> untested_clients_;
 };
 
-// Builds the kLoginRejected finding for the client `instances` that `node` rejects.
+// Builds a kLoginRejected finding, which reports that the given clients failed to authenticate on
+// `node`.
 findings::Finding login_rejected(const cluster::Sample& node,
                                  const std::vector<std::string>& instances);
 

@@ -12,20 +12,22 @@ namespace canary {
 // threads. Not thread-safe.
 class Observer {
  public:
-  // The arguments must outlive the observer.
+  // Creates an observer that gets monitoring data from `poller` and uses `flows` to detect stalled
+  // streams and consumers. The arguments must outlive the observer.
   Observer(const plan::Plan& plan, const cluster::Poller& poller, const cluster::FlowWatch& flows)
       : plan_(plan), poller_(poller), flows_(flows) {}
 
-  // Subscribes to the API advisories of each account with streams. Idempotent. Without a temporary
-  // node, it connects to any server except `busy_node`, where the connection would prolong lame
-  // duck mode.
+  // Subscribes to the JetStream API advisories of each account that has streams. Idempotent. If
+  // there is no temporary node to connect to, uses any server except `busy_node`, because an open
+  // connection would prolong that server's lame duck mode.
   void subscribe(const std::string& busy_node);
   void unsubscribe();
 
   // Returns the accounts that natsctl cannot access.
   const std::set<std::string>& unobserved_accounts() const { return unobserved_; }
 
-  // Passes the latest samples, advisories and stalls to the analysis. See Analysis::observe() for the arguments.
+  // Feeds the analysis with the latest monitoring data, API advisories, and stalled streams and
+  // consumers. See Analysis::observe() for the arguments.
   void update(const cluster::Baseline& before, const std::string& release);
 
   Analysis analysis;

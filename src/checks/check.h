@@ -36,16 +36,17 @@ struct Input {
   // The nodes to check: all of them before a run, otherwise only those about to change.
   std::vector<const plan::Node*> nodes;
   const cluster::Snapshot& now;
-  const cluster::Baseline& before;       // node state at the start of the run, if started
+  const cluster::Baseline& before;       // node state when the run began, if it has
   const config::ServerConfigs& configs;  // one entry for each of `nodes`
 
-  // When checking a recorded snapshot, `hosts` contains only free disk space, and there are no
-  // executors and no poller. Only checks marked Needs::snapshot run in that case.
+  // The state of each node's host. When checking a recorded snapshot instead of a live cluster,
+  // only free disk space is known, and there are no executors and no poller. Only checks marked
+  // Needs::snapshot run in that case.
   const std::map<std::string, base::Result<platform::Facts>>& hosts;  // by node name
   platform::Executors& executors;
   cluster::Poller* poller;
 
-  // Returns the state of the node's host; nullptr if it cannot be reached.
+  // Returns the state of the node's host, or nullptr if the host cannot be reached.
   const platform::Facts* host(const std::string& node) const {
     const auto at = hosts.find(node);
     return at != hosts.end() && at->second ? &*at->second : nullptr;

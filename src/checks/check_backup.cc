@@ -52,7 +52,7 @@ void add_if_unreadable(findings::Findings& found,
 
 findings::Finding missing_step(const std::string& key, const std::string& step) {
   return kUnusedStreamPolicy.at("policy.jetstream." + key,
-                                "The playbook does not have the step " + step + ".",
+                                "The playbook is missing the step " + step + ".",
                                 "Add the step to the playbook.");
 }
 

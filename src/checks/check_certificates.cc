@@ -33,7 +33,7 @@ const findings::Kind kCertificateInvalid(
 const findings::Kind kCertificateChange(
     {.id = "certificate-change",
      .severity = findings::Severity::risk,
-     .why = "Peers with a certificate signed by that CA would be rejected.",
+     .why = "Peers whose certificates were signed by the removed CA would be rejected.",
      .explanation =
          "During the TLS handshake, a server lists the CAs it trusts. One of them is missing from "
          "the ca_file on disk, and natsctl cannot tell which peers depend on it. This is expected "
@@ -60,7 +60,8 @@ class CertificateCheck {
     for (auto tls : running_.config.tls_of_remotes()) {
       tls.certificates.push_back(tls.ca_file);
       for (const auto& file : tls.certificates) {
-        if (may_have_changed(file)) report_not_compared(file, "only the remote server can test it");
+        if (may_have_changed(file))
+          report_not_compared(file, "only the remote server can validate the file");
       }
     }
     return std::move(found_);
@@ -91,7 +92,8 @@ class CertificateCheck {
       report_invalid(file,
                      loss.empty() ? find_distrust(listener, tls, *pem, has_same_issuer) : loss);
     } else if (may_be_another_certificate(file)) {
-      report_not_compared(file, "cannot be compared: " + served.error().what);
+      report_not_compared(
+          file, "natsctl cannot compare it with the certificate in use: " + served.error().what);
     }
   }
 
@@ -101,12 +103,13 @@ class CertificateCheck {
                                const net::Certificate& next) {
     for (const auto& host : present.hosts) {
       if (!next.hosts.contains(host))
-        return "is missing " + host + ", which the current certificate has";
+        return "is missing " + host + ", which is present in the current certificate";
     }
     for (const auto& purpose : present.purposes) {
       const bool is_needed = purpose == "serverAuth" || connects_to_peers(listener);
       if (is_needed && !next.purposes.contains(purpose))
-        return "is missing the key usage " + purpose + ", which the current certificate has";
+        return "is missing the key usage " + purpose +
+               ", which is present in the current certificate";
     }
     return {};
   }
@@ -152,7 +155,8 @@ class CertificateCheck {
     if (!pem) return;  // -t reports it
     const auto served = served_tls(listener, tls);
     if (!served)
-      return report_not_compared(tls.ca_file, "cannot be compared: " + served.error().what);
+      return report_not_compared(
+          tls.ca_file, "natsctl cannot compare it with the CAs in use: " + served.error().what);
     if (std::ranges::includes(net::subjects_in(*pem), served->authorities)) return;
     found_.push_back(
         kCertificateChange.at(running_.node.name,
@@ -222,7 +226,7 @@ class CertificateCheck {
 
   void report_not_compared(const std::string& file, const std::string& reason) {
     found_.push_back(findings::kNotChecked.at(
-        running_.node.name, fmt::format("{} may have changed, and {}.", file, reason)));
+        running_.node.name, fmt::format("{} may have changed, but {}.", file, reason)));
   }
 
   const RunningNode& running_;

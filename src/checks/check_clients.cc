@@ -43,7 +43,7 @@ const findings::Kind kUnreachableAdvertisedAddress(
 const findings::Kind kUnmonitoredServers(
     {.id = "unmonitored-servers",
      .severity = findings::Severity::note,
-     .why = "The run would report such clients as missing.",
+     .why = "Clients that reconnect to an unmonitored server would be reported as missing.",
      .explanation = "natsctl expects the clients it disconnects to reconnect to a monitored "
                     "server. An excluded server is monitored only if it is also listed under "
                     "`nodes`. If you cannot list it, accept missing-clients."});
@@ -64,11 +64,12 @@ void check_single_url_clients(findings::Findings& found,
     if (platform::traits_of(plan.find(node)->executor).is_behind_service) continue;
     if (base::contains(not_advertising, node)) {
       if (connections.empty()) continue;
-      found.push_back(kSingleUrlClients.at(
-          node,
-          "The server does not advertise other servers to these clients: " +
-              clients::describe_applications(connections) + ".",
-          "Give the clients at least two server URLs, or remove cluster.no_advertise."));
+      found.push_back(
+          kSingleUrlClients.at(node,
+                               "The server does not advertise other servers to these clients: " +
+                                   clients::describe_applications(connections) + ".",
+                               "Give the clients at least two server URLs, or remove "
+                               "cluster.no_advertise if it is set."));
     } else {
       std::ranges::copy_if(connections, std::back_inserter(ignoring), [](const auto& client) {
         return !cluster::follows_gossip(client);
@@ -135,7 +136,7 @@ findings::Findings check_auth_callouts(const Input& input) {
     found.push_back(clients::kAuthCallout.at(
         account,
         "The account's auth callout service is connected only to " + node + ".",
-        "Connect a second instance to another server."));
+        "Connect a second instance of the service to another server."));
   }
   return found;
 }

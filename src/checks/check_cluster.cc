@@ -162,7 +162,8 @@ void check_duplicates(findings::Findings& found, const Input& input) {
     if (!first_name) {
       found.push_back(kDuplicateServerName.at(
           node.name,
-          fmt::format("Node {} also has the name '{}'.", same_name->second, varz->server_name),
+          fmt::format(
+              "Node {} uses the same server name, '{}'.", same_name->second, varz->server_name),
           "Set a unique server_name in each config."));
     }
     if (input.plan.cluster_of(node.name).empty()) by_cluster.emplace(varz->cluster.name, node.name);
@@ -219,7 +220,9 @@ void check_mesh(findings::Findings& found, const Input& input) {
     add_health_problem(found, result, input.now);
   for (const auto& result : preview_gate({"full-mesh"}, responsive, input.now))
     found.push_back(to_finding(
-        kMissingRoutes, result, "Compare cluster name, credentials and routes in the configs."));
+        kMissingRoutes,
+        result,
+        "Check that the cluster name, route credentials and routes match across the configs."));
 }
 
 void check_client_capacity(findings::Findings& found, const Input& input) {
@@ -299,20 +302,22 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
         node_with(input.poller->poll_now(node.name), &nats::Varz::server_id, *id) == node.name)
       return {};
     const auto other = node_with(input.now, &nats::Varz::server_id, *id);
-    return {kWrongServer.at(node.name,
-                            fmt::format("Host {} runs {}, not the server at this node's addresses.",
-                                        node.executor.host_name(),
-                                        other.empty() ? "a different server" : "node " + other),
-                            "Correct executor.host or the addresses in the plan.")};
+    return {kWrongServer.at(
+        node.name,
+        fmt::format("Host {} runs {}, but this node's addresses point to another server.",
+                    node.executor.host_name(),
+                    other.empty() ? "a different server" : "node " + other),
+        "Correct executor.host or the addresses in the plan.")};
   }
   // Fall back to the config. Taking the name of another running server is never intended.
   const auto config = input.configs.find(node.name);
   const auto name = config != input.configs.end() && config->second ? config->second->name() : "";
   const auto other = node_with(input.now, &nats::Varz::server_name, name);
   if (name.empty() || name == watched->server_name || other.empty()) return {};
-  return {kWrongServer.at(node.name,
-                          fmt::format("This node's config has the server_name of node {}.", other),
-                          "Fix the config file, or `executor` and `config` in the plan.")};
+  return {kWrongServer.at(
+      node.name,
+      fmt::format("This node's config uses the same server_name as node {}.", other),
+      "Fix the config file, or `executor` and `config` in the plan.")};
 }
 
 }  // namespace

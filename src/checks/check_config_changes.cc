@@ -42,7 +42,7 @@ const findings::Kind kConfigChange(
 const findings::Kind kHarmlessConfigChange(
     {.id = "harmless-config-change",
      .severity = findings::Severity::note,
-     .why = "The server will load this change.",
+     .why = "The change takes effect when the server next loads its config.",
      .explanation =
          "The config on disk differs from the running config, but the change is not known to "
          "affect data, quorum or clients. A raised limit is a typical example."});
@@ -118,32 +118,39 @@ struct DisruptiveChange {
   std::string_view impact;
 };
 
-constexpr std::string_view kClientsLoseAddress = "Clients use the current address.";
+constexpr std::string_view kClientsLoseAddress =
+    "Clients that use the old address would be unable to connect.";
 
 // Changes of keys that are not listed are harmless.
 constexpr auto kDisruptiveChanges = std::to_array<DisruptiveChange>({
     {"server_name",
      always,
-     "JetStream would treat it as a new server and keep waiting for the old one."},
+     "JetStream would treat the renamed server as a new peer and keep waiting for the old one."},
     {"listen", when_moved, kClientsLoseAddress},
     {"client_advertise",
      always,
      "Clients that discover this server must be able to reach the new address."},
-    {"http", when_moved, "Your monitoring and natsctl use the current address."},
-    {"https", when_moved, "Your monitoring uses the current address."},
-    {"tls", always, "Servers with TLS reject clients without it, and vice versa."},
+    {"http", when_moved, "natsctl and your monitoring tools would still poll the old address."},
+    {"https", when_moved, "Your monitoring tools would still poll the old address."},
+    {"tls",
+     always,
+     "Clients whose TLS settings no longer match the server's would fail to connect."},
     {"tls.verify", when_on, "Clients without a certificate would be rejected."},
     {"tls.verify", when_off, "Clients would no longer need a certificate."},
     {"cluster.name", always, "Servers with different cluster names do not connect to each other."},
-    {"cluster.listen", when_moved, "The other servers use the current address."},
-    {"cluster.tls", always, "Servers with and without TLS do not connect to each other."},
+    {"cluster.listen",
+     when_moved,
+     "The other servers would still try to connect to the old address."},
+    {"cluster.tls",
+     always,
+     "A server that uses TLS for routes cannot connect to one that does not."},
     {"cluster.routes",
      when_none,
      "The server would join the cluster only if its peers connect to it."},
     {"cluster.no_advertise", when_on, "Clients with a single URL cannot reconnect elsewhere."},
-    {"gateway.name", always, "Other clusters use the current name."},
-    {"gateway.listen", when_moved, "Other clusters use the current address."},
-    {"leafnodes.listen", when_moved, "Leaf nodes use the current address."},
+    {"gateway.name", always, "Other clusters would still expect the old gateway name."},
+    {"gateway.listen", when_moved, "Other clusters would still try to connect to the old address."},
+    {"leafnodes.listen", when_moved, "Leaf nodes would still try to connect to the old address."},
     {"leafnodes.remotes",
      when_fewer,
      "Messages would stop flowing to and from the removed remote."},
@@ -167,7 +174,9 @@ constexpr auto kDisruptiveChanges = std::to_array<DisruptiveChange>({
     {"ping_interval", when_under_a_second, "Clients that pause briefly would be disconnected."},
     {"jetstream", when_off, "The cluster would lose the replicas on this server."},
     {"jetstream.store_dir", always, "The server would start without its stored messages."},
-    {"jetstream.domain", always, "Clients, mirrors and leaf nodes use the current domain."},
+    {"jetstream.domain",
+     always,
+     "Clients, mirrors and leaf nodes would still refer to the old JetStream domain."},
 });
 
 // A difference between one server and its config.
@@ -202,8 +211,8 @@ void add_changed_settings(ConfigChanges& changes,
     // See cluster/interest.h.
     if (key == "accounts" && running.varz.subscriptions.value_or(0) > cluster::kMaxSubscriptions) {
       change.impact =
-          "A server drops subscriptions for accounts it has not loaded yet, and there are too many "
-          "subscriptions to verify.";
+          "A server drops subscriptions for accounts it has not loaded yet. There are too many "
+          "subscriptions for natsctl to check whether any were dropped.";
       change.remedy = "Add subscribers and imports only after all servers have the account.";
     }
     changes.push_back(std::move(change));

@@ -24,7 +24,8 @@ namespace checks {
 const findings::Kind kConfigEdited(
     {.id = "config-edited",
      .severity = findings::Severity::risk,
-     .why = "The server will load the edit, and natsctl cannot see its full effect.",
+     .why = "The server will load the edited config, and natsctl cannot tell exactly what has "
+            "changed.",
      .explanation =
          "Since 2.11, a server reports a digest of its loaded config. That digest does not match "
          "the files on disk. Servers do not expose secrets, permissions and many other settings, "
@@ -93,11 +94,11 @@ const findings::Kind kConfigNotWritable(
      .why = "natsctl cannot install the new files.",
      .explanation =
          "With --config, natsctl replaces regular files on a host, or files mounted into a "
-         "container, and preserves their owner and mode. Because a server could claim any file as "
-         "its config or certificate, natsctl running as root replaces only: files owned by the "
-         "server's user, a config that a systemd unit passes with -c, and files referenced by that "
-         "config, provided the server's user cannot edit it.\n\nOn Kubernetes, change the "
-         "ConfigMap with the tool that manages it."});
+         "container, and preserves their owner and mode. A compromised server could report any "
+         "file as its config or certificate. When running as root, natsctl therefore replaces only "
+         "files owned by the server's user, a config that a systemd unit passes with -c, and files "
+         "referenced by that config, provided the server's user cannot edit the config.\n\nOn "
+         "Kubernetes, change the ConfigMap with the tool that manages it."});
 
 const findings::Kind kJetStreamNeedsReload(
     {.id = "jetstream-needs-reload",
@@ -139,9 +140,10 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
   }
   if (config.has(config::Listener::cluster) && config.jetstream().enabled &&
       (config.name().empty() || config.cluster_name().empty())) {
-    found.push_back(kConfigInvalid.at(node,
-                                      "JetStream in a cluster needs server_name and cluster.name.",
-                                      "Add the current names to the config."));
+    found.push_back(
+        kConfigInvalid.at(node,
+                          "Clustered JetStream requires both server_name and cluster.name.",
+                          "Set server_name and cluster.name to the names currently in use."));
   }
   return found;
 }
@@ -297,7 +299,8 @@ findings::Findings check_jetstream_toggle(const Input& input) {
     if (streams.empty()) return {};
     return {kJetStreamInUse.at(
         running.node.name,
-        "The config disables JetStream, but the cluster has " + base::first_few(streams, 3) + ".",
+        "The config disables JetStream, but the cluster still has these streams: " +
+            base::first_few(streams, 3) + ".",
         "Keep JetStream enabled, or back up and delete the streams first.")};
   });
 }

@@ -20,7 +20,7 @@ namespace {
 const findings::Kind kLoginFailed(
     {.id = "login-failed",
      .severity = findings::Severity::error,
-     .why = "The run needs this connection.",
+     .why = "The run cannot proceed unless natsctl can connect with these credentials.",
      .explanation = "natsctl connects to each server's client port with `auth` to move JetStream "
                     "leaders, with `probe.auth` to send synthetic traffic, and with `system_auth` "
                     "to monitor servers and move clients. Rejected credentials are an error even "

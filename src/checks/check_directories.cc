@@ -66,7 +66,7 @@ findings::Findings find_missing_directories(const RunningNode& running) {
       continue;
     found.push_back(
         kDirectoryMissing.at(node.name,
-                             fmt::format("The directory of {} does not exist.", file),
+                             fmt::format("The parent directory of {} does not exist.", file),
                              "Create the directory and make it writable by the server's user."));
   }
   if (traits.is_supervised || !has_file_streams(running.sample)) return found;

@@ -13,7 +13,7 @@ const findings::Kind kHostUnreachable(
      .why = "natsctl cannot check or restart the server on that host.",
      .explanation =
          "The node's `executor` determines how natsctl accesses the host: directly, over ssh, "
-         "through a container engine, or with kubectl. ssh must work without prompting. The other "
+         "through a container runtime, or with kubectl. ssh must work without prompting. The other "
          "checks skip this node, so run `natsctl check` again once the host is reachable."});
 
 }  // namespace

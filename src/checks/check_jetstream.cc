@@ -121,7 +121,7 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
           group.path(),
           fmt::format(
               "The Raft group has {} of its {} replicas.", replicas, group.expected_replicas()),
-          "Wait for any move or scaling to finish, or add the missing server."));
+          "Wait until the stream has finished moving or scaling, or add the missing server."));
     }
   }
 }
@@ -143,10 +143,10 @@ findings::Findings check_jetstream(const Input& input) {
     std::erase(others, peer);
   if (!others.empty()) {
     for (const auto& server : others)
-      found.push_back(
-          kUnlistedServers.at(server,
-                              "This server is in the JetStream meta group, but not in the plan.",
-                              "Pass its host or URL, or add it to `nodes` in the plan."));
+      found.push_back(kUnlistedServers.at(
+          server,
+          "This server is in the JetStream meta group, but not in the plan.",
+          "Pass the server's host or URL, or add the server to `nodes` in the plan."));
     return found;
   }
   add_unmet(found, {"jetstream-enabled", "meta-leader-agreed"}, input);

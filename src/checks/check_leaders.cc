@@ -47,7 +47,7 @@ findings::Findings check_leaders(const Input& input) {
           fmt::format(
               "natsctl cannot move the account's JetStream leaders before a server stops{}.",
               has ? "" : ": " + has.error().what),
-          "Set `auth` to a user in that account. In operator mode, you can list several."));
+          "Set `auth` to a user in that account. In operator mode, you can list several users."));
     }
   }
   return found;

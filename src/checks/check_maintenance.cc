@@ -64,7 +64,7 @@ findings::Findings check_quorum_without_host(const plan::Plan& plan,
   if (groups.empty()) return {};
   return {platform::kCannotReboot.at(
       node.name,
-      fmt::format("Without {} on {}, there is no quorum for {}.",
+      fmt::format("Stopping {} on host {} would leave {} without a quorum.",
                   base::first_few({servers.begin(), servers.end()}, kMaxNames),
                   node.executor.host_name(),
                   base::first_few(groups, kMaxNames)),

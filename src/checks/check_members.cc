@@ -27,7 +27,8 @@ namespace {
 const findings::Kind kUnknownExclusion(
     {.id = "unknown-exclusion",
      .severity = findings::Severity::note,
-     .why = "natsctl cannot count the clients while an excluded server is not monitored.",
+     .why = "natsctl cannot get a complete client count because it cannot monitor this excluded "
+            "server.",
      .explanation = "An `excluded_servers` entry does not match any server connected to the "
                     "cluster. The server is down, has been removed, or its name is misspelled."});
 
@@ -116,10 +117,10 @@ findings::Findings check_members(const Input& input) {
         remedy));
   }
   for (const auto& name : unknown_exclusions(plan, unlisted)) {
-    found.push_back(
-        kUnknownExclusion.at(name,
-                             "The plan excludes this name, but the cluster has no such server.",
-                             "Correct or remove the entry."));
+    found.push_back(kUnknownExclusion.at(
+        name,
+        "This excluded_servers entry does not match any server in the cluster.",
+        "Correct or remove the entry."));
   }
   return found;
 }

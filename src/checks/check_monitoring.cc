@@ -28,9 +28,9 @@ findings::Findings check_monitoring(const Input& input) {
   return {kNoSystemAccount.at(
       "",
       "Without access to the system account, natsctl cannot move clients or the meta leader.",
-      is_operator_mode
-          ? "Pass system account credentials with --system-creds."
-          : "Pass a system account user with --system-user, or allow a temporary node.")};
+      is_operator_mode ? "Pass system account credentials with --system-creds."
+                       : "Pass a system account user with --system-user, or let natsctl start a "
+                         "temporary node.")};
 }
 
 }  // namespace checks

@@ -61,7 +61,8 @@ const findings::Kind kWrongConfig(
      .explanation = "The server's arguments come from its systemd unit or start command. The "
                     "node's `config` only tells natsctl which file to check."});
 
-constexpr const char* kCorrectAddresses = "Correct `client` or `monitor` in the plan.";
+constexpr const char* kCorrectAddresses =
+    "Fix the node's `client` or `monitor` address in the plan.";
 
 std::string describe_process(const platform::RunningServer& server) {
   const auto binary = server.command.empty() ? server.binary.string() : server.command.front();
@@ -69,9 +70,10 @@ std::string describe_process(const platform::RunningServer& server) {
 }
 
 findings::Finding not_accepting_clients(const plan::Node& node) {
-  return kNotAcceptingClients.at(node.name,
-                                 "The server is not listening on its client port.",
-                                 "Wait until it accepts clients, or correct `client` in the plan.");
+  return kNotAcceptingClients.at(
+      node.name,
+      "The server is not listening on its client port.",
+      "Wait until the server accepts clients, or fix its `client` address in the plan.");
 }
 
 // For a server whose monitoring responds.
@@ -147,9 +149,10 @@ findings::Findings check_command(const plan::Node& node,
     return facts.running ? check_config_path(node, *facts.running, executor) : findings::Findings();
   auto command = platform::start_spec(node).args;
   if (command.empty()) {
-    return {kCommandUnknown.at(node.name,
-                               "The plan has neither `config` nor `args` for the server.",
-                               "Add them, or run `natsctl discover` with access to its host.")};
+    return {kCommandUnknown.at(
+        node.name,
+        "The plan has neither `config` nor `args` for the server.",
+        "Set `config` or `args`, or run `natsctl discover` with access to the server's host.")};
   }
   if (!facts.running) return {};
   command.insert(command.begin(), "nats-server");

@@ -25,9 +25,10 @@ const findings::Kind kHalfUpgraded(
     {.id = "half-upgraded",
      .severity = findings::Severity::error,
      .why = "A cluster should run mixed versions only during an upgrade.",
-     .explanation = "A restart or config change requires all servers to run the same version. So "
-                    "does `natsctl check` without a target version, which checks a restart. An "
-                    "upgrade skips servers that already run the target version."});
+     .explanation =
+         "A restart or config change requires all servers to run the same version. The same "
+         "applies to `natsctl check` without a target version, because it then runs the checks for "
+         "a restart. An upgrade skips servers that already run the target version."});
 
 const findings::Kind kPendingRelease(
     {.id = "pending-release",
@@ -78,7 +79,7 @@ findings::Findings check_pending_release(const Input& input) {
         fmt::format("The Pod template has the image {}, but the plan expects {}.",
                     host->next_image,
                     expected),
-        "Fix the template, or roll it out with `natsctl restart --statefulset NAME`.")};
+        "Fix the Pod template, or roll it out with `natsctl restart --statefulset NAME`.")};
   }
   return {};
 }

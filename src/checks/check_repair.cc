@@ -53,14 +53,15 @@ const findings::Kind kUnsafeScaling(
     {.id = "unsafe-scaling",
      .severity = findings::Severity::risk,
      .why = "The repair itself could damage the stream or its consumers.",
-     .explanation =
-         "A repair scales a stream down to its good replica and back up. The running version has a "
-         "known scaling bug, which is why an upgrade would not scale this stream."});
+     .explanation = "A repair scales a stream down to its one intact replica and then back up. The "
+                    "running server version has a known bug that affects scaling this stream. "
+                    "natsctl avoids scaling the stream during upgrades for the same reason."});
 
 const findings::Kind kSourceMaySkip(
     {.id = "source-may-skip",
      .severity = findings::Severity::risk,
-     .why = "A message sourced during the scale-down may be skipped permanently.",
+     .why = "Messages that arrive from a source while the stream is being scaled down may be "
+            "skipped permanently.",
      .explanation = "A repair scales the stream down to one replica. The server then drops any "
                     "messages it has not replicated yet and does not request them from the source "
                     "again. The messages remain in the origin stream.",
@@ -164,9 +165,10 @@ void add_risks(findings::Findings& found,
                                       "Pause publishing to the source streams."));
   for (const auto* consumer : cluster::consumers_of(groups, stream)) {
     if (consumer->is_ephemeral() && !consumer->may_be_recreated() && !consumer->replica_on(good))
-      found.push_back(cluster::kStreamLost.at(cluster::restart_risk_subject(*consumer),
-                                              "The repair will delete this ephemeral consumer.",
-                                              "Wait until its client has finished."));
+      found.push_back(
+          cluster::kStreamLost.at(cluster::restart_risk_subject(*consumer),
+                                  "The repair will delete this ephemeral consumer.",
+                                  "Wait until the client has finished using the consumer."));
   }
 }
 

@@ -47,12 +47,12 @@ constexpr std::size_t kMaxListedNames = 3;
 const findings::Kind kCannotReplace(
     {.id = "cannot-replace",
      .severity = findings::Severity::error,
-     .why = "The replacement would stall, lock clients out, or lose data.",
+     .why = "Replacing the server would stall, lock clients out, or lose data.",
      .explanation = "natsctl can replace a process, a systemd unit or the highest-numbered Pods of "
                     "a StatefulSet, as long as the old server is still running. Each of its "
                     "streams needs consistent replicas and another server with matching tags and "
-                    "enough space. A successor must already have joined the cluster with a unique "
-                    "name, the same accounts, and the same or a newer version."});
+                    "enough space. A replacement server must already have joined the cluster with "
+                    "a unique name, the same accounts, and the same or a newer version."});
 
 bool is_same_machine(const plan::Address& one, const plan::Address& other) {
   if (one.port != other.port || one.host == other.host) return one == other;
@@ -182,19 +182,20 @@ class ReplacementCheck {
       return refuse(
           name,
           "No server with this name is running in the same cluster as " + node_->name + ".",
-          "Start the server with a route to the cluster, and pass its host or URL as well.");
+          "Start the new server with a route to the cluster, and add its host or URL to the "
+          "natsctl command line.");
     const auto from = nats::Version::parse(old_->varz->version);
     const auto to = nats::Version::parse(successor_->varz->version);
     if (from && to && *to < *from)
       refuse(name,
-             fmt::format("The successor runs {}, but {} runs the newer version {}.",
+             fmt::format("The replacement server runs {}, but {} runs the newer version {}.",
                          to->text(),
                          node_->name,
                          from->text()));
     if (old_->jetstream && (!successor_->jetstream || domain_of(*old_) != domain_of(*successor_)))
       refuse(name,
-             "The successor does not have JetStream enabled in the same domain as " + node_->name +
-                 ".",
+             "The replacement server does not have JetStream enabled in the same domain as " +
+                 node_->name + ".",
              "Enable JetStream in that domain.");
     const auto config = config::read_server_config(*node_);
     if (config && input_.configs.at(name)) compare_accounts(*config, *input_.configs.at(name));
@@ -206,7 +207,8 @@ class ReplacementCheck {
     const auto has = next.jetstream_accounts();
     if (const auto had = old.jetstream_accounts(); had && has) {
       for (const auto& [account, limits] : *had) {
-        if (!has->contains(account)) differences.push_back(account + " has no JetStream");
+        if (!has->contains(account))
+          differences.push_back(account + " does not have JetStream enabled");
       }
     }
     if (!differences.empty())
@@ -214,7 +216,7 @@ class ReplacementCheck {
           names_.successor,
           fmt::format(
               "Compared with {}, {}.", node_->name, base::first_few(differences, kMaxListedNames)),
-          "Configure the same accounts and users on the successor.");
+          "Configure the same accounts and users on the replacement server.");
   }
 
   // The data goes from one release to the other, as in an upgrade.
@@ -242,10 +244,10 @@ class ReplacementCheck {
              "Start a third server.");
     if (remaining == 2)
       found_.push_back(cluster::kJetStreamApiOffline.at(
-          "", "The meta group will have only two servers.", "Start a successor first."));
+          "", "The meta group will have only two servers.", "Start a replacement server first."));
     if (!input_.plan.system_auth && !gets_access(input_))
       refuse(node_->name,
-             "Moving streams requires system account access, and no temporary node provides it.",
+             "Moving streams requires system account access, which natsctl does not have.",
              "Pass credentials with --system-user or --system-creds.");
     if (mixes(rules::kScalesByDesiredState, rules::kScalesByDesiredState))
       refuse(node_->name,
@@ -277,14 +279,14 @@ class ReplacementCheck {
       return;
     if (all_.size() > 1 && std::cmp_greater(stream.expected_replicas(), input_.plan.nodes.size()))
       return refuse(stream.path(),
-                    "The stream has more replicas than there would be Pods left.",
+                    "Too few Pods would remain for the stream's replicas.",
                     "Reduce its replica count first.");
     const auto obstacle =
         placement_.reserve(stream, {stream.expected_replicas(), node_->name, names_.successor});
     if (!obstacle.empty())
       refuse(stream.path(),
              "The stream cannot be moved: " + obstacle + ".",
-             successor_ ? "" : "Start a successor and specify it using --with.");
+             successor_ ? "" : "Start a replacement server and pass its name to --with.");
   }
 
   void check_moves() {

@@ -93,7 +93,7 @@ findings::Findings compare_route_credentials(const Input& input) {
           logins.size() > 1
               ? "The config contains more than one route password."
               : "The route password differs from the one in the first server's config.",
-          "Use one password in cluster.authorization and in all URLs."));
+          "Use the same password in cluster.authorization and in all route URLs."));
     }
   }
   return found;

@@ -76,7 +76,7 @@ findings::Findings check_membership(const RunningNode& running) {
         running.node.name,
         fmt::format("The config no longer has a cluster block, so the server would lose its {}.",
                     count),
-        "Restore the cluster block. `natsctl replace` takes a server out of a cluster.")};
+        "Restore the cluster block. To remove a server from a cluster, use `natsctl replace`.")};
   }
   return {kStreamsOrphaned.at(
       running.node.name,
@@ -92,16 +92,16 @@ findings::Findings check_previous_key(const RunningNode& running) {
   // A release that the catalog has not reviewed may convert more.
   if (const auto parsed = nats::Version::parse(version);
       parsed && *parsed > rules::built_in_rules().series.back().last) {
-    return {
-        kStoreKeyUnverified.at(node,
-                               fmt::format("Only prev_key decrypts the store, and natsctl does not "
-                                           "know whether {} converts all of it to the new key.",
-                                           version),
-                               remedy)};
+    return {kStoreKeyUnverified.at(
+        node,
+        fmt::format("The store can be decrypted only with prev_key, and natsctl does not know "
+                    "whether {} re-encrypts the entire store with the new key.",
+                    version),
+        remedy)};
   }
   return {kStoreLocked.at(node,
-                          fmt::format("Only prev_key decrypts the store, and {} does not convert "
-                                      "consumers and Raft logs to the new key.",
+                          fmt::format("The store can be decrypted only with prev_key, and {} does "
+                                      "not re-encrypt consumers and Raft logs with the new key.",
                                       version),
                           remedy)};
 }
@@ -120,7 +120,8 @@ findings::Findings check_store_key(const RunningNode& running) {
     return {kStoreKeyUnverified.at(
         node.name,
         "The config was edited, and natsctl cannot test the encryption key against the store.",
-        "Make sure that jetstream.key is unchanged. A new key requires the old one as prev_key.")};
+        "Make sure that jetstream.key is unchanged. If you change it, set prev_key to the old "
+        "key.")};
   }
   if (*access == StoreAccess::previous_key) return check_previous_key(running);
   if (*access != StoreAccess::none) return {};

@@ -13,7 +13,7 @@ namespace checks {
 const findings::Kind kStreamCopied(
     {.id = "stream-copied",
      .severity = findings::Severity::note,
-     .why = "Copying takes time, bandwidth and space on other servers.",
+     .why = "Copying the data takes time and uses bandwidth and storage on other servers.",
      .explanation =
          "An upgrade scales R1 and R2 streams and consumers to three replicas to keep them online, "
          "and restores the original replica count at the end. policy.jetstream.keep_online selects "
@@ -72,9 +72,10 @@ findings::Findings check_streams(const Input& input) {
   findings::Findings found;
   if (playbook::has_effect(input.steps, playbook::Effect::adds_replicas) &&
       !playbook::has_effect(input.steps, playbook::Effect::restores_replicas))
-    found.push_back(kReplicasNotRestored.at("",
-                                            "The playbook adds replicas and does not remove them.",
-                                            "Add a restore-replicas step after each-node."));
+    found.push_back(kReplicasNotRestored.at(
+        "",
+        "The playbook adds replicas but never removes them.",
+        "Add a restore-replicas step after the playbook's each-node block."));
   const auto planned = planned_replicas(input);
   PlannedAccess access(input);
   for (const auto& [key, group] : cluster::raft_groups(input.now)) {
@@ -82,7 +83,7 @@ findings::Findings check_streams(const Input& input) {
       if (cluster::has_old_majority(input.plan, group, input.now)) {
         found.push_back(cluster::queue_with_old_leader(
             group,
-            "its servers cannot vote for a leader on the new version",
+            "the stream's servers cannot vote for a leader that runs the new version",
             "Upgrade to 2.10 first."));
       } else if (const auto denied = access.obstacle(group); !denied.empty()) {
         found.push_back(cluster::queue_with_old_leader(
@@ -101,17 +102,18 @@ findings::Findings check_streams(const Input& input) {
       if (cluster::may_get_stale_reads(group))
         found.push_back(cluster::kStaleReads.at(
             group.path(),
-            "The stream will be scaled to three replicas and is read with direct gets."));
+            "The stream serves direct get requests and will be scaled to three replicas."));
       if (planned.obstacles.contains(key))
         found.push_back(
             kStreamCopied.at(group.path(), playbook::describe_replication(planned.total) + "."));
     } else if (risk && has_restarted_replica(input, group)) {
-      found.push_back(risk->at(cluster::restart_risk_subject(group),
-                               describe_replicas(group) +
-                                   (obstacle ? " natsctl cannot add more: " + *obstacle + "." : ""),
-                               obstacle == cluster::kStaleReadsObstacle
-                                   ? "If you prefer stale reads, use --accept stale-reads instead."
-                                   : "Scale it to three replicas."));
+      found.push_back(risk->at(
+          cluster::restart_risk_subject(group),
+          describe_replicas(group) +
+              (obstacle ? " natsctl cannot add more replicas: " + *obstacle + "." : ""),
+          obstacle == cluster::kStaleReadsObstacle
+              ? "If stale reads are preferable to downtime, use --accept stale-reads instead."
+              : "Scale it to three replicas."));
     }
   }
   return found;

@@ -28,25 +28,25 @@ struct Check {
 
 const std::vector<Check>& check_table();
 
-// Runs every check that applies to `input.occasion` and whose data is available. Returns the
-// findings in table order, without duplicates.
+// Runs every check that applies at this point in the run (`input.occasion`) and whose required data
+// is available. Returns the findings in check_table() order, without duplicates.
 findings::Findings run_checks(const Input& input);
 
-// Access to a running cluster.
+// The handles that checks use to inspect the hosts and query the servers of a running cluster.
 struct LiveCluster {
   platform::Executors& executors;
   cluster::Poller& poller;
 };
 
-// Runs the preflight checks for the operation that `steps` perform. `plan` must include whichever
-// binaries and images complete_releases() resolved. `now` is a recent cluster snapshot.
+// Runs the preflight checks for the operation that `steps` perform. Call complete_releases() on
+// `plan` first, to fill in its binaries and images. `now` is a recent cluster snapshot.
 findings::Findings check_before_run(const plan::Plan& plan,
                                     const playbook::Steps& steps,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live);
 
-// Checks that the nodes can obtain and start the plan's release, which is a later hop in a
-// multi-hop upgrade. May download the release.
+// For an upgrade through several versions, checks in advance that the nodes can obtain and start
+// one of the later releases, given in `plan.release`. May download that release.
 findings::Findings check_release_on_path(plan::Plan plan,
                                          const LiveCluster& live,
                                          const release::DownloadOptions& download = {});

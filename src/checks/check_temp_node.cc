@@ -70,7 +70,9 @@ findings::Findings check_temp_node(const Input& input) {
     found.push_back(platform::kTempNodeRefused.at(
         node.name,
         risk.what,
-        fmt::format("If these files are meant for NATS, accept {}.", risk.id)));
+        fmt::format(
+            "If the temporary node should be allowed to read these files, accept the {} risk.",
+            risk.id)));
   } else if (has_configs) {
     found.push_back(platform::kTempNodeRefused.at(
         node.name,

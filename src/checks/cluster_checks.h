@@ -9,16 +9,16 @@ namespace checks {
 extern const findings::Kind kUnlistedServers;
 extern const findings::Kind kTunnelFailed;
 
-// Checks that each node is the server that the plan describes, and that the servers are healthy and
-// form a full mesh with room for each other's clients.
+// Checks that each server matches its entry in the plan, is healthy, and has a route to every peer,
+// and that the peers have enough spare connections to take over its clients.
 findings::Findings check_cluster(const Input& input);
 
 // Checks that the host, container or Pod to be restarted runs the same server that natsctl is
-// monitoring (I2).
+// monitoring (invariant I2).
 findings::Findings check_executors(const Input& input);
 
-// Checks that the plan lists or excludes every server of its clusters. Sends requests to unlisted
-// servers.
+// Checks that every server in the plan's clusters is either listed or explicitly excluded in the
+// plan. Sends requests to any unlisted servers.
 findings::Findings check_members(const Input& input);
 
 // Checks that every server accepts the plan's credentials, and that `system_auth` grants access to

@@ -5,7 +5,7 @@
 #include "config/config_files.h"
 
 // Preflight checks for the config files and certificates that a server will load at its next start
-// or reload (I5).
+// or reload (invariant I5).
 namespace checks {
 
 extern const findings::Kind kConfigEdited;
@@ -20,7 +20,7 @@ findings::Findings check_configs(const Input& input);
 findings::Findings check_users(const Input& input);
 
 // Validates each config with the target release (`nats-server -t`). If the release is not on the
-// host yet, validation is deferred to the staging step.
+// host yet, validation is deferred until the run has copied it there.
 findings::Findings check_release_accepts_configs(const Input& input);
 
 // Reports config files that were, or may have been, edited after the server loaded them.
@@ -40,7 +40,8 @@ findings::Findings check_route_credentials(const Input& input);
 // file is used by a config.
 findings::Findings check_new_files(const Input& input);
 
-// Checks that each server can still use its streams with an edited config.
+// Checks that each server will still be able to load its stored streams after it picks up an edited
+// config.
 findings::Findings check_stored_streams(const Input& input);
 
 // Reports differences between each config on disk and the settings that the running server exposes
@@ -50,11 +51,12 @@ findings::Findings check_config_changes(const Input& input);
 // Returns the finding for a failed request to list a server's accounts or clients.
 findings::Finding clients_not_listed(const std::string& node, const base::Error& error);
 
-// Reports connected users who would lose a current subscription, or permission to publish to an
-// active stream, under an edited config.
+// Reports connected users for whom an edited config would revoke either an existing subscription or
+// the permission to publish to an active stream.
 findings::Findings check_permissions(const Input& input);
 
-// Checks that a run neither enables JetStream by accident, nor disables it while there are streams.
+// Checks that a run will not accidentally enable JetStream, or disable it on a server that has
+// streams.
 findings::Findings check_jetstream_toggle(const Input& input);
 
 // Reports certificates and CA files on disk that would break new connections, and adds a note for
@@ -65,8 +67,7 @@ findings::Findings check_certificates(const Input& input);
 // Checks that the directories of each server's log file, PID file and streams exist.
 findings::Findings check_directories(const Input& input);
 
-// Checks that each server has enough disk space, memory and file descriptors to restart. See
-// resource_limits.h.
+// Checks that each server has enough disk space, memory and file descriptors to restart.
 findings::Findings check_resources(const Input& input);
 
 }  // namespace checks

@@ -13,14 +13,16 @@
 // logic.
 namespace checks {
 
-// Evaluates `conditions` against the latest samples and returns the results that are unmet or
-// unknown. `node` is the node the step would act on, or empty for the whole cluster.
+// Evaluates the named health gate conditions against the snapshot `now`, and returns the results
+// that are unmet or unknown. `node` is the node to evaluate them for, or empty for the whole
+// cluster.
 std::vector<gates::ConditionResult> preview_gate(const std::vector<std::string>& conditions,
                                                  const plan::Plan& plan,
                                                  const cluster::Snapshot& now,
                                                  const std::string& node = {});
 
-// Turns a result into a finding about its node. `remedy` is used if the condition has no hint.
+// Converts the result of a health gate condition into a finding about the affected node. The
+// finding's remedy is the condition's own hint, or `remedy` if there is no hint.
 findings::Finding to_finding(const findings::Kind& kind,
                              const gates::ConditionResult& result,
                              const std::string& remedy = {});

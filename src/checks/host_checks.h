@@ -16,7 +16,7 @@ findings::Findings check_host_access(const Input& input);
 // Returns a host-unreachable finding for an operation that failed on the node's host.
 findings::Finding host_unreachable(const std::string& node, const base::Error& error);
 
-// Checks that each node's client and monitoring addresses belong to the same server process (I2).
+// Checks that each node's client and monitoring addresses belong to the same server process (invariant I2).
 findings::Findings check_processes(const Input& input);
 
 // Checks that each server will restart with its current config file and arguments.
@@ -29,10 +29,12 @@ findings::Finding directory_not_writable(const plan::Node& node);
 // Returns the finding for a port that natsctl cannot reach either directly or through ssh.
 findings::Finding port_closed(const plan::Node& node, int port);
 
-// Checks that the operator's commands can run, and that the hosts can be rebooted.
+// Checks that the maintenance commands given by the user can be run on the hosts, and that the
+// hosts can be rebooted.
 findings::Findings check_maintenance(const Input& input);
 
-// Returns an error finding if stopping all servers on this node's host would lose quorum.
+// Returns an error finding if stopping all servers on this node's host would cause a loss of
+// quorum.
 findings::Findings check_quorum_without_host(const plan::Plan& plan,
                                              const plan::Node& node,
                                              const cluster::Snapshot& now);
@@ -40,7 +42,8 @@ findings::Findings check_quorum_without_host(const plan::Plan& plan,
 // Runs the platform-specific checks on how each server is deployed (Executor::audit()).
 findings::Findings check_platforms(const Input& input);
 
-// Checks that the release can be staged on each host (Executor::audit_release()).
+// Checks that the target release can be made available on each host ahead of the restart
+// (Executor::audit_release()).
 findings::Findings check_staging(const Input& input);
 
 // Reports servers whose lame duck mode takes longer than the plan assumes.
@@ -49,7 +52,7 @@ findings::Findings check_drain_time(const Input& input);
 // Checks that a server can listen on the addresses in its config after its restart.
 findings::Findings check_new_addresses(const Input& input);
 
-// Checks that the plan's binary runs and reports the plan's version.
+// Checks that the plan's release.binary can be executed and reports the version in release.version.
 findings::Findings check_binary(const Input& input);
 
 // Checks that the temporary node's config can be created, that its binary runs, and that its ports are free.

@@ -3,17 +3,19 @@
 
 #include "checks/check.h"
 
-// Preflight checks for JetStream. If the input has no poller, checks that need the JetStream API
-// assume that every account is accessible.
+// Preflight checks for JetStream. When checking a recorded snapshot (Input::poller is null), the
+// checks cannot query the JetStream API, so they assume that every account is accessible.
 namespace checks {
 
-// The note for each stream or consumer that the run keeps online, moves or repairs.
+// The note reported for each stream or consumer whose data the run will copy to other servers, in
+// order to keep it online, move it or repair it.
 extern const findings::Kind kStreamCopied;
 
-// The risk that check_repair() reports for each peer to be removed.
+// The risk of losing data that is stored only on a JetStream peer that is about to be removed.
+// check_repair() reports it once per such peer.
 extern const findings::Kind kPeerDataLost;
 
-// The note for leftover references to a removed server, such as routes and client URLs.
+// The note reported when routes, client URLs or other settings still refer to a removed server.
 extern const findings::Kind kStillReferenced;
 
 // Checks that the remaining servers can take over from the server being replaced.
@@ -28,9 +30,9 @@ findings::Findings check_damage(const Input& input);
 // Checks that damaged streams can be repaired and that dead peers can be removed.
 findings::Findings check_repair(const Input& input);
 
-// Reports each stream and consumer with too few replicas to stay available during a restart: as a
-// note if the run will scale it up, otherwise as a risk. Also reports work queues that need a
-// leader transfer that natsctl cannot perform.
+// Reports each stream and consumer with too few replicas to stay available during a restart. The
+// finding is a note if natsctl will add replicas, and a risk otherwise. Also reports work queue
+// streams that need a leader transfer that natsctl cannot perform.
 findings::Findings check_streams(const Input& input);
 
 // Reports the streams with messages that have reached max_deliver, if a restart would delete them.
@@ -45,7 +47,8 @@ findings::Findings check_backup(const Input& input);
 // Checks that the run can read the streams selected by policy.jetstream.verify_content.
 findings::Findings check_content_verification(const Input& input);
 
-// Notes the accounts whose leaders natsctl cannot move before a server stops.
+// Reports a note for each account whose stream and consumer leaders natsctl cannot move off a
+// server before stopping that server.
 findings::Findings check_leaders(const Input& input);
 
 }  // namespace checks

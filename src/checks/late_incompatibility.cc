@@ -16,11 +16,12 @@ namespace {
 const findings::Kind kLateIncompatibility(
     {.id = "late-incompatibility",
      .severity = findings::Severity::note,
-     .why = "This risk arose during the run, although the replicas' counters still match.",
-     .explanation =
-         "While the cluster was running mixed versions, applications started using a stream in a "
-         "way that those versions may handle differently. The subject of the finding is the ID of "
-         "that risk. To compare every message, run again with policy.jetstream.verify_content."});
+     .why = "A version incompatibility arose during the run, so replicas may hold different data "
+            "even though their message counts match.",
+     .explanation = "While the cluster was running mixed versions, applications started using a "
+                    "stream in a way that those versions may handle differently. This finding "
+                    "shows the ID of the incompatibility. To compare every message across "
+                    "replicas, set policy.jetstream.verify_content and run again."});
 
 bool has_grown(const cluster::RaftGroupView& stream, const cluster::NodeBaseline& before) {
   std::uint64_t last_seq = 0;

@@ -8,8 +8,9 @@
 
 namespace checks {
 
-// Returns a message listing the servers that the plan neither lists nor excludes and that are not
-// on the target version, or an empty string if there are none. Queries those servers.
+// Finds servers that the upgrade missed: those that are neither listed nor excluded in the plan and
+// do not run the target version. Returns a message naming them, or an empty string if there are
+// none. Sends requests to the unlisted servers.
 std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& poller);
 
 }  // namespace checks

@@ -36,7 +36,7 @@ const findings::Kind kStorageLimit(
 const findings::Kind kStorageOvercommitted(
     {.id = "storage-overcommitted",
      .severity = findings::Severity::risk,
-     .why = "After a restart, streams could not be created or updated on this server.",
+     .why = "After a restart, this server would be unable to create or update streams.",
      .explanation =
          "The streams' max_bytes reservations exceed the storage limit that will apply after a "
          "restart. Versions 2.12.5 and later still recover the streams. See `storage-limit`."});
@@ -51,7 +51,7 @@ const findings::Kind kStoreDiskFull(
 const findings::Kind kMemoryLimit(
     {.id = "memory-limit",
      .severity = findings::Severity::note,
-     .why = "The kernel kills a server that exceeds the limit.",
+     .why = "The kernel kills a server that exceeds its cgroup memory limit.",
      .explanation = "The server's memory streams can grow beyond its cgroup memory limit. This is "
                     "true with or without the upgrade."});
 
@@ -184,7 +184,7 @@ void check_account_usage(findings::Findings& found, const NextStart& next, const
       if (!limit || *limit == 0 || used <= *limit) return;
       found.push_back(kStorageLimit.at(
           next.node.name,
-          fmt::format("The {} of account {} is {}, but its streams already use {}.",
+          fmt::format("The {} limit for account {} is {}, but its streams already use {}.",
                       key,
                       account.name,
                       bytes(*limit),
@@ -221,10 +221,11 @@ void check_account_reservations(findings::Findings& found,
     if (use.reserved <= *limits.file || recovers_all(next)) continue;
     found.push_back(kStorageLimit.at(
         next.node.name,
-        fmt::format("The max_file of account {} is {}, but its streams reserve {} with max_bytes.",
-                    name,
-                    bytes(*limits.file),
-                    bytes(use.reserved)),
+        fmt::format(
+            "The max_file limit for account {} is {}, but its streams reserve {} with max_bytes.",
+            name,
+            bytes(*limits.file),
+            bytes(use.reserved)),
         fmt::format("Set jetstream {{ max_file: {} }} in that account.", use.reserved)));
   }
   const bool is_standalone = next.sample.varz->cluster.cluster_port == 0;

@@ -13,7 +13,7 @@
 
 namespace checks {
 
-// Data to decide whether a node has sufficient resources for its next start.
+// The data needed to decide whether a server will have enough resources the next time it starts.
 struct NextStart {
   const plan::Plan& plan;
   const plan::Node& node;
@@ -21,7 +21,7 @@ struct NextStart {
   const cluster::Snapshot& now;
   const cluster::Sample& sample;  // the node's latest sample; must include /varz
   platform::Resources resources;
-  // Disk space used by staging the release, if on the same disk as the store.
+  // The disk space that the new release will occupy, if it shares a disk with the JetStream store.
   std::uint64_t release_bytes = 0;
   std::optional<nats::Version> release{};  // the version the server will start with
 };

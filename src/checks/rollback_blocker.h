@@ -19,7 +19,8 @@ std::string rollback_blocker(const plan::Plan& plan,
 
 // Returns whether the final output of an exited server proves that it never opened its JetStream
 // store, which makes it safe to start the previous version. Lines logged by the previous process,
-// `pid_before`, are ignored. If `pid_before` is 0 or 1 (as in a container), all output is used.
+// `pid_before`, are ignored. If `pid_before` is 0 or 1 (as in a container), the PID cannot
+// distinguish the two processes, so all lines are considered.
 bool exited_before_opening_store(const std::string& last_output, std::uint64_t pid_before);
 
 }  // namespace checks

@@ -25,8 +25,9 @@ struct RunningNode {
   }
 };
 
-// Calls `check` concurrently for each node in `input` that qualifies as a RunningNode, and returns
-// the findings in node order. Skipped nodes are reported by other checks.
+// Calls `check` concurrently for each node in `input` that has a responsive server, a reachable
+// host and a readable config. Returns the findings in node order. Other checks report the nodes
+// that are skipped here.
 findings::Findings check_running_nodes(
     const Input& input, const std::function<findings::Findings(const RunningNode&)>& check);
 

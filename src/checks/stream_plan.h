@@ -13,8 +13,8 @@
 // Helpers that predict what a run will do to servers and streams. Shared by several checks.
 namespace checks {
 
-// Returns whether the run will restart this node. True if the node is in `input.nodes` and either
-// is not on the target version yet or is restarted by the playbook regardless.
+// Returns whether the run will restart this node. A node in `input.nodes` is restarted if it is not
+// on the target version yet, or if the playbook restarts servers regardless of their version.
 bool is_restarted(const Input& input, const std::string& node);
 
 // Returns whether natsctl will have access to every account through the temporary node.
@@ -26,7 +26,8 @@ class PlannedAccess {
  public:
   explicit PlannedAccess(const Input& input);
 
-  // Returns the reason the run will be unable to access the group, or an empty string if it can.
+  // Returns the reason the run will be unable to access this stream or consumer, or an empty string
+  // if it will have access.
   std::string obstacle(const cluster::RaftGroupView& group);
 
  private:
@@ -34,13 +35,15 @@ class PlannedAccess {
   std::optional<cluster::StreamAccess> access_;
 };
 
-// The streams and consumers that the plan selects for scaling up.
+// The streams and consumers that the plan selects for extra replicas during the run, and whether
+// each of them can be scaled up.
 struct PlannedReplicas {
   std::map<std::string, std::string> obstacles;  // by Raft group key; empty if scalable
   plan::Replication total;                       // totals for the scalable groups
 
-  // Returns the reason the group cannot be scaled up, an empty string if it can, or nullopt if the
-  // plan does not select it. A consumer inherits the result of its stream.
+  // Returns the reason a stream or consumer cannot be scaled up, an empty string if it can, or
+  // nullopt if the plan does not ask for it to be scaled up. A consumer inherits the result of its
+  // stream.
   std::optional<std::string> obstacle_of(const std::string& key,
                                          const cluster::RaftGroupView& group) const;
 };

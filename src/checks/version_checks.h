@@ -9,7 +9,8 @@ namespace checks {
 // Checks that the version change (upgrade, downgrade or none) is one the playbook supports.
 findings::Findings check_release_change(const Input& input);
 
-// Checks that a restart would not pick up an image other than the one in the plan.
+// Checks that a restarted Pod would run the container image that the plan expects, rather than a
+// different image pending in the Pod template.
 findings::Findings check_pending_release(const Input& input);
 
 // Evaluates the compatibility rules (src/rules) for the version change. Unless the change is itself

@@ -34,7 +34,8 @@ using Run = std::function<int(const Globals&)>;
 struct Command {
   std::string name;
   std::string summary;
-  // Registers the options; the returned function outlives the call.
+  // Registers the command's options and returns the function that executes the command once they
+  // have been parsed.
   std::function<Run(CLI::App&)> define;
   bool has_accept_option = false;
   std::string_view group = {};  // heading in --help; empty: listed on its own line
@@ -42,7 +43,8 @@ struct Command {
 
 const std::vector<Command>& command_table();
 
-// One function per command, grouped by source file.
+// Each of these functions returns the definition of one natsctl command. They are grouped by source
+// file.
 Command check_command();
 Command explain_command();
 Command runbook_command();
@@ -80,25 +82,26 @@ Command version_command();
 // Returns a CLI11 validator that accepts only the given values.
 std::function<std::string(const std::string&)> one_of(std::vector<std::string> values);
 
-// Adds --namespace, --kube-context and --kubeconfig.
+// Adds the Kubernetes options --namespace, --kube-context and --kubeconfig to a command.
 void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::string& group);
 
 // Adds the arguments that select a cluster and a target release.
 void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);
 
-// Like add_cluster_options(), but also adds --playbook.
+// Adds the arguments that select a cluster, a target release and a playbook.
 void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
 
-// Adds --run, --run-local and --reboot.
+// Adds the host maintenance options --run, --run-local and --reboot to a command.
 void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source);
 
 // Adds the options of a command that executes or resumes a run.
 void add_run_options(CLI::App& app, upgrade::RunOptions& options);
 
-// Adds --web and the related TLS options.
+// Adds --web, which serves a live status page, and the related TLS options.
 void add_web_options(CLI::App& app, web::Options& options);
 
-// Adds --take-over to a command that changes nodes.
+// Adds --take-over, which lets a command acquire the lease of a dead natsctl process before the
+// lease expires.
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options);
 
 }  // namespace cli

@@ -122,7 +122,7 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   add("--compose", search.project, "PROJECT", "Compose project that runs the servers");
   add_list("--container", search.containers, "NAMES", "Containers that run the servers");
   app.add_flag("--podman", search.podman, "Use Podman instead of Docker")->group(group);
-  add("--socket", search.socket, "FILE", "Container engine socket");
+  add("--socket", search.socket, "FILE", "Container runtime socket");
   add("--statefulset", search.stateful_set, "NAME", "StatefulSet that runs the servers");
   add_kubernetes_options(app, search.kubernetes, group);
   add("--save", source.save, "FILE", "Also write the plan to this new file");
@@ -143,7 +143,7 @@ void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source) {
       ->type_name("COMMAND")
       ->group(group);
   app.add_option(
-         "--run-local", options.run_local, "Run this command locally for each server's {host}")
+         "--run-local", options.run_local, "Local command to run per server; expands {host}")
       ->type_name("COMMAND")
       ->group(group);
   const std::map<std::string, Reboot> reboots = {{"true", Reboot::always},
@@ -160,14 +160,13 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
       ->type_name("DURATION");
   app.add_option("--report", options.html, "Also write the HTML report to this file")
       ->type_name("FILE");
-  app.add_option("--approve",
-                 options.approve,
-                 "When to wait for approval: after first-node, after each-node, or never")
+  app.add_option(
+         "--approve", options.approve, "When to wait for approval: first-node, each-node or never")
       ->type_name("WHEN")
       ->check(one_of({"first-node", "each-node", "never"}));
   app.add_option("--hold-while",
                  options.hold_while,
-                 "Wait before each node until this shell command exits with 1")
+                 "Before each node, wait until this shell command returns exit code 1")
       ->type_name("COMMAND")
       ->check([](const std::string& command) -> std::string {
         return command.empty() ? "the command is empty" : "";
@@ -204,8 +203,7 @@ void add_web_options(CLI::App& app, web::Options& options) {
 }
 
 void add_take_over_option(CLI::App& app, upgrade::RunOptions& options) {
-  app.add_flag(
-      "--take-over", options.take_over, "Take over a dead natsctl's lease before it expires");
+  app.add_flag("--take-over", options.take_over, "Take over the unexpired lease of a crashed run");
 }
 
 }  // namespace cli

@@ -29,8 +29,9 @@ Command control_command(const std::string& name,
             if (request == run::ControlRequest::rollback) {
               app.add_flag(
                   "-y,--yes", options->yes, "Skip the confirmation; does not accept any risks");
-              app.add_flag(
-                  "--dry-run", options->dry_run, "Check and show the rollback without running it");
+              app.add_flag("--dry-run",
+                           options->dry_run,
+                           "Check and preview the rollback without running it");
             }
             return [options, request](const Globals& globals) {
               return upgrade::send_or_execute(globals, *options, request);

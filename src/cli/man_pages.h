@@ -9,7 +9,8 @@
 
 namespace cli {
 
-// The build runs `natsctl __man-pages DIR`. This command is not part of the public interface.
+// The name of the hidden command that generates the man pages. The build runs it as `natsctl
+// __man-pages DIR`.
 inline constexpr std::string_view kManPagesCommand = "__man-pages";
 
 // Writes a man page for natsctl, and one for each of its commands. Creates the directory.

@@ -158,8 +158,8 @@ Command request_command() {
         app.add_option("--timeout", options->timeout, "Request timeout")->type_name("DURATION");
         auto* plan = app.add_option("--plan",
                                     options->plan,
-                                    "Send a JetStream API request for a stream or consumer in this "
-                                    "plan's cluster, connecting the way an upgrade does")
+                                    "Send a JetStream API request for a stream or consumer, using "
+                                    "the servers and credentials from this plan file")
                          ->type_name("FILE");
         plan->needs(app.add_option("--account", options->account, "Account that owns the stream")
                         ->type_name("NAME")

@@ -37,7 +37,7 @@ int run_operation(Globals globals, upgrade::UpgradeOptions options) {
   arguments.insert(arguments.end(), {"--to", version});
   if (options.yes && !is_same_series(result.planned_version, version)) {
     output::print_error(
-        "--yes does not cover a change to a different release series. To continue, run: " +
+        "--yes does not cover switching to a different minor version. To continue, run: " +
         run::command_line({}, arguments));
     return result.exit_code;
   }
@@ -73,8 +73,7 @@ void add_repair_options(CLI::App& app, UpgradeOptions& all) {
   all.source.playbook = playbook::kRepair;
   add_cluster_options(app, all.source);
   auto& options = all.source.repair;
-  app.add_option(
-         "--good", options.good, "Server that holds the good replica, if natsctl cannot tell")
+  app.add_option("--good", options.good, "Server with the intact replica; default: auto-detect")
       ->type_name("[STREAM=]SERVER")
       ->delimiter(',')
       ->allow_extra_args(false);
@@ -110,7 +109,8 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
       ->type_name("SERVERS")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_flag("--outdated", source.only_outdated, "Restart only Pods with an outdated template");
+  app.add_flag(
+      "--outdated", source.only_outdated, "Restart only Pods that do not match the Pod template");
   // For `natsctl controller`.
   app.add_flag_callback("--by-eviction", [&source] { source.playbook = playbook::kEviction; })
       ->group("");

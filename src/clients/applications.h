@@ -13,8 +13,8 @@
 namespace clients {
 
 struct Application {
-  // cluster::application_name(), prefixed with the account unless that is the global account, e.g.
-  // "APP/orders-*".
+  // The application's name (see cluster::application_name()), prefixed with its account, e.g.
+  // "APP/orders-*". Applications in the global account have no prefix.
   std::string name;
   std::string library;  // "go 1.31.0"
 

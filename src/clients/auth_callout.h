@@ -22,7 +22,8 @@ inline constexpr std::string_view kAuthCalloutSubject = "$SYS.REQ.USER.AUTH";
 // subject is the service's account.
 extern const findings::Kind kAuthCallout;
 
-// The instances of one service, as a map from node name to one connection ID on that node.
+// The locations of an auth callout service's instances. Maps each node name to the connection ID of
+// one instance connected to that node.
 using CalloutInstances = std::map<std::string, std::uint64_t>;
 
 using AuthCallouts = std::map<std::string, CalloutInstances>;  // by account

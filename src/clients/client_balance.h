@@ -16,11 +16,12 @@ namespace clients {
 
 using Load = std::map<std::string, int>;  // number of clients by node
 
-// Returns false for natsctl's own clients, leaf nodes and connections that have not tried to
-// authenticate.
+// Returns whether the connection belongs to an application. This excludes natsctl's own clients,
+// leaf nodes and connections that have not tried to authenticate.
 bool is_application(const nats::ConnInfo& client);
 
-// Fetches the clients of a node for which is_application() is true.
+// Fetches the application connections on `node` (see is_application()). Only these may be moved
+// during a rebalance.
 base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
                                                           const std::string& node);
 
@@ -36,8 +37,8 @@ Load excess(const Load& load, const playbook::Step& step);
 
 int total_of(const Load& load);
 
-// Sorts clients by the rate of messages sent to them, lowest first. An ordinary client misses the
-// messages published while it reconnects.
+// Sorts clients by the rate at which they receive messages, lowest first. Quiet clients are the
+// safest to move, because a client misses the messages published while it reconnects.
 std::vector<nats::ConnInfo> quietest_first(std::vector<nats::ConnInfo> clients);
 
 // Formats client counts as "n1 34, n2 35, n3 21", or as "21 to 35 per server" for large clusters.

@@ -22,7 +22,8 @@ const findings::Kind kMissingClients(
          "natsctl records the applications that it disconnects and expects each of them to "
          "reconnect. The run pauses if most of the disconnected instances (at least two) have "
          "neither reconnected nor been replaced after 30 seconds, while those on other servers "
-         "stayed connected. It also pauses if an auth callout service is gone. After a rebalance, "
+         "stayed connected. It also pauses if an auth callout service fails to reconnect. After a "
+         "rebalance, "
          "every closed connection must reconnect. The subject of this finding is the application "
          "name as listed by `natsctl drill`: missing-clients:batch-*, or missing-clients:unnamed* "
          "for clients without a name. If you accept this risk, natsctl does not wait for the "
@@ -33,11 +34,12 @@ namespace {
 const findings::Kind kFewerClients(
     {.id = "fewer-clients",
      .severity = findings::Severity::note,
-     .why = "This is normal after a deployment, for jobs, and for edge servers that go offline.",
+     .why =
+         "This is normal after a deployment, or when batch jobs finish or edge servers go offline.",
      .explanation = "For each application and leaf node that it disconnected, natsctl compares the "
-                    "number of connections with the start of the run. A server cannot tell whether "
-                    "an instance was stopped or gave up reconnecting. Check the application unless "
-                    "you expected this change."});
+                    "current connection count with the count at the start of the run. A server "
+                    "cannot tell whether an instance was stopped or gave up reconnecting. If you "
+                    "did not expect this change, check the application."});
 
 constexpr const char* kLeafNodes = "leaf nodes";
 constexpr std::string_view kUnnamedPrefix = "unnamed@";
@@ -120,7 +122,8 @@ findings::Finding ExpectedClients::Group::missing(const std::string& name) const
     what = fmt::format(
         "Only {} of {} clients have reconnected.", present.connections, expected.connections);
   }
-  return kMissingClients.at(name, what, "Check the application's log and restart it.");
+  return kMissingClients.at(
+      name, what, "Check the application's log, then restart the application.");
 }
 
 void ExpectedClients::Group::note_topics(const nats::ConnInfo& client) {
@@ -374,7 +377,7 @@ findings::Findings ExpectedClients::findings() const {
     } else if (group.state != State::untouched && present < group.initial) {
       found.push_back(kFewerClients.at(
           name,
-          fmt::format("The run began with {} and ended with {}.",
+          fmt::format("The run began with {} from this application and ended with {}.",
                       base::count_of(static_cast<std::size_t>(group.initial), "connection"),
                       present)));
     }

@@ -32,12 +32,13 @@ class ExpectedClients {
  public:
   using Clients = std::vector<nats::ConnInfo>;
 
-  // Whether the application as a whole or every instance must reconnect. Optional steps require
-  // every instance.
+  // Specifies whether an application counts as reconnected once any of its instances is back, or
+  // only once all of them are. Optional operations, such as rebalancing clients, require all
+  // instances.
   enum class Demand { application, every_instance };
 
-  // Expects the applications in `leaving` to reconnect. `all` is every client connected at `time`,
-  // including `leaving`.
+  // Records that the clients in `leaving` are being disconnected, and starts expecting their
+  // applications to reconnect. `all` is every client connected at `time`, including `leaving`.
   void add(const Clients& leaving,
            const Clients& all,
            base::WallTime time,
@@ -46,8 +47,8 @@ class ExpectedClients {
   // Records that a node's clients could not be listed before they were disconnected.
   void add_unlisted(const std::string& node) { unlisted_nodes_.insert(node); }
 
-  // Stops expecting clients that left a draining server on their own. `closed` is that server's
-  // list of closed connections, which is lost when it exits.
+  // Stops waiting for clients that closed their own connections while their server was draining.
+  // `closed` is that server's list of closed connections, which is lost when the server exits.
   void remove_finished(const Clients& closed);
 
   // Marks `clients` as reconnected, for callers that have verified this themselves.
@@ -58,38 +59,43 @@ class ExpectedClients {
 
   // The following functions use the state from the last update().
 
-  // Returns the applications still worth waiting for: those added since the last give_up() that are
-  // missing instances, unless kMissingClients is accepted for them.
+  // Returns the applications that natsctl should still wait for: those that were disconnected since
+  // the last give_up() call and are still missing instances. Omits applications for which the
+  // operator has accepted the missing-clients risk.
   std::vector<std::string> awaited(const findings::Acceptances& accepted) const;
 
-  // Returns the connections in `rejected` that belong to applications that are still awaited.
+  // Returns the connections in `rejected` that belong to applications that natsctl is still
+  // expecting to reconnect.
   Clients find_locked_out(const Clients& rejected) const;
 
-  // Marks the awaited applications that have lost most of their disconnected instances. Call it
-  // only after the reconnect timeout, and only if the last update() covered every server.
+  // Flags each application for which most of the disconnected instances have failed to reconnect.
+  // Call this only after the reconnect timeout, and only if the last update() covered every server.
   void note_lost_instances();
 
-  // Stops waiting for all applications. Applications with a connection in `excused` will not be
-  // reported as gone.
+  // Ends the wait for every application that has not reconnected yet. An application that owns a
+  // connection in `excused` is not reported as missing, unless it was added with
+  // Demand::every_instance.
   void give_up(const Clients& excused = {});
 
   // Returns whether the client's application was disconnected and all its instances have
   // reconnected.
   bool has_reconnected(const nats::ConnInfo& client) const;
 
-  // Returns the names of the auth callout services. Only finds those whose subscriptions were
-  // listed.
+  // Returns the names of the applications that are auth callout services. These can be recognized
+  // only if the /connz data included subscriptions.
   std::vector<std::string> auth_callouts() const;
 
   // Returns the subset of findings() that another restart would make worse: an application has lost
-  // some instances and could lose more, or an auth callout service is gone.
+  // some instances and could lose more, or an auth callout service has not reconnected.
   findings::Findings reasons_to_pause() const;
 
-  // Keeps only the applications that are gone, so that a later run can continue to expect them.
+  // Discards all applications except those reported as missing (kMissingClients), so that a later
+  // run can keep checking for them.
   void keep_only_gone();
 
-  // Returns kMissingClients for each application that is gone or has lost instances, and a note for
-  // any other application with fewer instances than at the start of the run.
+  // Returns a kMissingClients finding for each application that has not reconnected or has lost
+  // most of its disconnected instances. Also returns a note for any other application with fewer
+  // instances than at the start of the run.
   findings::Findings findings() const;
 
   struct Count {
@@ -116,8 +122,9 @@ class ExpectedClients {
 
   enum class State { untouched, awaited, overdue, back };
 
-  // Subscribers are counted separately, because a connection is listed before it has authenticated
-  // but can only subscribe afterwards.
+  // An application's number of connections, and how many of them have subscriptions. The second
+  // count matters because a server lists a connection before it has authenticated, whereas a
+  // subscription proves that authentication succeeded.
   struct Presence {
     int connections = 0;
     int subscribers = 0;
@@ -133,7 +140,8 @@ class ExpectedClients {
     base::WallTime newest = {};  // start of the newest connection, in server time
   };
 
-  // What has happened to the instances since the disconnect, as of the last update().
+  // Counts what has happened to an application's connections since natsctl started draining a
+  // server, as of the last update().
   struct Aftermath {
     int stayed = 0;    // connections that predate the disconnect
     int finished = 0;  // connections since closed by the client
@@ -152,14 +160,14 @@ class ExpectedClients {
     bool was_seen = false;  // seen connected since the disconnect
     Presence present = {};
     std::string successor = {};  // the application that replaced this one
-    // The first token of each subject that the application subscribes to. Empty if subjects were
-    // not listed.
+    // The first token of each subject that the application subscribes to. Empty if subscription
+    // details were not fetched.
     std::set<std::string> topics = {};
     bool is_auth_callout = false;
     bool has_short_lived = false;  // has closed a connection younger than kShortLife
     Disconnect disconnect = {};
     Aftermath aftermath = {};
-    int lost = 0;  // see note_lost_instances()
+    int lost = 0;  // disconnected instances that never reconnected
 
     void note_topics(const nats::ConnInfo& client);
     bool may_be_replaced_by(const Group& other) const;
@@ -171,7 +179,9 @@ class ExpectedClients {
     findings::Finding missing(const std::string& name) const;
   };
 
-  // Why a connection was closed. With `other`, the instance is still expected to reconnect.
+  // Why a connection was closed: in response to a lame duck notification, on the client's own
+  // initiative, or for another reason. In the last case, the instance is still expected to
+  // reconnect.
   enum class End { other, notification, own_accord };
 
   End note_end(const nats::ConnInfo& closed);

@@ -30,9 +30,9 @@ struct ClientSnapshot {
   base::Time requested;
   base::Time taken;
   std::map<std::string, std::vector<nats::ConnInfo>> clients;  // by node
-  // True if consumers may deliver to a leaf node or to a server that natsctl cannot see. A visible
-  // subscription could then match by chance, so only subjects with the default prefix count as
-  // inboxes.
+  // True if the snapshot may be missing clients, because consumers may deliver to a leaf node or to
+  // a server that natsctl does not monitor. An unrelated subscription could then match a consumer
+  // by chance, so only subjects with the default _INBOX prefix count as inboxes.
   bool misses_clients = false;
 };
 
@@ -42,7 +42,7 @@ struct StalledClient {
   std::string name;      // cluster::instance_name()
   std::string inbox;     // stable across reconnects
   std::string consumer;  // a matching consumer
-  base::Time since;      // LostPull::since of that consumer
+  base::Time since;      // when the lost pull request was first seen
 };
 
 // Tracks the message counters of inboxes over time. Not thread-safe.
@@ -50,9 +50,10 @@ class InboxHistory {
  public:
   void add(const ClientSnapshot& census);
 
-  // Returns the clients that unambiguously match a consumer in `lost` and have sent no pull request
-  // for ConsumerWatch::kPullRetryTime. Omits clients whose library is not known to pull again after a
-  // reconnect.
+  // Identifies the stalled clients of the consumers in `lost`, whose pull requests were lost. A
+  // client is returned only if it unambiguously matches one of these consumers and has not pulled
+  // for ConsumerWatch::kPullRetryTime. Omits clients whose library is not known to resume pulling
+  // after a reconnect.
   std::vector<StalledClient> identify(const std::vector<cluster::LostPull>& lost) const;
 
  private:

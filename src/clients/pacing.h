@@ -20,11 +20,12 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
                                          const Connections& all,
                                          int size);
 
-// Returns the clients on `node` that an optional step may disconnect. Excludes:
-// - The only subscriber of a subject, such as a responder or the last member of a queue group,
-//   unless `expected` shows that it has reconnected before and its traffic has gaps.
-// - Recent connections of applications with short-lived connections in `closed`, which may not
-//   reconnect.
+// Returns the clients on `node` that are safe to disconnect in an optional step, such as a
+// rebalance. Excludes:
+// - A subject's only subscriber (e.g. a responder), unless `expected` shows that it has reconnected
+//   before and its traffic has gaps.
+// - Recent connections that may belong to short-lived jobs, judging by the application's `closed`
+//   connections. Such clients may not reconnect.
 // - MQTT clients, since one was seen to reconnect without its subscription (MQTT.js on 2.15.1).
 std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
                                                     const Connections& all,
@@ -32,12 +33,13 @@ std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
                                                     const ExpectedClients& expected,
                                                     base::WallTime now);
 
-// Returns whether monitoring will show when this client has re-authenticated. A server lists a
-// connection immediately, but assigns the account and accepts subscriptions only after
+// Returns whether /connz can confirm that this client has authenticated after a reconnect. A server
+// lists a connection immediately, but assigns the account and accepts subscriptions only after
 // authentication.
 bool is_auth_observable(const nats::ConnInfo& client);
 
-// Where the clients of a disconnected batch ended up.
+// The outcome of disconnecting a batch of clients: how many reconnected, and which are still
+// missing.
 struct Arrivals {
   int moved = 0;     // reconnected to another server
   int returned = 0;  // reconnected to the same server
@@ -45,9 +47,9 @@ struct Arrivals {
   std::set<std::pair<std::string, std::uint64_t>> logging_in = {};  // by Connection::id()
 };
 
-// Determines where the clients in `batch` reconnected after leaving `node`, by comparing the
-// connections `before` and `now`. Any new connection from the same application counts, even from a
-// different address.
+// Determines which servers the clients in `batch` reconnected to after leaving `node`, by comparing
+// the earlier and current connection lists. Any new connection from the same application counts as
+// a reconnect, even if it comes from a different address.
 Arrivals find_arrivals(const std::string& node,
                        const std::vector<nats::ConnInfo>& batch,
                        const Connections& before,
@@ -63,8 +65,8 @@ class Departures {
  public:
   explicit Departures(const std::vector<nats::ConnInfo>& notified);
 
-  // Returns whether a notified client has disconnected since the last call, or is draining its
-  // connection (it has unsubscribed and is finishing its work). Ignores other clients.
+  // Returns whether any client that received the lame duck notification has disconnected since the
+  // last call or is draining its connection (it has unsubscribed and is finishing its work).
   bool update(const std::vector<nats::ConnInfo>& connected);
 
  private:

@@ -19,7 +19,8 @@ namespace clients {
 // its traffic has no gaps.
 std::optional<base::nanoseconds> message_interval(const nats::ConnInfo& client);
 
-// Returns whether a reconnect fits between two messages to the client.
+// Returns whether the gaps between the messages that the client receives are long enough for it to
+// reconnect without missing one.
 bool has_pauses(const nats::ConnInfo& client);
 
 // Returns how long to delay a disconnect so that it falls into a traffic gap, given the client's

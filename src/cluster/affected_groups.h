@@ -14,8 +14,8 @@ namespace cluster {
 // replica.
 bool is_peer_of(const RaftGroupView& group, const std::string& server);
 
-// Returns the streams for which the server is a peer, either of the stream itself or of one of its
-// consumers.
+// Returns every stream for which the server is a member of the stream's Raft group or of a
+// consumer's Raft group.
 std::vector<const RaftGroupView*> streams_on(const RaftGroups& groups, const std::string& server);
 
 // Returns the names of the groups that can tolerate a single server failure but would lose quorum

@@ -11,15 +11,17 @@ namespace cluster {
 
 // Connection name prefix that distinguishes traffic probe clients from application clients.
 inline constexpr std::string_view kProbeName = "natsctl probe";
-// Connection name of the probe clients that do not proactively switch servers.
+// Connection name of the test subscribers that natsctl uses to mimic ordinary clients, which
+// reconnect only after losing their connection.
 inline constexpr const char* kPlainProbeName = "natsctl probe, plain";
 // Connection name used for credential checks and JetStream API requests.
 inline constexpr const char* kRequestClientName = "natsctl requests";
 // Name of the connection to the system account.
 inline constexpr const char* kSystemClientName = "natsctl system";
 
-// Returns whether the client's library is known to connect to servers discovered by gossip, unless
-// the application disables it. MQTT has no gossip.
+// Returns whether the client's library is known to connect by default to the servers that the
+// cluster advertises (gossip). Returns false for MQTT clients, because MQTT has no server
+// discovery.
 bool follows_gossip(const nats::ConnInfo& client);
 
 // Returns whether the client library is known to resend its pull requests after a reconnect.
@@ -30,9 +32,9 @@ bool pulls_after_reconnect(const nats::ConnInfo& client);
 // it may reconnect to the same server.
 bool shuffles_servers(const nats::ConnInfo& client);
 
-// Returns whether this is a natsctl connection that proactively switches servers: the system
-// account client, or the probe's handover subscriber or publisher. The probe's plain subscribers
-// behave like ordinary clients.
+// Returns whether this is a natsctl connection that switches servers on its own before its current
+// server shuts down. The system account client and the clients that send and receive test traffic
+// do this, except for the test subscribers that mimic ordinary clients.
 bool is_handover_client(const nats::ConnInfo& client);
 
 // Returns whether natsctl opened this connection.
@@ -52,7 +54,8 @@ bool is_rejected(const nats::ConnInfo& closed);
 // everything from the first word that looks generated. The leading word is always kept.
 std::string application_name(const nats::ConnInfo& client);
 
-// Returns "orders-17 (10.0.0.7)" or "unnamed (10.0.0.7)". It omits the user, which may be a token.
+// Returns a display name for one client, such as "orders-17 (10.0.0.7)" or "unnamed (10.0.0.7)".
+// The user name is omitted because it may be a secret token.
 std::string instance_name(const nats::ConnInfo& client);
 
 }  // namespace cluster

@@ -35,14 +35,14 @@ class Deliveries {
 
   void add(std::uint64_t count, const JetStreamSample& sample);
 
-  // These return lower and upper bounds on the delivery count at `time`, or nullopt if no sample is
-  // old or recent enough.
+  // These functions return a lower and an upper bound on the delivery count at `time`, or nullopt
+  // if the retained samples do not cover that time.
   std::optional<std::uint64_t> at_least(base::Time time) const;
   std::optional<std::uint64_t> at_most(base::Time time) const;
 
-  // An in-memory consumer loses its count when its server restarts. note_restart() records a
-  // restart, and unobserved_since() returns how many deliveries after `time` may be uncounted as a
-  // result.
+  // An in-memory consumer's delivery count resets when its server restarts. note_restart() records
+  // such a restart, and unobserved_since() returns how many deliveries after `time` may be missing
+  // from the count.
   void note_restart();
   std::uint64_t unobserved_since(base::Time time) const;
 
@@ -65,8 +65,8 @@ struct LostPull {
   std::string account;   // RaftGroupView::account_id()
   base::Time since;      // time of the first sample that showed the loss
   Deliveries deliveries;
-  // Delivery counts of other consumers in the account that have also been idle since then, e.g.
-  // because the stalled client publishes to their stream.
+  // Delivery counts of other consumers in the account that have also been idle since the pull
+  // request was lost, e.g. because the stalled client publishes to their stream.
   std::vector<Deliveries> bystanders = {};
 };
 
@@ -79,20 +79,21 @@ struct ConsumerPause {
 // deleted. nats.js waits for missed heartbeats instead. Source: nats.go 1.54, jetstream/ordered.go.
 bool is_recreated_at_once(const RaftGroupView& group);
 
-// Returns the group key without the serial number, so that a client's successive ordered consumers
-// share one key.
+// Returns the consumer's key in RaftGroups, without the serial number at the end of an ordered
+// consumer's name. The key therefore stays the same when the client recreates the consumer.
 std::string stable_consumer_key(const RaftGroupView& group);
 
+// Tracks consumers across snapshots to detect lost pull requests and measure delivery pauses.
 // Thread-safe.
 class ConsumerWatch {
  public:
   // Time within which a client resends its pull request after being notified of a leader change.
   static constexpr base::nanoseconds kPullRetryTime = std::chrono::seconds(1);
-  static constexpr std::uint64_t kMinDeliveries = 4;  // for a consumer to count as active
+  static constexpr std::uint64_t kMinDeliveries = 4;  // deliveries needed to count as active
 
   void observe(const Snapshot& now, base::Time time);
 
-  // Returns whether any pull consumer is active.
+  // Returns whether any pull consumer has recently been delivering messages.
   bool has_active_pulls(base::Time time) const;
 
   // Returns whether an active pull consumer changed leaders in the last few seconds and has not
@@ -101,8 +102,8 @@ class ConsumerWatch {
 
   std::vector<LostPull> lost_pulls() const;
 
-  // Returns the consumers in lost_pulls() that are definitely stalled, because they have no unacked
-  // messages.
+  // Returns the consumers in lost_pulls() that are definitely stalled: they have no unacked
+  // messages, so their clients cannot simply be busy.
   std::vector<std::string> stalled_consumers() const;
 
   // Returns the longest delivery pause after a leader change, restart or replica count change,
@@ -126,7 +127,7 @@ class ConsumerWatch {
     std::uint64_t unacknowledged = 0;
     base::nanoseconds longest_break{};
     std::optional<base::Time> changed;        // last change with no pull request since
-    std::optional<base::Time> unasked_since;  // while messages were pending
+    std::optional<base::Time> unasked_since;  // since when messages are pending but not pulled
     std::optional<base::Time> waiting_since;  // when messages started waiting
     bool is_pause_ours = false;
 

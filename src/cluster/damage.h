@@ -17,10 +17,12 @@ struct Comparison {
   std::map<std::string, ReplicaComparison> unknown = {};
 };
 
-// Compares the replicas of every stream in a snapshot. No I/O.
+// Compares the replicas of every stream in the cluster snapshot `now`. No I/O.
 Comparison compare_streams(const Snapshot& now, const RunKnowledge& run = {});
 
-// Returns a node whose replica is not missing any messages, if there is one. Prefers the leader.
+// Suggests the node from which to repair the stream: one whose replica is not missing any messages,
+// preferably the leader. If every replica is missing messages, it still returns a node, again
+// preferring the leader.
 std::string likely_good(const RaftGroupView& stream, const Damage& damage);
 
 // Converts a comparison into `stream-damaged` risks and `stream-not-compared` notes.
@@ -28,9 +30,9 @@ findings::Findings to_findings(const Comparison& comparison);
 
 extern const findings::Kind kStreamNotCompared;
 
-// Returns the risk that repairing a stream from the replica on `kept` drops `count` messages. The
-// finding's subject ends with the count, as in "APP/ORDERS/130". `which` optionally describes the
-// messages.
+// Builds the finding that warns that repairing a stream from the replica on node `kept` would drop
+// `count` messages. The finding's subject ends with the count, as in "APP/ORDERS/130". `which`
+// optionally describes the messages.
 findings::Finding dropped_messages(const std::string& path,
                                    const std::string& kept,
                                    std::uint64_t count,

@@ -15,7 +15,7 @@ namespace cluster {
 const findings::Kind kDataLost(
     {.id = "data-lost",
      .severity = findings::Severity::risk,
-     .why = "Restarting the next server may lose more data.",
+     .why = "Restarting the next server could cause further data loss.",
      .explanation =
          "A stream, a consumer or messages existed immediately before a server stopped, but were "
          "gone after it restarted. No limit, ack or API request explains the loss. Files in the "

@@ -21,13 +21,15 @@ std::uint64_t count_unexplained_removals(const StreamBaseline& before, const Raf
 // Returns whether applications may be connected, either directly or through leaf nodes or gateways.
 bool has_clients(const Snapshot& snapshot);
 
-// Like make_jetstream_baseline(), but also records indicators of application activity. `first` is
-// the baseline from the start of the run, and `previous` is the last result of this function.
+// Captures the JetStream state partway through a run. In addition to what make_jetstream_baseline()
+// records, the result shows whether applications are active. `first` is the baseline from the start
+// of the run, and `previous` is the last result of this function.
 //
-// StreamBaseline::removed includes removals that natsctl cannot distinguish from data loss: a
-// rollup may remove any number of messages, and a filtered consumer skips messages meant for other
-// consumers. Such removals are detected when a stream shrinks by more than its consumers received.
-// New messages would mask this over a long period, so each interval is counted separately.
+// StreamBaseline::removed includes legitimate removals that natsctl cannot distinguish from data
+// loss: a rollup may remove any number of messages, and a filtered consumer skips messages meant
+// for other consumers. Such removals are detected when a stream shrinks by more than its consumers
+// received. New messages would mask this over a long period, so the removals are counted separately
+// for each interval between calls.
 JetStreamBaseline make_later_baseline(const Snapshot& snapshot,
                                       const JetStreamBaseline& first,
                                       const std::optional<JetStreamBaseline>& previous = {});

@@ -20,12 +20,13 @@ bool has_filter(const nats::ConsumerDetail& consumer);
 std::vector<const nats::ConsumerDetail*> consumer_states(const RaftGroups& groups,
                                                          const RaftGroupView& stream);
 
-// Returns the sequence up to which every consumer has acked or given up on all its messages, or 0
-// if there are no consumers.
+// Returns the highest sequence up to which every consumer has finished with its messages, meaning
+// that they were acked or will not be redelivered. Returns 0 if there are no consumers.
 std::uint64_t common_ack_floor(const std::vector<const nats::ConsumerDetail*>& consumers);
 
-// Returns a lower bound on the number of dead letters. `previous` holds the groups from the
-// previous poll.
+// Returns a lower bound on the number of messages that the stream retains after they reached a
+// consumer's max_deliver limit (dead letters). `previous` holds the Raft groups from the previous
+// poll.
 std::uint64_t count_dead_letters(const RaftGroupView& stream,
                                  const RaftGroups& groups,
                                  const RaftGroups& previous);

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-// Detects streams and durable consumers that have stalled since a natsctl step (I32).
+// Detects streams and durable consumers that have stalled since a natsctl step (invariant I32).
 //
 // A stream is making progress while its last sequence grows, and a consumer while it delivers
 // messages. Applications also pause on their own, so inactivity counts as a stall only if all of
@@ -26,12 +26,13 @@
 //   replica also count.
 //
 // A stall is reported, and may cause natsctl to move a consumer leader back. It never fails a step,
-// because an application may simply have exited at that moment (I23).
+// because an application may simply have exited at that moment (invariant I23).
 namespace cluster {
 
 extern const findings::Kind kMessagesSkipped;  // subject: one of consumers_in_doubt()
 
-// An election takes up to nine seconds, and a client needs a few more seconds to retry its request.
+// How long a stream or consumer must be inactive before it counts as stalled. This allows up to
+// nine seconds for an election, and a few more for the client to retry its request.
 inline constexpr base::nanoseconds kMinStall = std::chrono::seconds(15);
 
 struct Stall {
@@ -62,10 +63,12 @@ struct ConsumerDelays {
   std::string longest_of = {};
 };
 
-// Thread-safe.
+// Tracks the progress of streams and durable consumers across snapshots, and reports those that
+// stall during or shortly after a step. Thread-safe.
 class FlowWatch {
  public:
-  // Call these around each step that can disrupt message flow.
+  // These functions mark the start and end of a step that can disrupt message flow, so that stalls
+  // can be attributed to that step.
   void begin_step(const std::string& id);
   void end_step(base::Time time);
 
@@ -78,7 +81,8 @@ class FlowWatch {
 
   ConsumerDelays consumer_delays() const;
 
-  // Returns the consumers that have had a stall with `may_skip_messages`, as RaftGroupView::path().
+  // Returns the paths of the consumers that may have skipped messages during a stall (see
+  // Stall::may_skip_messages).
   std::set<std::string> consumers_in_doubt() const;
 
  private:
@@ -100,7 +104,8 @@ class FlowWatch {
     bool has_exited = false;  // a client disconnected as deliveries ended, e.g. a cron job
     base::nanoseconds longest_break{};  // longest gap after which the client resumed pulling
 
-    // Returns whether the counter would normally have advanced `count` times since `since`.
+    // Returns whether enough time has passed after `since` for the counter to advance `count` times
+    // at its usual rate.
     bool has_missed(int count, base::Time since) const;
     bool is_steady() const;
     base::nanoseconds delay() const;  // age of the backlog; zero if within the usual range
@@ -116,7 +121,7 @@ class FlowWatch {
   std::optional<base::Time> step_ended_;
   RaftGroupCache cache_;
   std::shared_ptr<const RaftGroups> groups_;
-  std::map<std::string, Flow> flows_;  // by key
+  std::map<std::string, Flow> flows_;  // by Raft group key
   std::vector<Stall> stalls_;
   std::set<std::string> in_doubt_;
   ConsumerDelays delays_;

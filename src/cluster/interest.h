@@ -54,8 +54,8 @@ struct Interest {
 
 inline constexpr std::int64_t kMaxSubscriptions = 100'000;
 
-// A subscription on server `at` that has not propagated to server `unknown_to`, even though the
-// account exists there.
+// A subscription that has not propagated from its own server (`at`) to another server
+// (`unknown_to`), even though the account exists on both.
 struct MissingInterest {
   std::string at;
   std::string unknown_to;

@@ -14,19 +14,20 @@ namespace cluster {
 // Maps a group key to the group's next leader. An empty name lets the servers choose.
 using LeaderMoves = std::map<std::string, std::string>;
 
-// Returns whether clients would notice a move: the group is a stream, or a consumer with pending pull
-// requests or messages. Requires a leader.
+// Returns whether clients would notice a leader change. This is true for every stream, and for a
+// consumer with pending pull requests or messages. The group must have a leader.
 bool is_in_use(const RaftGroupView& group);
 
-// Returns the leaders to move off `node` before it enters lame duck mode, which moves all remaining
-// leaders at once to arbitrary servers. `later` lists the nodes that restart afterwards, in order.
+// Returns the Raft leaders to move off `node` before it enters lame duck mode. Lame duck mode moves
+// all remaining leaders at once, to arbitrary servers. `later` lists the nodes that restart
+// afterwards, in order.
 //
-// Since 2.11, a step-down request can specify the next leader. Each active group then moves to a
-// server that will not restart again or, failing that, to the server that restarts last.
+// Since 2.11, a step-down request can specify the next leader. The leader of each active group then
+// moves to a server that will not restart again or, failing that, to the server that restarts last.
 //
-// On older servers, active consumers are moved. A stream step-down on these versions rejects
-// publishes for 250 ms, which is less disruptive than lame duck mode only if the server leads many
-// groups (docs/benchmarks.md).
+// On older servers, the leaders of active consumers are moved. Stream leaders are worth moving only
+// if the server leads many groups, because a stream on these versions rejects publishes for 250 ms
+// after a step-down (docs/benchmarks.md).
 LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,

@@ -26,8 +26,8 @@ struct MetaPeer {
 // Returns the meta group peers that do not match any responding server in the snapshot.
 std::vector<MetaPeer> peers_outside_of(const Snapshot& now);
 
-// Returns the named server as reported by its meta leader, whether or not the server is responding.
-// Finds followers only.
+// Looks up a server in the meta leader's list of followers, whether or not that server is
+// responding. Returns nullopt if it is not listed, which includes the meta leader itself.
 std::optional<MetaPeer> find_follower(const Snapshot& now, const std::string& name);
 
 // Returns whether the server has left the meta group. If there is no meta leader, relies on the

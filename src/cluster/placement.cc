@@ -111,11 +111,12 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
   // Seen in three rollbacks from 2.10.29 to 2.9.25, whose plan still has the release of the upgrade.
   if (stream.config.max_msgs_per_subject > 0 && one_has(running_, rules::kBinaryStreamSnapshots) &&
       one_lacks(during_run_, rules::kBinaryStreamSnapshots))
-    return "on 2.9, an added bucket replica may never catch up with a newer leader";
+    return "a new key-value bucket replica on 2.9 may never catch up with a leader on a newer "
+           "version";
   // See the compatibility rule raft-delete-range.
   if (!stream.config.mirror.is_null() && one_lacks(during_run_, rules::kReadsDeleteRanges) &&
       one_has(during_run_, rules::kWritesDeleteRanges))
-    return "a mirror with a replica on 2.15 can make servers before 2.14 panic";
+    return "a mirror with a replica on 2.15 can cause servers older than 2.14 to panic";
   for (const auto& replica : group.replicas) {
     for (const auto& consumer : replica.stream->consumer_detail) {
       if (one_is_between(during_run_, rules::kAsyncMetaSnapshots, rules::kSnapshotsKeepConsumers))
@@ -129,8 +130,9 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
     return {};
   // A single replica leads without an election.
   return replicas == 1
-             ? "on the running version, a crash after scaling up leaves the stream with two leaders"
-             : "on the running version, a crash after scaling up can remove a replica";
+             ? "with the current version, a crash after scaling up would leave the stream "
+               "with two leaders"
+             : "with the current version, a crash after scaling up can lose a replica";
 }
 
 std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest& request) {
@@ -144,8 +146,9 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
   if (is_stream &&
       std::ssize(takers) < std::max(added, request.count - static_cast<int>(holders.size()))) {
     return request.successor.empty() || group.replica_on(request.successor)
-               ? fmt::format("fewer than {} JetStream servers in the cluster match the placement",
-                             request.count)
+               ? fmt::format(
+                     "fewer than {} JetStream servers in the cluster match the placement rules",
+                     request.count)
                : request.successor + " is missing the stream's placement tags";
   }
   // Only replicated groups count as Raft groups, so scaling up an R1 group also adds one on its
@@ -262,7 +265,7 @@ std::string Placement::check_account(const RaftGroupView& stream,
     if (account.name != stream.account || limit == 0) continue;
     if (!fits_limit((in_memory ? account.memory : account.storage) + bytes, limit) ||
         (reserves > 0 && room.reserved_by_account[stream.account] + reserves > limit))
-      return fmt::format("more replicas would exceed the account's limit of {}",
+      return fmt::format("adding replicas would exceed the account's limit of {}",
                          base::format_bytes(limit));
   }
   return {};
@@ -297,8 +300,9 @@ std::string scaling_obstacle(const Snapshot& now) {
   if (!one_lacks(running, rules::kReadsDesiredState) ||
       !one_has(running, rules::kScalesByDesiredState))
     return {};
-  return fmt::format("while servers run {}, scaling can leave a stream with two leaders",
-                     base::join({running.begin(), running.end()}, " and "));
+  return fmt::format(
+      "while the cluster runs a mix of {}, scaling can leave a stream with two leaders",
+      base::join({running.begin(), running.end()}, " and "));
 }
 
 bool fits_limit(std::uint64_t bytes, std::uint64_t limit) {

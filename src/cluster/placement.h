@@ -20,7 +20,7 @@ namespace cluster {
 struct ReplicaRequest {
   int count = 0;
   std::string leaving = {};    // server whose replica is dropped once the new one catches up
-  std::string successor = {};  // server that must host the new replica, unless it has one
+  std::string successor = {};  // server that must end up with a replica
   std::string source = {};     // server to copy from, after all other replicas are dropped
 };
 
@@ -28,8 +28,9 @@ struct ReplicaRequest {
 // capacity.
 class Placement {
  public:
-  // `plan` and `now` must outlive this object. `before` supplies the versions that a rollback would
-  // restore.
+  // Creates a capacity checker for the servers in the snapshot `now`. The baseline `before` holds
+  // the server versions that a rollback would restore. The plan and the snapshot must outlive this
+  // object.
   Placement(const plan::Plan& plan, const Snapshot& now, const Baseline& before = {});
 
   // Reserves capacity for the requested replicas. Returns an empty string on success, or the reason
@@ -38,8 +39,9 @@ class Placement {
   // capacity.
   std::string reserve(const RaftGroupView& group, const ReplicaRequest& request);
 
-  // Describes a known bug in the nats-server versions involved that can damage the group when it is
-  // scaled up from `replicas`. Returns an empty string if there is none.
+  // Returns a description of a known nats-server bug that could damage the group if its replica
+  // count were raised from `replicas`. Returns an empty string if none of the versions involved has
+  // such a bug.
   std::string find_defect(const RaftGroupView& group, int replicas) const;
 
  private:

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-// Stream and consumer Raft groups, assembled from the reports of all servers in a snapshot. Results
-// point into the snapshot, which must outlive them. No I/O.
+// Stream and consumer Raft groups, assembled from the monitoring data of all servers in a snapshot.
+// The results hold pointers to the snapshot's data, so the snapshot must outlive them. No I/O.
 namespace cluster {
 
 // A group's replica, as reported by the server that holds it.
@@ -18,7 +18,7 @@ struct GroupReplica {
   std::string node;
   const JetStreamSample* sample = nullptr;
   const nats::StreamDetail* stream = nullptr;
-  const nats::ConsumerDetail* consumer = nullptr;  // nullptr for a stream's own group
+  const nats::ConsumerDetail* consumer = nullptr;  // nullptr for a stream replica
 
   // Returns the leader according to this server, or an empty string if there is none yet. A
   // non-clustered R1 replica is its own leader.
@@ -28,10 +28,10 @@ struct GroupReplica {
 };
 
 struct RaftGroupView {
-  std::string domain;  // see domain_of; streams of different domains may have the same name
+  std::string domain;  // JetStream domain; stream names may repeat across domains
   std::string account;
   std::string stream;
-  std::string consumer;                // empty for a stream's own group
+  std::string consumer;                // empty if the group is a stream
   std::vector<GroupReplica> replicas;  // ordered by node name
 
   std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
@@ -42,16 +42,18 @@ struct RaftGroupView {
   // monitoring may show a different name.
   std::string account_id() const;
   const GroupReplica* replica_on(const std::string& node) const;
-  // Returns the replica that claims leadership and is recognized by the most servers, or nullptr if
-  // there is no such replica or a tie. A server that has just started may claim leadership with an
-  // empty replica (observed on 2.10.27).
+  // Returns the leader: the replica that claims leadership and is recognized by the most servers.
+  // Returns nullptr if no replica qualifies or if there is a tie. The claim alone is not enough,
+  // because a server that has just started may claim leadership with an empty replica (observed on
+  // 2.10.27).
   const GroupReplica* leader() const;
   int expected_replicas() const;  // from the configuration of the stream or consumer
   bool is_in_memory() const;      // also true for a consumer of a memory stream
   Storage storage() const;
   // Returns the earliest creation time reported by any replica, or the epoch if none is reported.
-  // The value can shift slightly after a restart, so compare it only with a time at which the group
-  // existed.
+  // The value can shift slightly after a restart, so do not compare two creation times to detect a
+  // recreated group. Instead, check whether this time is later than a moment when the group was
+  // known to exist.
   base::WallTime created() const;
   // Returns whether the group is so new that its first election may still be in progress.
   bool is_forming() const;
@@ -65,7 +67,8 @@ struct RaftGroupView {
   bool may_be_recreated() const;
 };
 
-// Keyed by domain, account, stream and consumer. `which` selects the sample of each node.
+// The Raft groups of all streams and consumers, keyed by domain, account, stream and consumer.
+// raft_groups() builds them from each node's latest or previous sample, as selected by `which`.
 using RaftGroups = std::map<std::string, RaftGroupView>;
 enum class SampleSelection { latest, previous };
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which = SampleSelection::latest);
@@ -78,7 +81,8 @@ std::vector<const RaftGroupView*> consumers_of(const RaftGroups& groups,
 // thread-safe.
 class RaftGroupCache {
  public:
-  // Like raft_groups(), but the result keeps the underlying samples alive.
+  // Returns the snapshot's Raft groups, rebuilding them only if the samples have changed. Unlike
+  // the result of raft_groups(), this result keeps the samples alive and may outlive the snapshot.
   std::shared_ptr<const RaftGroups> of(const Snapshot& snapshot, SampleSelection which);
 
  private:
@@ -90,14 +94,15 @@ class RaftGroupCache {
   std::map<SampleSelection, std::shared_ptr<const Entry>> entries_;
 };
 
-// Sorts the accounts, streams and consumers of a response, as replica_in() requires.
+// Sorts the accounts, streams and consumers in a /jsz response by name. replica_in() relies on this
+// order.
 void sort_by_name(nats::Jsz& jsz);
 
 // Converts a group key to RaftGroupView::path(). Works even if the group no longer exists.
 std::string path_of(const std::string& key);
 
-// Returns the group's replica in a different sample from the same server, or nullopt if that sample
-// does not contain it.
+// Looks up the group's replica on `node` in `sample`. The sample and the group may come from
+// different polls. Returns nullopt if the sample does not contain the replica.
 std::optional<GroupReplica> replica_in(const RaftGroupView& group,
                                        const std::string& node,
                                        const JetStreamSample& sample);
@@ -110,11 +115,13 @@ bool has_reached(const GroupReplica& replica, const GroupReplica& other);
 // consumer.
 std::uint64_t count_undelivered(const nats::StreamDetail& stream);
 
-// Returns the largest number of already delivered messages that any replica still holds.
+// Counts the messages that each replica still stores even though they have already been delivered,
+// and returns the highest count.
 std::uint64_t most_delivered_messages(const RaftGroupView& stream);
 
-// Returns whether an application has created the group or changed its storage since one of the
-// baselines was taken. If so, the operator has had no chance to review the group's risks.
+// Returns whether an application has created this stream or consumer, or changed its storage, since
+// any of the states in `before` was recorded. If so, the operator has not yet reviewed the risks of
+// restarting its servers.
 bool is_new_since(const Baseline& before, const std::string& key, const RaftGroupView& group);
 
 // Parses a message timestamp. Returns the epoch if it is unset: a stream that has not stored a

@@ -36,14 +36,14 @@
 // Source: nats-server issue 7549; observed on 2.10.27, 2.12.15 and 2.15.1.
 namespace cluster {
 
-// Ordered from best to worst.
+// The outcome of comparing replicas. The values are ordered from best to worst.
 enum class Verdict { equal, unknown, different };
 
 struct Damage {
   // The number of messages missing from each node's replica. Under load, this is a lower bound.
   std::map<std::string, std::uint64_t> lacking;
-  // Nodes whose replica is not missing any messages. If they are a minority, they may instead have
-  // extra messages.
+  // Nodes whose replica is not missing any messages. If these nodes are a minority, their replicas
+  // may be the faulty ones, holding messages that should have been removed.
   std::vector<std::string> complete_nodes;
   // Nodes whose replica is truncated. If elected leader, such a replica would reuse sequence
   // numbers.
@@ -60,24 +60,24 @@ struct Damage {
 struct ReplicaComparison {
   std::map<std::string, Verdict> replicas = {};  // by node: whether its replica has every message
   std::optional<Damage> damage = {};             // set if any replica differs
-  // Differences, by node, that the server may still resolve or that appear in only one sample, e.g.
-  // "still holds messages that n2 has removed". They make the verdict unknown, and health gates
-  // wait for them to clear.
+  // Replica differences that may be transient, keyed by node, e.g. "still holds messages that n2
+  // has removed". Either the server may still resolve them, or they were seen in only one poll.
+  // Until they clear, the comparison is inconclusive and health checks keep waiting.
   std::map<std::string, std::string> unsettled = {};
 
   Verdict verdict() const;  // worst verdict of any replica; `equal` for an R1 stream
 };
 
-// Context from the current run that can explain more differences in work queues and interest
-// streams.
+// The current run's accepted risks and baselines. The comparison uses them to recognize expected
+// differences between the replicas of work queues and interest streams.
 struct RunKnowledge {
   const findings::Acceptances* accepted = nullptr;
   const Baseline* before = nullptr;
 };
 
-// Compares the replicas of `stream`, which must be one of the `groups` built from `now`. A
-// difference may be transient, for example when a purge has reached only one replica.
-// io/compare_streams.h waits for such differences to clear.
+// Compares the replicas of `stream`. The stream must be an element of `groups`, which must come
+// from the snapshot `now`. A difference may be transient, for example when a purge has reached only
+// one replica. io/compare_streams.h waits for such differences to clear.
 ReplicaComparison compare_replicas(const Snapshot& now,
                                    const RaftGroups& groups,
                                    const RaftGroupView& stream,
@@ -95,9 +95,10 @@ bool may_have_expired(const nats::StreamSettings& stream,
                       base::WallTime message,
                       base::WallTime clock);
 
-// Returns whether all messages from the timestamp `oldest` up to the server's own first message may
-// have expired. Checking `oldest` alone is not enough: once a stream reaches max_age, its oldest
-// message is always about to expire.
+// Returns whether max_age can explain all the messages missing from the start of a replica: those
+// from the timestamp `oldest` up to `own_first`, the timestamp of the replica's first message.
+// Checking `oldest` alone is not enough: once a stream reaches max_age, its oldest message is
+// always about to expire.
 bool may_have_expired_all(const nats::StreamSettings& stream,
                           base::WallTime oldest,
                           base::WallTime own_first,

@@ -64,7 +64,8 @@ std::string find_drawback(const plan::Plan& plan,
   };
   if (stream.config.retention != "limits" && stream.config.num_replicas == 1 &&
       !stream.consumer_detail.empty() && std::ranges::any_of(now.nodes, pauses))
-    return "2.15 accepts no messages for 10s when it scales up a work queue or interest stream";
+    return "on 2.15, a work queue or interest stream accepts no messages for 10s when it is scaled "
+           "up";
   // A client recreates an ephemeral consumer without acknowledgments.
   if (std::ranges::any_of(stream.consumer_detail, [](const nats::ConsumerDetail& consumer) {
         return consumer.config.durable_name.empty() && consumer.config.ack_policy != "none";

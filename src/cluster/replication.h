@@ -19,8 +19,9 @@ namespace cluster {
 extern const findings::Kind kStaleReads;
 
 // The reason given for not scaling up a stream when the operator must choose between stale reads
-// and an outage (I29).
-inline constexpr const char* kStaleReadsObstacle = "direct gets could then return stale values";
+// and an outage (invariant I29).
+inline constexpr const char* kStaleReadsObstacle =
+    "adding replicas could cause direct gets to return stale values";
 
 // Returns whether adding replicas would break the read-after-write consistency that the stream's
 // clients currently have.
@@ -29,8 +30,8 @@ bool may_get_stale_reads(const RaftGroupView& group);
 // The smallest replica count that keeps quorum while one server is down.
 inline constexpr int kOnlineReplicas = 3;
 
-// A stream with too few replicas to stay online, or such a durable consumer with an explicit
-// replica count.
+// A stream or durable consumer that has too few replicas to stay online during a restart. A
+// consumer qualifies only if it sets its own replica count.
 struct ReplicationCandidate {
   std::string key;            // key in RaftGroups
   RaftGroupView group;        // points into the snapshot
@@ -39,13 +40,15 @@ struct ReplicationCandidate {
   std::uint64_t bytes_to_copy() const;
 };
 
-// Returns the candidates selected by the plan, with each stream before its consumers. `before`
-// supplies the versions that a rollback would restore.
+// Returns the streams and consumers that need extra replicas to stay online under the plan's
+// policy. Each stream precedes its consumers. `before` supplies the versions that a rollback would
+// restore.
 std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Snapshot& now,
                                                          const Baseline& before = {});
 
-// Returns the totals for the candidates that can be kept online.
+// Returns how many of the candidate streams and consumers can be kept online by adding replicas,
+// and the total number of bytes to copy.
 plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates);
 
 }  // namespace cluster

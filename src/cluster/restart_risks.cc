@@ -65,11 +65,12 @@ const findings::Kind kStoreLost(
     {.id = "store-lost",
      .severity = findings::Severity::risk,
      .why = "The server will restart without this stream, so its messages will be lost.",
-     .explanation = "When a container or Pod is recreated, only the files on its volumes survive. "
-                    "Replicated streams are restored from other servers. This stream has no other "
-                    "replica, so it would be empty or missing even though all health checks "
-                    "pass.\n\nA standalone server accepts an update that gives a stream several "
-                    "replicas, but fails to load that stream at the next startup."});
+     .explanation =
+         "When a container or Pod is recreated, only the files on its volumes survive. Replicated "
+         "streams are restored from other servers. This stream has no other replica, so it would "
+         "be empty or missing even though all health checks pass.\n\nA standalone server can also "
+         "lose a stream: it lets you raise the stream's replica count above one, but then fails to "
+         "load the stream at the next startup."});
 
 const findings::Kind kStreamUnhealthy(
     {.id = "stream-unhealthy",

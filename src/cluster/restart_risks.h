@@ -7,14 +7,16 @@
 
 #include <string>
 
-// The risks that a server restart poses to clients and streams. Preflight checks raise them before
-// a run. If a risk is accepted, gates and actions tolerate that specific effect and nothing else.
+// The risks that a server restart poses to clients and streams. Preflight checks report them before
+// a run. If the operator accepts a risk, the run tolerates only the disruption that the risk
+// describes.
 namespace cluster {
 
 extern const findings::Kind kSingleServer;         // subject: a node
 extern const findings::Kind kJetStreamApiOffline;  // no subject
 
-// The following findings use RaftGroupView::path() as their subject.
+// The following findings each concern one stream or consumer, and use its path (e.g. "APP/ORDERS")
+// as their subject.
 extern const findings::Kind kStreamOffline;
 extern const findings::Kind kStreamLost;
 extern const findings::Kind kStoreLost;
@@ -23,25 +25,27 @@ extern const findings::Kind kDeletedMessages;  // raised only during a run
 extern const findings::Kind kStreamDamaged;
 extern const findings::Kind kAcknowledgedMessages;
 
-// Returns kStreamLost or kStreamOffline if restarting one of the group's servers would have that
-// effect. Returns nullptr otherwise, or if the group is a consumer that is affected only through
-// its stream.
+// Returns kStreamLost if restarting one of the group's servers would erase the group's data, or
+// kStreamOffline if it would make the group unavailable. Returns nullptr otherwise, or if the group
+// is a consumer that is affected only through its stream.
 const findings::Kind* restart_risk(const RaftGroupView& group);
 
-// Returns the finding subject for restart_risk(): the group's path, with * in place of an ephemeral
-// consumer's random name.
+// Returns the name under which a restart risk is reported for this stream or consumer, e.g.
+// "APP/ORDERS". An ephemeral consumer's random name is replaced by "*".
 std::string restart_risk_subject(const RaftGroupView& group);
 
-// Returns whether the group is a work queue or interest stream with consumers, whose upgraded
-// replicas would retain acked messages as long as the leader runs the old version.
+// Returns whether the group's leader must be moved to an upgraded server. This applies to work
+// queues and interest streams with consumers, where upgraded replicas would retain acked messages
+// as long as the leader runs the old version.
 bool needs_upgraded_leader(const plan::Plan& plan, const RaftGroupView& group, const Snapshot& now);
 
-// Returns whether all replicas are too old to vote for a replica on the target version. If so, a
-// step-down that picks the first upgraded replica leaves the group leaderless for 5 to 10 s.
+// Returns whether every replica runs a version that is too old to vote for a replica on the target
+// version. If so, handing leadership to the first upgraded replica would leave the group leaderless
+// for 5 to 10 s.
 bool has_only_old_voters(const plan::Plan& plan, const RaftGroupView& group, const Snapshot& now);
 
-// Returns whether at least half of the replicas are too old to vote for an upgraded replica, which
-// therefore cannot win an election.
+// Returns whether at least half of the replicas run a version that is too old to vote for an
+// upgraded replica. If so, an upgraded replica cannot win an election.
 bool has_old_majority(const plan::Plan& plan, const RaftGroupView& group, const Snapshot& now);
 
 // Returns the kAcknowledgedMessages risk for a stream whose leader cannot be moved to an upgraded
@@ -53,8 +57,8 @@ findings::Finding queue_with_old_leader(const RaftGroupView& stream,
 // Returns whether the stream or consumer is R1 and the operator has accepted losing it.
 bool is_loss_expected(const plan::Plan& plan, const std::string& path, Storage storage);
 
-// Returns whether the operator has accepted that the group is unhealthy, in which case nothing
-// should wait for it.
+// Returns whether the operator has chosen to proceed even though this Raft group is unhealthy. If
+// so, the run should not wait for the group to recover.
 bool is_known_unhealthy(const plan::Plan& plan, const RaftGroupView& group);
 
 }  // namespace cluster

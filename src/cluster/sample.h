@@ -20,9 +20,9 @@ namespace cluster {
 
 // A node's complete /jsz response, assembled from all pages.
 struct JetStreamSample {
-  base::Time requested;                       // when the request was sent; no data is older
+  base::Time requested;                       // when the first request was sent
   base::Time taken;                           // when the last page arrived
-  nats::Jsz jsz;                              // see sort_by_name()
+  nats::Jsz jsz;                              // sorted by sort_by_name()
   std::optional<nats::Healthz> healthz = {};  // fetched immediately before /jsz
   // R1 streams that are being written to and have served direct gets, as "ACCOUNT/STREAM".
   std::set<std::string> directly_read = {};
@@ -35,7 +35,8 @@ struct EarlierSample {
   std::uint64_t newest_route = 0;  // route ID (rid); IDs are assigned in ascending order
 };
 
-// Summary of a server's clients. Bounded, because there may be many clients on many servers.
+// A summary of a server's client connections. Its size is limited, because a cluster may have a
+// very large number of clients.
 struct Clients {
   std::int64_t total = 0;
   std::int64_t probe_clients = 0;        // listed connections that belong to natsctl's probe
@@ -69,12 +70,13 @@ struct Sample {
   // an earlier poll, because large responses are refreshed only every `jetstream_interval`.
   std::shared_ptr<const JetStreamSample> jetstream;
   std::shared_ptr<const JetStreamSample> jetstream_before;  // the previous response
-  // Older responses, newest first, at increasing intervals. Servers are polled at different rates,
-  // so one server's state is compared with earlier states of the others.
+  // Older /jsz responses, newest first, spaced further apart as they age. They are kept because
+  // servers are polled at different rates, so one server's state must be compared with earlier
+  // states of the others.
   std::vector<std::shared_ptr<const JetStreamSample>> jetstream_earlier;
   base::nanoseconds jetstream_interval{};
-  // The first response after this process became healthy, which shows what the server recovered at
-  // startup.
+  // The first /jsz response after this server process became healthy. It shows what data the server
+  // recovered at startup.
   std::shared_ptr<const JetStreamSample> jetstream_first;
 
   std::optional<EarlierSample> previous_poll;  // at most a few seconds old
@@ -123,15 +125,16 @@ struct StreamBaseline {
   std::uint64_t first_seq = 0;
   std::uint64_t last_seq = 0;
   base::WallTime last_time{};  // timestamp of the last message; the epoch if there is none
-  // The largest number of already delivered messages that any replica still held.
+  // The number of messages that were still stored after being delivered. If the replicas differ,
+  // this is the highest count.
   std::uint64_t delivered = 0;
-  base::WallTime created{};  // see RaftGroupView::created()
+  base::WallTime created{};  // when the stream was created
   Storage storage = Storage::replicated;
   std::string standalone = {};  // the hosting server, if it is not in a meta group
   std::uint64_t bytes = 0;
   base::WallTime first_time{};         // timestamp of the first message, or the epoch
-  bool has_expiring_consumer = false;  // see ConsumerBaseline::expires
-  bool may_have_dead_letters = false;  // see dead_letters.h
+  bool has_expiring_consumer = false;  // a consumer is deleted when inactive
+  bool may_have_dead_letters = false;  // may retain messages that reached max_deliver
   // The number of messages removed since the run started that limits and acks do not clearly
   // explain. This field and the next are set only by make_later_baseline().
   std::uint64_t removed = 0;
@@ -152,8 +155,8 @@ struct ConsumerBaseline {
 };
 
 struct JetStreamBaseline {
-  // When the baseline was taken, in server time. A stream or consumer created later is treated as a
-  // different one, even if its name appears in this baseline.
+  // When the baseline was taken, according to the server's clock. A stream or consumer created
+  // after this time is treated as new, even if the baseline has one with the same name.
   base::WallTime taken{};
   std::map<std::string, std::string> peers = {};  // meta group peers: ID -> name
   std::map<std::string, StreamBaseline> streams = {};
@@ -180,22 +183,23 @@ struct NodeBaseline {
   bool has_jetstream = false;
   std::set<std::string> gateways = {};  // clusters connected through a gateway
   bool is_leaf_of_member = false;       // was connected to another plan node as a leaf node
-  std::set<std::string> accepted_applications = {};  // as in Clients and AuthResults
-  std::set<std::string> rejected_instances = {};     // as in AuthResults
+  std::set<std::string> accepted_applications = {};  // applications that had authenticated
+  std::set<std::string> rejected_instances = {};     // clients that had been rejected
   // Cluster-wide JetStream state immediately before the node was changed.
   std::optional<JetStreamBaseline> jetstream = {};
-  // Cluster-wide JetStream state immediately before the server was stopped. Kept until a gate has
-  // compared it with the restarted server.
+  // Cluster-wide JetStream state immediately before the server was stopped. It is kept until a
+  // health gate has compared it with the state after the restart.
   std::optional<JetStreamBaseline> at_stop = {};
-  // Paths of the streams and consumers whose loss stopped the run. Derived from the run's outcome
-  // rather than journaled with the baseline.
+  // Paths of the lost streams and consumers that caused the run to stop. This field is filled in
+  // from the run's result and is not saved in the journal with the other fields.
   std::set<std::string> lost = {};
   base::WallTime config_loaded{};  // changes with each start and reload
 
   bool operator==(const NodeBaseline&) const = default;
 };
 
-// Keyed by node. kWholeCluster has only `jetstream`, recorded at the start of the run.
+// The state of each node before natsctl changed it, keyed by node name. The special key
+// kWholeCluster holds only the cluster-wide JetStream state from the start of the run.
 using Baseline = std::map<std::string, NodeBaseline>;
 inline constexpr const char* kWholeCluster = "";
 

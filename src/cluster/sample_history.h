@@ -16,10 +16,11 @@ namespace cluster {
 // Not thread-safe.
 class SampleHistory {
  public:
-  // Returns whether the next JetStream request is due.
+  // Returns whether it is time to poll the server's JetStream state (/jsz) again.
   bool needs_jetstream(const std::string& server_id, base::Time now) const;
 
-  // The next request is due after `interval`, or immediately after a failed request.
+  // store_jetstream() saves a /jsz response and schedules the next request after `interval`. After
+  // a failed request, call clear_jetstream() instead, which makes the next request due immediately.
   void store_jetstream(JetStreamSample sample, base::nanoseconds interval);
   void clear_jetstream();
 
@@ -29,17 +30,19 @@ class SampleHistory {
   static constexpr int kExpediteFactor = 4;
   void expedite_jetstream(base::Time now);
 
-  // Returns whether a client may have been rejected since closed connections were last fetched. A
-  // server counts a connection immediately, but takes up to two seconds to reject a client that
-  // sends no credentials.
+  // Returns whether the server's closed connections should be fetched again, because a client may
+  // have been rejected since the last fetch. This stays true for a while after each new connection,
+  // because a server takes up to two seconds to reject a client that sends no credentials.
   bool needs_logins(const nats::Varz& varz, base::Time now);
 
   void store_logins(std::optional<AuthResults> logins) { logins_ = std::move(logins); }
 
-  // Maximum age of `jetstream_earlier`: longer than the polling interval of any server.
+  // How long old /jsz responses are kept in Sample::jetstream_earlier. This is longer than the
+  // polling interval of any server.
   static constexpr base::nanoseconds kHistoryWindow = std::chrono::minutes(2);
 
-  // Adds the earlier data to the sample and stores the sample's values.
+  // Fills in the fields of `sample` that come from earlier polls, and remembers its current values
+  // for the next poll.
   void complete(Sample& sample);
 
   // The server features seen so far, used to predict which requests the next poll will need.
@@ -53,7 +56,7 @@ class SampleHistory {
   };
 
   std::set<std::string>
-      directly_read;  // see JetStreamSample; kept across restarts, which reset the counters
+      directly_read;  // R1 streams that served direct gets; kept across server restarts
   std::optional<base::Time> direct_gets_counted;
   Outline outline;
   std::optional<base::nanoseconds> round_trip;  // fastest /varz response, across restarts
@@ -66,7 +69,7 @@ class SampleHistory {
   std::shared_ptr<const JetStreamSample> first_;  // kept even if a poll fails
   std::shared_ptr<const JetStreamSample> latest_;
   std::shared_ptr<const JetStreamSample> before_;
-  std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // as in Sample
+  std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // newest first
   base::nanoseconds interval_{};
   std::optional<EarlierSample> previous_poll_;
 

@@ -21,7 +21,7 @@ struct Leadership {
 
 // The subset of a sample that is shown to the operator during a run.
 struct ServerStatus {
-  std::string state = "unknown";  // see state_of()
+  std::string state = "unknown";  // e.g. "healthy"; see state_of()
   std::string version = {};       // empty if the server is not responding
   std::int64_t clients = 0;
   std::int64_t routes = 0;  // number of route peers
@@ -38,8 +38,8 @@ using ServerStatuses = std::map<std::string, ServerStatus>;  // by node
 
 ServerStatuses server_statuses(const Snapshot& snapshot);
 
-// Returns "healthy", "not ready" (starting, or in lame duck mode), "unhealthy", "down" (its port is closed), "unreachable" or
-// "unknown".
+// Returns the server's state for display: "healthy", "not ready" (starting, or in lame duck mode),
+// "unhealthy", "down" (its port is closed), "unreachable" or "unknown".
 std::string state_of(const Sample* sample);
 
 }  // namespace cluster

@@ -11,8 +11,8 @@
 // Derives summary values from samples. No I/O.
 namespace cluster {
 
-// Creates the cluster view for compile(). Contains every node of the plan, and the temporary node
-// if it responds.
+// Summarizes a snapshot as the ClusterView that compile() takes as input. The view contains every
+// node in the plan, plus the temporary node if it is responding.
 plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot);
 
 // Returns a node's current state, to be recorded before the node is changed. The server ID and
@@ -26,7 +26,8 @@ std::string describe_monitoring(const plan::Node& node);
 // differs from the plan, or returns an empty string if they all match.
 std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats::Varz& varz);
 
-// Reduces a /connz response to the data that a sample keeps.
+// Reduces a /connz response to a summary: connection counts, application names and the first few
+// connections.
 Clients summarize_clients(nats::Connz connz);
 
 // Returns the number of client connections, excluding natsctl's probe, or 0 if not reported. Some

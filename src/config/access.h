@@ -11,18 +11,19 @@
 // Compares the authentication and authorization settings of server configs. No I/O.
 namespace config {
 
-// Returns how `b` differs from `a` in authentication and authorization, without secrets: "user 'bob'
-// has different permissions", "accounts differs". Ignores the order of users and subjects, and
-// what is specific to a host, such as TLS files and salted hashes. Empty if they are equivalent.
+// Describes how `b` differs from `a` in authentication and authorization, for example "user 'bob'
+// has different permissions". The descriptions never contain secrets. Ignores the order of users
+// and subjects, and host-specific values such as TLS files and salted hashes. Returns an empty list
+// if the configs are equivalent.
 std::vector<std::string> access_differences(const ServerConfig& a, const ServerConfig& b);
 
 // Returns what the config's secrets are used for, such as "client authentication", "routes" or
 // "stored streams".
 std::vector<std::string> protected_by_secrets(const ServerConfig& config);
 
-// Returns whether ServerConfig::client_auth() governs this connection. It does not if the
-// connection never authenticated (such as a load balancer health check), or if its listener has
-// separate authentication settings.
+// Returns whether the config's main client authentication settings (ServerConfig::client_auth())
+// apply to this connection. Returns false if the connection never authenticated (such as a load
+// balancer health check), or if its listener has separate authentication settings.
 bool uses_client_auth(const nats::ConnInfo& client, const ServerConfig& config);
 
 std::string account_of(const nats::ConnInfo& client);

@@ -34,7 +34,7 @@ class ConfigEditor {
  public:
   using Replace = std::function<std::string(const std::string&)>;
 
-  // The config must outlive the editor.
+  // Creates an editor that modifies `config` in place. `config` must outlive the editor.
   explicit ConfigEditor(ServerConfig& config) : config_(config), tree_(config.tree_) {}
 
   void set_name(const std::string& name);
@@ -46,11 +46,12 @@ class ConfigEditor {
   // the monitoring and profiling ports.
   void remove_outputs();
 
-  // Removes settings that could give the config's author access to the host (see known_keys.h).
-  // Must be called after paths have been replaced.
+  // Removes settings that would give the config's author access to anything on the host outside
+  // `directory` (see known_keys.h). If paths in the config need rewriting, do that first.
   Confinement confine(const std::filesystem::path& directory, TlsFiles tls_files);
 
-  // Replaces the paths of certificates, keys, the store and the account directory.
+  // Rewrites the paths of certificates, keys, the JetStream store and the account resolver
+  // directory by passing each one to `replace`.
   void replace_paths(const Replace& replace);
 
   // Redacts passwords, tokens, seeds and keys, including those in URLs and variables. The result is
@@ -77,7 +78,8 @@ class ConfigEditor {
   // Replaces the gateway list with `clusters`. Existing entries keep their credentials and options.
   void set_gateways(const std::map<std::string, Addresses>& clusters);
 
-  // Maps each leaf node remote's addresses through `redirect`. An empty result removes the remote.
+  // Replaces the addresses of each leaf node remote with the result of calling `redirect` on them.
+  // If the result is empty, the remote is removed.
   void redirect_leaf_remotes(const std::function<Addresses(const Addresses&)>& redirect);
 
   // Replaces certificates and their keys, and removes pinned_certs. `replacements` is keyed by the
@@ -99,14 +101,16 @@ class ConfigEditor {
   bool add_user(const std::string& account, const std::string& name, const std::string& password);
 
   // Sets no_auth_user to `name`, which must be an existing user in the global account. If
-  // `is_refused` is true, clients without credentials are rejected, which servers before 2.10.2 do
-  // not always do on their own.
+  // `is_refused` is true, also restricts that user to MQTT connections, so that NATS clients
+  // without credentials are rejected. This works around servers before 2.10.2, which sometimes
+  // admit such clients.
   void set_no_auth_user(const std::string& name, bool is_refused);
 
   // Removes all client authentication: users, tokens, no_auth_user and auth callout.
   void remove_users();
 
-  // Maps each `operator` entry (a JWT or a file path) through `replace`.
+  // Replaces each `operator` entry (a JWT or a file path) with the result of calling `replace` on
+  // it.
   void replace_operators(const Replace& replace);
   void set_operator(const std::string& jwt);
   void preload_account(const std::string& public_key, const std::string& jwt);
@@ -122,7 +126,7 @@ class ConfigEditor {
   void remove_jetstream();
 
   // Sets the JetStream store directory, and applies `defaults` to any unset storage limit. If
-  // JetStream is disabled, only removes store_dir.
+  // JetStream is disabled, no store is needed, so this removes store_dir instead.
   void set_store(const std::string& directory, const StorageLimits& defaults);
 
  private:

@@ -22,14 +22,16 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary);
 
-// Like the overload above, but `config` may include new files that are not on the host yet.
+// Validates `config` with `binary -t`, using temporary copies of any new files that are not
+// installed on the host yet. Returns the reason for rejection, or an empty string if the config is
+// valid.
 base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary,
                                          const ServerConfig& config);
 
-// Reads a file referenced by the config. Returns the pending new content if there is any, otherwise
-// the content on the host.
+// Returns the content that the server will see when it next loads a file referenced by the config:
+// the replacement from config.new_files() if there is one, otherwise the file on the host.
 base::Result<std::string> read_next_file(platform::Executor& executor,
                                          const ServerConfig& config,
                                          const plan::fs::path& file);
@@ -38,7 +40,7 @@ base::Result<std::string> read_next_file(platform::Executor& executor,
 // string if there is none, as with versions before 2.11.
 std::string digest_in(const std::string& output);
 
-// A running server and its host.
+// Bundles a running server's plan entry and /varz data with access to its host.
 struct ServerOnHost {
   const plan::Node& node;
   const nats::Varz& varz;
@@ -46,21 +48,23 @@ struct ServerOnHost {
   const platform::Facts* host = nullptr;  // if null, fetched from the executor on demand
 };
 
-// Returns whether the config digest that the server reports (2.11+) matches the one its binary
-// prints with -t. Returns nullopt if either is unavailable. This is the case in a container or Pod
-// if the config uses variables or includes, because -t does not run in the server's environment
-// there.
+// Returns whether the config on disk is the one the server has loaded, by comparing the digest that
+// the server reports (2.11+) with the one that `nats-server -t` prints. Returns nullopt if either
+// digest is unavailable. That includes a container or Pod whose config uses variables or includes,
+// because -t does not run in the server's environment there.
 std::optional<bool> has_same_digest(const ServerOnHost& server);
 
 // A config change that the running server may not have loaded yet.
 struct PendingEdit {
   // The files modified since the config was loaded, or all files if timestamps are inconclusive.
   std::vector<std::string> files = {};
-  // True if the digests differ. If false, the files may have been rewritten with the same content.
+  // True if the config digests prove that the content changed. If false, the files may only have
+  // been rewritten with the same content.
   bool is_certain = false;
 };
 
-// Returns the pending edit, or nullopt if the server has already loaded this config.
+// Detects edits to `config` that the running server may not have loaded. Returns nullopt if the
+// server has already loaded this config.
 std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
                                              const ServerConfig& config);
 
@@ -74,7 +78,8 @@ bool may_have_changed(const ServerOnHost& server,
 // Uses only the server's own timestamps, so clock skew does not matter.
 bool has_loaded_since(const cluster::NodeBaseline& before, const nats::Varz& varz);
 
-// Returns the config digest computed by the running binary, or an empty string if it prints none.
+// Returns the digest of the config on disk, as printed by the server's binary with -t, or an empty
+// string if the binary prints no digest.
 base::Result<std::string> digest_of_file(const ServerOnHost& server);
 
 }  // namespace config

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-// Computes a human-readable diff between configs, and the input for predicting whether a reload can
-// apply it.
+// Computes a human-readable diff between two configs. Also builds the input that
+// rules::predict_reload() needs to decide whether a reload can apply the changes.
 namespace config {
 
 struct Difference {

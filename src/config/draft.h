@@ -32,7 +32,8 @@ using SuppliedFiles = std::map<plan::fs::path, SuppliedFile>;  // by path on the
 // The manifest maps each node's files to their copies and records the original checksums.
 bool is_draft(const plan::fs::path& directory);
 
-// Returns the node's files from the draft, including any edits.
+// Reads the node's config files, including any edits, from the `natsctl reload --edit` working
+// copies in `directory`.
 base::Result<SuppliedFiles> read_draft(const plan::fs::path& directory, const std::string& node);
 
 using FilesByNode = std::map<std::string, platform::Files>;
@@ -45,8 +46,9 @@ enum class DraftState {
 
 DraftState compare_draft(const plan::fs::path& directory, const FilesByNode& current);
 
-// Creates a draft from the `current` files, or rebases an existing draft on them without
-// overwriting its copies. Returns the paths of the copies.
+// Writes editable copies of the `current` files to `directory`, and returns their paths. If the
+// directory already holds a draft, its copies are kept, and `current` becomes the new baseline for
+// detecting conflicts.
 base::Result<std::vector<std::string>> write_draft(const plan::fs::path& directory,
                                                    const FilesByNode& current);
 

@@ -23,7 +23,8 @@ void replace_aliases(nats::ConfigValue& tree);
 // Removes unrecognized keys and variable definitions. List items are never removed.
 void remove_unknown_keys(nats::ConfigValue& tree);
 
-// What confine() does with a certificate or a private key outside the directory.
+// Specifies whether confine() removes or keeps references to certificates and private keys outside
+// the permitted directory.
 enum class TlsFiles { remove, keep };
 
 struct Confinement {
@@ -32,7 +33,7 @@ struct Confinement {
 };
 
 // Sanitizes a config for a server that runs with different privileges than the config's author
-// (I30). Keeps only known keys that do not make the server access files outside `directory` or
+// (invariant I30). Keeps only known keys that do not make the server access files outside `directory` or
 // contact other services. Aliases must already be normalized. Variable definitions are dropped
 // silently, because they have already been expanded.
 //

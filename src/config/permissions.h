@@ -17,7 +17,7 @@ struct SubjectPermission {
   std::vector<std::string> deny = {};
 
   // Returns whether the subject is permitted. As in nats-server, a wildcard subscription is denied
-  // only if a deny entry covers all of it.
+  // only if a deny entry covers every subject that the wildcard matches.
   // Source: nats-server server/client.go, canSubscribe and pubAllowedFullCheck.
   bool allows(const std::string& subject, const std::string& queue = {}) const;
 };

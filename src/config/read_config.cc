@@ -88,7 +88,7 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
   };
   if (path.empty()) return SuppliedFiles();
   if (is_draft(path)) return read_draft(path, node.name);
-  if (node.config.empty()) return mistake(node.name + " runs without a config file");
+  if (node.config.empty()) return mistake(node.name + " is running without a config file");
   const plan::fs::path from = base::replace_all(path, "{node}", node.name);
   const auto config = node.config.lexically_normal();
   std::error_code failure;
@@ -107,7 +107,7 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
       return mistake(from.string() + " contains too many files to be a config directory");
   }
   if (failure) return mistake(from.string() + ": " + failure.message());
-  if (files.empty()) return mistake(from.string() + " has no files");
+  if (files.empty()) return mistake(from.string() + " contains no files");
   return files;
 }
 
@@ -158,7 +158,8 @@ class NextFiles {
       }
       if (matches.size() > 1)
         return base::Error(base::ErrorCode::invalid,
-                           file.name + " could replace " + base::join(matches, " or ") +
+                           file.name + " is ambiguous: it could replace " +
+                               base::join(matches, " or ") +
                                "; put it in a subdirectory that matches its path on the host");
       if (!matches.empty()) supplied_[matches.front()] = file;
     }
@@ -253,7 +254,7 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
 std::string explain_config_error(std::string_view error) {
   auto text = base::redacted_output(error);
   if (text.find("could not be parsed") != std::string::npos)
-    return text + "; quote the value within the variable: NAME='\"value\"'";
+    return text + "; include quotes in the variable's value: NAME='\"value\"'";
   if (text.find("variable reference") != std::string::npos && text.ends_with("can not be found"))
     return text + "; set it in the server's environment, or quote a value that begins with $";
   return text;

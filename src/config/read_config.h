@@ -21,7 +21,8 @@ namespace config {
 base::Result<ServerConfig> read_server_config(const plan::Node& node,
                                               const playbook::FileSource& source = {});
 
-// Computes the ID for FileSource::change, a hash of all files that the operator supplied.
+// Returns an ID for a config change, computed as a hash of all files that the user supplied. The ID
+// is stored in FileSource::change.
 base::Result<std::string> identify_change(const plan::Plan& plan,
                                           const playbook::FileSource& source);
 

@@ -10,7 +10,7 @@
 // Parses nats-server command-line arguments. No I/O.
 namespace config {
 
-// A server's command line, split into the fields that a plan node stores.
+// A server's command line, split into the corresponding fields of plan::Node.
 struct CommandLine {
   std::filesystem::path config;
   std::filesystem::path pid_file;
@@ -22,7 +22,8 @@ struct CommandLine {
 CommandLine read_command_line(const std::vector<std::string>& command,
                               const std::filesystem::path& working_directory);
 
-// Returns the file after the last -c or --config; empty if there is none.
+// Returns the config path given by the last -c or --config flag, or an empty string if there is
+// none.
 std::string find_config_argument(const std::vector<std::string>& args);
 
 // Applies command-line flags to a config tree, overriding its values. Aliases must already be

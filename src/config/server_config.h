@@ -60,8 +60,8 @@ struct LameDuck {
   base::nanoseconds grace = std::chrono::seconds(10);  // delay before the first disconnect
 };
 
-// JetStream storage limits in bytes. If a limit is unset, a server picks one at startup, whereas an
-// account is unlimited.
+// The JetStream storage limits of a server or an account, in bytes. For a server, an unset limit is
+// chosen automatically at startup. For an account, unset means unlimited.
 struct StorageLimits {
   std::optional<std::uint64_t> file = {};
   std::optional<std::uint64_t> memory = {};
@@ -106,7 +106,8 @@ class ServerConfig {
   // The config file and all files that it includes.
   const std::set<std::string>& files() const { return tree_.files(); }
 
-  // The files from a playbook::FileSource that differ from those on the host.
+  // Returns the files supplied by the user (playbook::FileSource) whose content differs from the
+  // files on the host, keyed by path.
   const std::map<std::filesystem::path, std::string>& new_files() const { return new_files_; }
 
   // Returns the content of `file` from new_files(), or null if the file is unchanged.
@@ -115,10 +116,12 @@ class ServerConfig {
     return found == new_files_.end() ? nullptr : &found->second;
   }
 
-  // The config currently on the host. Null if there are no new files or that config is unreadable.
+  // Returns the config currently on the host, which new_files() will replace. Returns null if there
+  // are no new files or the current config is unreadable.
   const ServerConfig* replaced() const { return replaced_.get(); }
 
-  // Maps each file in the --config directory to whether this config uses it.
+  // Returns the files in the --config directory, each with a flag that is true if this config uses
+  // the file.
   const std::map<std::string, bool>& supplied_files() const { return supplied_files_; }
 
   // The configured server and cluster names. Empty if the server generates the name at startup.
@@ -138,7 +141,8 @@ class ServerConfig {
 
   // ---- Connections
 
-  // Returns whether the config has a block for this listener, even one that only lists remotes.
+  // Returns whether the config has a block for this listener, even if the block only defines
+  // outbound connections (remotes) and opens no port.
   bool has(Listener listener) const;
 
   // Returns the listen address. The port is 0 if the listener is disabled, and -1 for a random
@@ -205,7 +209,7 @@ class ServerConfig {
   std::map<std::string, bool> supplied_files_;
 };
 
-// Returns whether a password or a token in a config is a hash: "$2a$11$…".
+// Returns whether a password or token from a config is a bcrypt hash, such as "$2a$11$…".
 bool is_bcrypt_hash(const std::string& secret);
 
 // Returns whether an account is neither the global account nor the system account.

@@ -8,15 +8,17 @@
 #include <string>
 #include <vector>
 
-// Extracts the settings visible in monitoring from a config or a running server, in a common format
-// so that the two can be compared. No I/O.
+// Extracts settings from either a config or a running server in a common format, so that the two
+// can be compared. Covers only the settings that the monitoring endpoints expose. No I/O.
 namespace config {
 
-// String values keyed by dotted config path: {"cluster.name", "shop"}. Values that are unknown or
-// chosen at startup are omitted. "listen" holds the advertised address if there is one.
+// A server's settings as strings, keyed by dotted config path, for example {"cluster.name",
+// "shop"}. Values that are unknown or chosen at startup are omitted. If the server has an
+// advertised address, "listen" holds that instead of the bind address.
 using Settings = std::map<std::string, std::string>;
 
-// The values of boolean settings. A disabled listener's address is also kOff.
+// The strings that represent true and false in Settings. kOff also stands in for the address of a
+// disabled listener.
 inline constexpr const char* kOn = "on";
 inline constexpr const char* kOff = "off";
 

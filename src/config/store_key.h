@@ -28,8 +28,9 @@ bool decrypts_key_file(const std::string& key,
                        const std::string& context,
                        const std::string& sealed);
 
-// Tests the config's keys against the key files of one stream and the meta group. The files are
-// located using `sample` and read as the server's user.
+// Determines which of the config's encryption keys, if any, decrypts the server's JetStream store,
+// by testing them against the key files of one stream and the meta group. The files are located
+// using `sample` and read as the server's OS user.
 base::Result<StoreAccess> find_store_access(platform::HostAccess& host,
                                             const plan::Node& node,
                                             const cluster::Sample& sample,

@@ -22,20 +22,22 @@
 //
 // If the temporary node runs as a different user or on a different host than that member, its
 // privileges differ from those of the config's author. Its config is then sanitized with confine(),
-// and it may read TLS files on its host only if the plan accepts that risk (I30). Findings about
-// both are appended to `found`.
+// and it may read TLS files on its host only if the plan accepts that risk (invariant I30). Findings about
+// the removed keys and the TLS files are appended to `found`.
 namespace config {
 
-// Returns whether the temporary node can serve natsctl's own users alongside the cluster's users.
-// This is not possible in operator mode, with token authentication, or with client TLS (natsctl may
-// not have the CA).
+// Returns whether the temporary node can accept both the cluster's existing users and the users
+// that natsctl adds for its own connections. This is not possible in operator mode, with token
+// authentication, or with client TLS (natsctl may not have the CA).
 bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs);
 
-// Adds natsctl's own users to a config without locking out existing clients.
+// Adds the users that natsctl needs for its own connections to `config`, without locking out
+// existing clients.
 void add_natsctl_users(ServerConfig& config, const std::string& password);
 
-// Returns the temporary node's config text, including natsctl's own users if possible. Fails if a
-// config cannot be read or a member's users differ from those of `copy_from`.
+// Returns the temporary node's config text, including users for natsctl's own connections if
+// possible. Fails if a config cannot be read, or if any cluster member defines different users than
+// the member whose config is copied (`copy_from` in the plan).
 base::Result<std::string> write_temp_config(const plan::Plan& plan,
                                             const ServerConfigs& configs,
                                             findings::Findings* found = nullptr);
@@ -48,8 +50,8 @@ base::Result<std::string> write_access_config(const plan::Plan& plan,
                                               const ServerConfigs& configs,
                                               findings::Findings* found = nullptr);
 
-// Issues the TLS certificate for an access-only temporary node. Returns the content to write to
-// cluster::access_certificate_file().
+// Issues the TLS certificate for a temporary node whose only client is natsctl. Returns the content
+// to write to cluster::access_certificate_file().
 base::Result<std::string> issue_access_certificate(const plan::TempNode& temp);
 
 // Returns the directory where the temporary node's resolver stores account JWTs.

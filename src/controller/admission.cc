@@ -46,12 +46,12 @@ Json review_eviction(const std::string& name,
   const bool is_prepared =
       status.prepared == pod->uid && std::ranges::all_of(workload.pods, &platform::Pod::is_serving);
   if (has_timed_out(*pod, admission) || is_prepared) return admitted();
-  return denied(
-      kTooManyRequests,
-      fmt::format("{} is not safe to evict yet. {}",
-                  name,
-                  status.state == platform::ControllerState::current ? "natsctl is draining it."
-                                                                     : status.text()));
+  return denied(kTooManyRequests,
+                fmt::format("{} is not safe to evict yet. {}",
+                            name,
+                            status.state == platform::ControllerState::current
+                                ? "natsctl is draining the Pod."
+                                : status.text()));
 }
 
 // A PodDisruptionBudget would do the same, but would block the drain of the last node for ever.

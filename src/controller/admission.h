@@ -22,7 +22,8 @@ struct Admission {
   base::WallTime now;
   std::function<base::Result<std::int64_t>(const platform::Pod&)> count_streams;
   std::function<bool(const platform::Pod&)> is_on_draining_node;
-  // Returns the controller's own Pods, or nothing if `name` cannot be one of them.
+  // Returns the Pods of all controller replicas. If `name` cannot be the name of a controller Pod,
+  // returns an empty list without querying Kubernetes.
   std::function<std::vector<platform::Pod>(const std::string& name)> find_replicas;
 };
 

@@ -13,7 +13,7 @@ namespace controller {
 
 // Runs a natsctl command in a child process, which keeps the controller's memory use low and
 // isolates it from crashes. The destructor kills the child; the next run completes any unfinished
-// work (I28). Not thread-safe.
+// work (invariant I28). Not thread-safe.
 class ChildRun {
  public:
   static base::Result<std::unique_ptr<ChildRun>> start(std::vector<std::string> arguments);

@@ -27,10 +27,11 @@ std::optional<Decision> find_unready_pod(const Workload& workload) {
   if (pod->message.empty() || pod->terminating || platform::is_starting(*pod))
     return Decision{waiting, pod->name + " is not ready."};
   if ((pod->exited || platform::is_image_error(*pod)) && !workload.outdated_pods().empty())
-    return Decision{refused,
-                    fmt::format("Revert the template, because {} fails to start with it: {}.",
-                                pod->name,
-                                pod->message)};
+    return Decision{
+        refused,
+        fmt::format("Revert the change to the Pod template, because {} fails to start: {}.",
+                    pod->name,
+                    pod->message)};
   return Decision{waiting, fmt::format("{} is not ready: {}.", pod->name, pod->message)};
 }
 
@@ -53,7 +54,7 @@ Decision roll_out(const Workload& workload, Job job) {
   const auto outdated = workload.outdated_pods();
   if (outdated.empty()) return {waiting, "Finishing the previous run.", std::move(job)};
   return {rolling_out,
-          fmt::format("{} will be updated to the current template ({}).",
+          fmt::format("{} will be updated to the latest Pod template ({}).",
                       base::first_few(outdated, 5),
                       workload.set.image),
           std::move(job)};

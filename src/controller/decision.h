@@ -11,9 +11,10 @@
 // depends only on state stored in Kubernetes, so the controller can be killed at any time. No I/O.
 namespace controller {
 
-// A `natsctl restart` run to start. The run also completes or undoes any unfinished earlier run.
+// The parameters of a `natsctl restart` run that the controller should start. That run also
+// completes or undoes any earlier run that was left unfinished.
 struct Job {
-  std::string evicted = {};  // Pod to drain for eviction; empty: replace the outdated Pods
+  std::string evicted = {};  // Pod to drain for eviction; if empty, outdated Pods are replaced
   std::vector<std::string> accept = {};
 };
 

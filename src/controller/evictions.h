@@ -11,21 +11,21 @@
 
 namespace controller {
 
-// A pending Pod eviction. It lasts from the first request until the Pod is gone or the client stops
-// retrying.
+// A pending Pod eviction. It lasts from the first request until the Pod is deleted or the client
+// stops retrying.
 struct Eviction {
   base::WallTime first;
   base::WallTime last;
   base::WallTime expires;  // the Pod stays drained until this time; retries extend it
-  bool is_drain = false;   // the node is cordoned or tainted, which a request cannot fake
+  bool is_drain = false;   // the API server reports the Pod's node as cordoned or tainted
 };
 
-// Tracks pending evictions by Pod UID. Once the time limit has elapsed since the first request, an
-// eviction is admitted even if the Pod is not safe to evict, so a node drain never hangs (I27).
+// Tracks pending evictions by Pod UID. Once the time limit has elapsed since the first request, the
+// eviction is allowed even if the Pod is not safe to evict, so a node drain never hangs (invariant I27).
 //
-// Anyone who can reach the webhook can start an eviction. The timer therefore restarts when the
-// node starts draining, and an expired eviction does not count toward the limit. A client whose
-// retry interval exceeds the limit gets a longer expiry instead.
+// Anyone who can reach the webhook can send a request. To keep forged requests from running down
+// the timer in advance, the timer is reset when the node starts draining or the client stops
+// retrying. Clients that retry infrequently are given longer before they count as having stopped.
 //
 // Each controller replica receives only some of the requests, so the replicas share them through an
 // annotation. Thread-safe.
@@ -33,7 +33,8 @@ class Evictions {
  public:
   explicit Evictions(base::nanoseconds limit) : limit_(limit) {}
 
-  // Records an eviction request. Returns whether the time limit has elapsed.
+  // Records a request to evict the Pod with this UID. Returns true if the time limit has elapsed
+  // since the first request, in which case the eviction must be allowed.
   bool request(const std::string& uid, bool is_drain, base::WallTime now);
   void cancel(const std::string& uid, base::WallTime now);
 

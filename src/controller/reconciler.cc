@@ -107,7 +107,9 @@ void Reconciler::share_evictions(const Workload& workload) {
       kubectl_.patch("statefulset",
                      workload.set.name,
                      Json::object({{"metadata", Json::object({{"annotations", annotations}})}}));
-  if (!patched) log_line(workload.set.name, "cannot record the evictions: " + patched.error().what);
+  if (!patched)
+    log_line(workload.set.name,
+             "cannot save the pending eviction requests: " + patched.error().what);
 }
 
 void Reconciler::review_evictions(const Workload& workload) {
@@ -301,7 +303,7 @@ void Reconciler::follow(Workload& workload) {
   if (base::contains(workload.outdated_pods(), output.member)) {
     status.state = State::rolling_out;
     status.reason = fmt::format(
-        "{} is being updated to the current template ({}).", output.member, workload.set.image);
+        "{} is being updated to the latest Pod template ({}).", output.member, workload.set.image);
     status.desired = active_->desired;
   } else if (output.awaits_next_eviction) {
     status.reason = active_->job.evicted +
@@ -356,8 +358,8 @@ void Reconciler::finish(Workload& workload) {
   } else if (is_repeated) {  // the first refusal may be due to a Pod that just started
     status.state = State::refused;
     status.reason += output.risks.empty()
-                         ? " Resolve this, or revert the template."
-                         : " Resolve this, or " + how_to_accept(output.risks) + ".";
+                         ? " Fix the problem, or revert the change to the Pod template."
+                         : " Fix the problem, or " + how_to_accept(output.risks) + ".";
     status.reason += " Until then, an evicted Pod would restart with the refused template.";
   }
   set_status(workload, status);

@@ -23,12 +23,13 @@ class Reconciler {
     std::function<decltype(ChildRun::start)> start_run = ChildRun::start;
   };
 
-  // `kubectl` and `evictions` must outlive the Reconciler.
+  // Creates a Reconciler for the namespace of `kubectl`. `kubectl` and `evictions` must outlive it.
   Reconciler(platform::Kubectl& kubectl, Evictions& evictions, Settings settings)
       : kubectl_(kubectl), evictions_(evictions), settings_(std::move(settings)) {}
 
-  // step() performs one reconciliation pass and returns the workloads it observed. A standby
-  // replica only shares the eviction requests it has received.
+  // The role of this controller replica. The leader reconciles StatefulSets, while a standby only
+  // shares incoming eviction requests with the other replicas. step() runs one pass in the given
+  // role and returns the workloads that it observed.
   enum class Role { leader, standby };
   base::Result<std::vector<Workload>> step(Role role = Role::leader);
 
@@ -42,13 +43,14 @@ class Reconciler {
   struct Active {
     std::string stateful_set;
     std::string revision;
-    std::string desired;  // see platform::desired_state_of()
+    std::string desired;  // identifies the template revision and the accepted risks
     Job job;
     std::string evicted_uid;
     std::unique_ptr<ChildRun> child;
   };
 
-  // Retry state for runs with the same Pod template, accepted risks and Pods.
+  // Tracks the retries of a run for as long as the Pod template, the accepted risks and the Pods
+  // stay the same.
   struct Attempts {
     std::string input;
     int count = 0;

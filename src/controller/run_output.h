@@ -8,12 +8,13 @@
 
 namespace controller {
 
-// The state of a child run, parsed incrementally from its `--output jsonl` stream. No I/O.
+// The state of a natsctl child process, parsed incrementally from its `--output jsonl` stream. No
+// I/O.
 struct RunOutput {
   std::string run = {};     // run ID; empty until the preflight checks have passed
   std::string member = {};  // the server currently being processed
   bool is_ready_for_eviction = false;
-  bool awaits_next_eviction = false;                 // the server is verified; only cleanup remains
+  bool awaits_next_eviction = false;                 // the restart is done; cleanup is pending
   run::Reason reason = run::Reason::internal_error;  // default until the run reports a result
   std::string text =
       "natsctl exited without reporting a result; see the controller log for the cause.";

@@ -12,7 +12,7 @@
 
 namespace controller {
 
-// A snapshot of a StatefulSet that carries the controller's label.
+// A snapshot of a StatefulSet that is labeled for management by the natsctl controller.
 struct Workload {
   platform::StatefulSet set = {};
   std::vector<platform::Pod> pods = {};  // by ordinal; a missing Pod has only its name set

@@ -132,7 +132,9 @@ class Discovery {
     node.executor.dir = state_directory_for(node);
     if (plan::has_redacted_secrets(node.args)) {
       result_.comments[path + ".args"] = fmt::format(
-          "{}: natsctl reads the value from the arguments of the running server.", plan::kSecret);
+          "{} is a placeholder; natsctl reads the real value from the running server's command "
+          "line.",
+          plan::kSecret);
     }
     if (server.installation.is_down) {
       result_.down.push_back(node.name);
@@ -298,8 +300,8 @@ class Discovery {
     temp.node.route = temp_address(model.route);
     if (model.monitor) temp.node.monitor = temp_address(model.monitor);
     result_.comments["temp_node"] =
-        "An additional server during the upgrade, to which clients can reconnect.\n"
-        "Its ports must be free on its host, and clients must be able to reach it.";
+        "A temporary server that clients can reconnect to during the upgrade.\nIts ports must be "
+        "free on its host, and clients must be able to reach it.";
   }
 
   void add_running_temp_node(const DiscoveredServer& server) {
@@ -332,9 +334,10 @@ class Discovery {
     if (!unmonitored_nodes_.empty() && !(can_watch_all_ && result_.plan.temp_node)) {
       const auto names = base::first_few(unmonitored_nodes_, kMaxNames);
       result_.gaps.push_back(fmt::format("{}: {}", names, kNoMonitoring));
-      result_.comments["nodes"] = fmt::format("No monitoring: {}. To exclude these servers, add {}",
-                                              names,
-                                              result_.plan.line_excluding(unmonitored_nodes_));
+      result_.comments["nodes"] =
+          fmt::format("natsctl cannot monitor {}. To exclude these servers, add {}",
+                      names,
+                      result_.plan.line_excluding(unmonitored_nodes_));
     }
     if (!nodes_without_process_.empty()) {
       result_.gaps.push_back(fmt::format(

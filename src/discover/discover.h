@@ -16,9 +16,10 @@
 // Generates an initial plan for a running cluster, with comments that guide the operator in
 // completing it. No I/O.
 //
-// Data reported by a server or its process is untrusted (I30) and is only used for the fields
-// listed in docs/concepts/security.md. Executors are derived from the operator's options and from host
-// settings that only an administrator can change.
+// Data reported by a server or its process is untrusted (invariant I30) and is only used for the fields
+// listed in docs/concepts/security.md. The settings that control how natsctl accesses a host come
+// only from the operator's options and from host configuration that only an administrator can
+// change.
 namespace discover {
 
 namespace fs = std::filesystem;
@@ -42,7 +43,7 @@ struct DiscoveredServer {
 
   platform::Installation installation = {};
   std::optional<config::ServerConfig> server_config = {};  // absent if it cannot be read
-  bool monitor_tls = false;                                // as in plan::Node
+  bool monitor_tls = false;                                // `monitor` is an HTTPS port
   std::string monitor_path = {};
   std::string peer_address = {};  // IP address as seen by its peers; empty if unknown
 };
@@ -61,11 +62,12 @@ plan::Address reachable(const std::string& host, int port, const DiscoveredServe
 bool is_temp_node(const DiscoveredServer& server);
 bool is_temp_node(const nats::RoutePeer& peer);
 
-// Returns the name and executor of a temporary node, or nullopt unless natsctl can verify that it
-// started this server.
+// Returns the temporary node settings (name and executor) for the server described by
+// `installation`. Returns nullopt if natsctl cannot verify that it started this server as a
+// temporary node.
 std::optional<plan::TempNode> temp_node_of(const platform::Installation& installation);
 
-// Options given by the operator.
+// The operator's settings for the plan that discover() generates.
 struct DiscoveryOptions {
   fs::path file;        // path of the plan file
   std::string version;  // target version; defaults to the running version
@@ -82,10 +84,11 @@ struct DiscoveredPlan {
   std::map<std::string, std::string> comments;  // for write_plan()
   // Notes about anything that was skipped or unreadable. They do not make the plan unusable.
   std::vector<std::string> notes;
-  // Problems that make the plan unusable, each with a remedy that does not require a plan file.
+  // Error messages for missing information that makes the plan unusable. Each suggests a fix that
+  // does not involve writing a plan file.
   std::vector<std::string> gaps = {};
-  // Cluster members that are down. They appear in the plan if their unit, container or Pod is
-  // known.
+  // The names of the cluster members that are down. Such a member is included in the plan only if
+  // its systemd unit, container or Pod was found.
   std::vector<std::string> down = {};
 };
 

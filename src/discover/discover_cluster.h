@@ -25,7 +25,7 @@ struct Request {
   fs::path binary = {};
   std::string image = {};
   Purpose purpose = Purpose::change;
-  std::string leaving = {};  // as in DiscoveryOptions
+  std::string leaving = {};  // server being removed, if any
 };
 
 // Finds the servers of a running cluster and returns a plan for them. Read-only. Returns

@@ -14,8 +14,9 @@ namespace discover {
 // `servers`.
 std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& servers);
 
-// Returns the configured routes that match none of `servers`, which indicates a server that is down
-// or a stale route. Routes that might be an alias for a known host are omitted.
+// Returns the configured route addresses that do not point to any of `servers`. Each indicates
+// either a server that is down or a stale config entry. Addresses that might be an alias for a
+// known host are omitted.
 std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& servers);
 
 // Builds the description of a server that is not responding. Values missing from `config` are

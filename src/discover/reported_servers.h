@@ -6,11 +6,12 @@
 
 #include <vector>
 
-// Servers that are known only from the monitoring data of other servers.
+// Finds and describes servers that natsctl knows about only because they appear in their peers'
+// monitoring data.
 namespace discover {
 
-// Returns the servers that have routes to `servers` but are not among them. Connects to them
-// to get their names, for a few seconds at most.
+// Returns the route peers of `servers` that have not been discovered yet. Spends up to a few
+// seconds connecting to those peers to learn their names.
 std::vector<cluster::UnlistedServer> find_missing_servers(
     const std::vector<DiscoveredServer>& servers);
 

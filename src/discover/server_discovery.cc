@@ -532,7 +532,7 @@ class ClusterSearch {
         }
       }
       ignore(fmt::format("{} of user {}", candidate.name, place.user),
-             "that user is not known to run this cluster");
+             "cannot confirm that this OS user runs the cluster's servers");
     }
   }
 

@@ -31,8 +31,9 @@ struct FoundServers {
 //
 // Waits a few seconds for members that are down, since they may be restarting.
 //
-// The error message has one line per failed source. The code is ErrorCode::invalid if no source was
-// given or the servers are not connected to each other.
+// On failure, the error has one line for each URL or host that could not be inspected. The code is
+// ErrorCode::invalid if both `urls` and `search` are empty, or if the servers are not connected to
+// each other.
 base::Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                                 const platform::Search& search,
                                                 const plan::Auth& system,

@@ -164,7 +164,7 @@ Result<DiscoveredServer> find_local_server(const plan::Address& address,
                                            Trust trust) {
   const auto installation = TRY(platform::inspect_local_server(address));
   if (installation.listeners.empty())
-    return Error(ErrorCode::not_found, "no such process on this host");
+    return Error(ErrorCode::not_found, "no local server process is listening on this address");
   auto server = TRY(find_server_at(installation.listeners, installation, system, trust));
   server.installation = installation;
   return server;

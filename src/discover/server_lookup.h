@@ -16,10 +16,10 @@ namespace discover {
 // established.
 enum class Trust { unconfirmed, member };
 
-// Queries the monitoring port of `node`, through its executor's tunnel if necessary.
+// Queries the monitoring port of `node`, using an ssh or Kubernetes tunnel if necessary.
 base::Result<DiscoveredServer> query_monitoring(const plan::Node& node, const plan::Auth& system);
 
-// Queries the named server through the system account. `monitor` is empty in the result.
+// Queries the named server through the system account. The result has no monitoring address.
 base::Result<DiscoveredServer> query_system_account(cluster::SystemAccount& account,
                                                     const std::string& name);
 
@@ -28,10 +28,10 @@ base::Result<DiscoveredServer> query_system_account(cluster::SystemAccount& acco
 base::Result<config::ServerConfig> read_config(const platform::Installation& installation,
                                                const plan::Address& listens);
 
-// Identifies a server through the first address that serves monitoring requests or, if `trust`
-// allows sending credentials, the first that accepts `system`. Skips ports that the config assigns
-// to other protocols, because probing them makes the server log an error. If neither method works,
-// a clustered server is described from its client port and config, and is marked
+// Identifies the server that listens on `addresses`. First tries each address as a monitoring port,
+// except for ports that the config assigns to other protocols, because probing those makes the
+// server log an error. Then, if `trust` allows it, tries to connect with the `system` credentials.
+// If both fail, a clustered server is identified from its INFO message and config, and is marked
 // `is_reported_only`.
 //
 // Returns ErrorCode::not_found if no address works, and ErrorCode::timeout if the server is

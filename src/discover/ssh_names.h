@@ -16,8 +16,8 @@ class SshNames {
   explicit SshNames(const platform::Search& search);
 
   // Returns the ssh destination for a hostname or IP address: the alias with that HostName if there
-  // is one, otherwise `host` itself. If the first host in the search has a "user@" prefix, so does
-  // the result.
+  // is one, otherwise `host` itself. If the first host passed to --ssh has a "user@" prefix, the
+  // result gets the same prefix.
   std::string destination(const std::string& host) const;
 
  private:

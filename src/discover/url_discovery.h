@@ -31,8 +31,9 @@ base::Result<std::vector<DiscoveredServer>> inspect_through_system_account(
     const std::vector<std::string>& urls, const plan::Auth& system);
 
 // Finds the monitoring endpoint of the server listening on `address`, which can be any of the
-// server's ports. Tries the ports of the process if it is local, then the monitoring ports used by
-// the `known` servers. Only returns a server for which `matches` is true. Never sends credentials.
+// server's ports. For a local server, first tries every port that its process listens on. Then
+// tries the monitoring port numbers that the `known` servers use. Only returns a server for which
+// `matches` is true. Never sends credentials.
 std::optional<DiscoveredServer> find_monitoring(
     const plan::Address& address,
     const std::vector<DiscoveredServer>& known,

@@ -13,7 +13,7 @@ namespace findings {
 // The risks that the operator has accepted: by --accept, NATSCTL_ACCEPT, policy.accept, or at the
 // prompt. Each entry is an ID, which covers every subject, or ID:SUBJECT.
 //
-// SUBJECT may have the wildcards of the shell. Subjects with slashes, such as ACCOUNT/STREAM and
+// SUBJECT may contain shell-style wildcards. Subjects with slashes, such as ACCOUNT/STREAM and
 // ACCOUNT/STREAM/CONSUMER, may be given without the account, and a stream includes its consumers:
 //
 //   stream-offline   stream-offline:ORDERS   stream-offline:APP/*   missing-clients:batch-*
@@ -23,27 +23,29 @@ struct Acceptances {
   // Returns whether the risk `id` is accepted for this subject.
   bool covers(std::string_view id, std::string_view subject = {}) const;
 
-  // Returns whether the risk is accepted for any subject.
+  // Returns whether the risk `id` is accepted for at least one subject (such as a server or
+  // stream).
   bool mentions(std::string_view id) const;
 
-  // Removes all entries for the risk.
+  // Withdraws acceptance of the risk `id` by removing all of its entries.
   void revoke(std::string_view id);
 
-  // Adds the entry unless it is already there.
+  // Accepts a risk by adding `entry` ("ID" or "ID:SUBJECT"). Duplicates are ignored.
   void add(const std::string& entry);
   void add_all(const std::vector<std::string>& more);
 
   bool operator==(const Acceptances&) const = default;
 };
 
-// Returns the entry that accepts this finding for its subject only.
+// Returns the --accept entry ("ID:SUBJECT") that accepts this finding without accepting the same
+// risk for other subjects.
 std::string entry_for(const Finding& finding);
 
-// Returns the --accept value that accepts `entries`. If an ID has more than `max_subjects` entries,
-// they are collapsed into the bare ID.
+// Formats `entries` as an argument for --accept. If a risk ID has more than `max_subjects` entries,
+// they are replaced by the bare ID, which covers every subject.
 std::string value_that_accepts(const std::vector<std::string>& entries, std::size_t max_subjects);
 
-// Returns the ID of an entry.
+// Returns the risk ID from an entry of the form "ID" or "ID:SUBJECT".
 std::string id_of(std::string_view entry);
 
 // Returns whether the finding blocks a run: it is an error, or a risk that has not been accepted.

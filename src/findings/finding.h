@@ -34,7 +34,8 @@ std::string name_of(Severity severity);
 struct Finding {
   std::string id;  // the ID of the finding's Kind
   Severity severity = Severity::error;
-  // A node ("n1"), stream ("APP/ORDERS"), account or config key. Empty: the cluster as a whole.
+  // What the finding is about: a node ("n1"), stream ("APP/ORDERS"), account or config key. Empty
+  // if the finding applies to the whole cluster.
   std::string subject = {};
   std::string what = {};
   std::string why = {};
@@ -65,13 +66,14 @@ class Kind : public Description {
 // Returns all registered kinds, sorted by ID. Must not be called during static initialization.
 std::vector<Description> all_kinds();
 
-// Returns "n1: Only 3 MiB are free in /var. Free 40 MiB there. [disk-full]", for errors and logs.
+// Formats a finding as a single line for errors and logs, for example
+// "n1: Only 3 MiB are free in /var. Free 40 MiB there. [disk-full]".
 std::string to_line(const Finding& finding);
 
 base::Json to_json(const Finding& finding);
 Finding finding_from_json(const base::Json& json);
 
-// Moves `more` to the end of `found`.
+// Appends the findings in `more` to `found`.
 void append(Findings& found, Findings more);
 
 // Returns the findings with this ID.

@@ -5,8 +5,9 @@
 
 namespace findings {
 
-// The note reported when a check is skipped because its input is unavailable. Use it only if the
-// run is still as safe as a manual one. `what` should state what was skipped and why.
+// The note reported when a check is skipped because its input is unavailable. Notes never block a
+// run, so use this only if skipping the check leaves the run at least as safe as doing the
+// operation by hand. Finding::what should state what was skipped and why.
 extern const Kind kNotChecked;
 
 }  // namespace findings

@@ -60,8 +60,8 @@ std::vector<ConditionResult> no_new_auth_failures(const GateContext& context) {
 
 std::vector<Condition> auth_failure_conditions() {
   return {{"no-new-auth-failures",
-           "applications that could authenticate before still can, except for at most one client "
-           "or 10%",
+           "clients that could authenticate before the change can still do so; failures from one "
+           "client or up to 10% of clients are tolerated",
            no_new_auth_failures}};
 }
 

@@ -22,7 +22,7 @@ int clients_to_move(const GateContext& context) {
 std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
   ConditionResults results("capacity-for-clients");
   if (context.step.node.empty()) {
-    results.unknown("", "the step has no node", "a step with a node");
+    results.unknown("", "this step does not target a server", "a step with a node");
     return results.take();
   }
   const std::int64_t clients = clients_to_move(context);
@@ -65,10 +65,11 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> capacity_conditions() {
-  return {{"capacity-for-clients",
-           "max_connections on the other servers leaves room for the node's clients",
-           capacity_for_clients,
-           "raise max_connections on the other servers"}};
+  return {
+      {"capacity-for-clients",
+       "max_connections on the other servers is high enough for them to take this server's clients",
+       capacity_for_clients,
+       "raise max_connections on the other servers"}};
 }
 
 }  // namespace gates

@@ -33,7 +33,7 @@ void check_drained(ConditionResults& results, const GateContext& context) {
 std::vector<ConditionResult> clients_drained(const GateContext& context) {
   ConditionResults results("clients-drained");
   if (context.step.node.empty()) {
-    results.unknown("", "the step has no node", "a step with a node");
+    results.unknown("", "this step does not target a server", "a step with a node");
     return results.take();
   }
   check_drained(results, context);
@@ -82,7 +82,7 @@ std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {
     auto text = "connect_urls " + join_names(urls);
     if (!is_advertised && urls.empty()) text = "no connect_urls; is cluster.no_advertise set?";
     if (!is_advertised && temp_has_no_urls)
-      text += "; " + temp.name + " has none either: its config sets no_advertise";
+      text += "; " + temp.name + " advertises no client URLs because its config sets no_advertise";
     results.add(member.name, is_advertised, text, expected);
   }
   return results.take();

@@ -29,8 +29,8 @@ struct ConditionResult {
   bool is_damage = false;
   // The --accept entries that would make the condition pass.
   std::vector<std::string> risks = {};
-  // True if the problem either clears within seconds or needs an operator. The health gate then
-  // waits only for kPatience.
+  // True if the problem is unlikely to clear on its own after the first few seconds. The health
+  // gate then fails after kPatience instead of waiting for its full timeout.
   bool is_lasting = false;
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"
@@ -42,7 +42,7 @@ inline constexpr base::nanoseconds kPatience = std::chrono::seconds(20);
 // Everything needed to evaluate a condition.
 struct GateContext {
   const plan::Plan& plan;
-  // The step that the gate belongs to; its node is the one being changed.
+  // The playbook step that this health gate belongs to. `step.node` is the server being changed.
   const playbook::Step& step;
   const cluster::Snapshot& now;
   const cluster::Baseline& before;

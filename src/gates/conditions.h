@@ -23,7 +23,7 @@ const std::vector<Condition>& conditions();
 // Returns the condition names that a playbook may use, with their descriptions.
 playbook::Words condition_words();
 
-// Returns nullptr if there is no such condition.
+// Returns the health condition with the given name, or nullptr if there is none.
 const Condition* find_condition(const std::string& name);
 
 // Evaluates the conditions in the given order. An unknown name yields an `unknown` result.
@@ -32,7 +32,7 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
 
 bool all_met(const std::vector<ConditionResult>& results);
 
-// An operator-facing explanation of why a health gate is not passing. It contains no condition
+// Explains to the operator why a health gate is not passing, without using internal condition
 // names.
 struct Cause {
   std::string text = {};  // "B: connection refused (and 2 more problems)"
@@ -46,10 +46,11 @@ struct Cause {
 // are met.
 Cause main_cause(const std::vector<ConditionResult>& results);
 
-// Attaches the results' risks to `error`, unless a condition would still fail after accepting them.
+// Returns `error` together with the --accept entries that would let the health gate pass. Returns
+// `error` unchanged if a condition would fail even with those risks accepted.
 base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results);
 
-// Returns the hint for a condition that is not met; empty if there is none.
+// Returns the suggested remedy for an unmet condition, or an empty string if there is none.
 std::string hint_for(const ConditionResult& result);
 
 }  // namespace gates

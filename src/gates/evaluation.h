@@ -9,8 +9,8 @@
 // Helpers that conditions use to select nodes and build results.
 namespace gates {
 
-// A sample that is fresh enough to evaluate, or the reason why there is none: "no sample yet",
-// "connection refused", "last seen 4s ago". If `sample` is set, it has a varz.
+// Holds either a recent monitoring sample for a node, or the reason why none is available, e.g.
+// "connection refused" or "last seen 4s ago". A non-null `sample` always includes /varz data.
 struct FreshSample {
   const cluster::Sample* sample = nullptr;
   std::string missing;
@@ -24,24 +24,26 @@ FreshSample fresh_sample(const GateContext& context, const std::string& node);
 // conditions.h).
 std::vector<const plan::Node*> target_nodes(const GateContext& context);
 
-// Returns every monitored server: the members of all clusters, excluded servers, and the temporary
-// node while it is expected.
+// Returns every server that should be running: the members of all clusters, monitored servers that
+// the plan excludes from changes, and the temporary node while it is part of the cluster.
 std::vector<const plan::Node*> expected_nodes(const GateContext& context);
 
-// Returns the expected nodes in the cluster of `node`.
+// Returns the servers that should be running in the same cluster as `node`, including `node`
+// itself.
 std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const std::string& node);
 
-// Returns whether the health gate of a restart-node step ignores `node`, which is true for any
-// other node without a usable sample. Otherwise, an unrelated failure would roll back the restarted
-// node and take a second server down. The next gate does check the unresponsive node, so no further
-// server is changed until it responds.
+// Returns whether the health gate should ignore `node`. The gate that follows a restart ignores
+// unresponsive nodes other than the restarted one. Otherwise, an unrelated failure would roll back
+// the restarted node and take a second server down. The next gate does check the unresponsive node,
+// so no further server is changed until it responds.
 bool is_ignored_node(const GateContext& context, const std::string& node);
 
 // Returns whether the health gate checks the routes between two nodes. A restart-node gate checks
 // only the restarted node's routes; see is_ignored_node().
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other);
 
-// Returns the expected nodes without the ignored ones.
+// Returns the servers that the health gate checks. Unresponsive servers are left out only in the
+// gate that follows another server's restart (see is_ignored_node()).
 std::vector<const plan::Node*> responsive_nodes(const GateContext& context);
 
 // Collects the results of one condition, node by node.
@@ -54,12 +56,12 @@ class ConditionResults {
                const std::string& actual,
                const std::string& expected,
                const std::string& hint = {});
-  // Like not_met(), but fails the health gate immediately.
+  // Records a failure that waiting cannot fix, which fails the health gate immediately.
   void damaged(const std::string& node,
                const std::string& actual,
                const std::string& expected,
                const std::string& hint = {});
-  // Like not_met(), but the operator can continue by accepting `risks` (see findings::entry_for()).
+  // Records a failure that the operator can override by passing `risks` to --accept.
   void not_accepted(const std::string& node,
                     const std::string& actual,
                     const std::string& expected,
@@ -84,7 +86,8 @@ class ConditionResults {
 // Joins names with commas ("A, C"). Returns "none" for an empty list.
 std::string join_names(const std::vector<std::string>& names);
 
-// The conditions defined in each source file. conditions.cc combines them.
+// Each of these functions returns the health conditions defined in one source file. conditions()
+// combines them.
 std::vector<Condition> identity_conditions();         // identity.cc
 std::vector<Condition> mesh_conditions();             // mesh.cc
 std::vector<Condition> route_conditions();            // routes.cc

@@ -21,11 +21,13 @@ struct GateRequest {
   const cluster::Baseline& before;
   bool temp_node_expected = false;
   std::stop_token stop = {};
-  // Called after every poll.
+  // An optional callback that receives the condition results after every poll.
   std::function<void(const std::vector<ConditionResult>&)> on_results = nullptr;
-  // Called before every poll. Returns the reason why the gate can no longer pass; empty if it can.
+  // An optional check that runs before every poll. It returns the reason why the gate can no longer
+  // pass, or an empty string to keep waiting.
   std::function<std::string()> find_failure = nullptr;
-  // When natsctl last finished a change. Earlier samples do not count toward the stable period.
+  // The time when natsctl last finished changing the cluster. Earlier samples do not count toward
+  // the period for which the conditions must hold.
   std::optional<base::Time> last_change = {};
 };
 
@@ -54,10 +56,12 @@ struct GateResult {
 // Not thread-safe.
 class GateWaiter {
  public:
-  // Polls every node (cluster::Poller::poll_now); tests replace it.
+  // A function that fetches fresh monitoring data from every node. Outside of tests, this is
+  // cluster::Poller::poll_now().
   using Poll = std::function<cluster::Snapshot()>;
 
-  // Returns the latest samples as of the given time (cluster::Poller::latest_at).
+  // A function that returns the monitoring data as it was at a given past time
+  // (cluster::Poller::latest_at()).
   using Recall = std::function<cluster::Snapshot(base::Time)>;
 
   GateWaiter(base::Clock& clock, Poll poll, Recall recall = nullptr)

@@ -72,7 +72,8 @@ std::vector<ConditionResult> on_previous_version(const GateContext& context) {
 // A server started with the wrong config may be healthy, but have another identity.
 std::vector<ConditionResult> identity_matches_plan(const GateContext& context) {
   ConditionResults results("identity-matches-plan");
-  const std::string expected = "names and port as in the plan, and an unchanged system account";
+  const std::string expected =
+      "server name, cluster name and port matching the plan, and an unchanged system account";
   for (const auto* node : target_nodes(context)) {
     const auto now = fresh_sample(context, node->name);
     if (!now) {

@@ -27,8 +27,8 @@ namespace gates {
 inline constexpr base::nanoseconds kMaxPeerSilence = std::chrono::seconds(3);
 
 struct JetStreamContext {
-  std::vector<std::string> members;  // responding JetStream servers, even if now disabled
-  // Clustered members by JetStream domain; each domain has one meta group.
+  std::vector<std::string> members;  // responding servers that have or had JetStream
+  // The names of the clustered servers in each JetStream domain. Each domain has one meta group.
   std::map<std::string, std::vector<std::string>> domains;
   // Nodes that cannot be evaluated, with the reason.
   std::map<std::string, std::string> unavailable;
@@ -46,17 +46,18 @@ struct JetStreamContext {
 JetStreamContext make_jetstream_context(const GateContext& context,
                                         const std::string& without = {});
 
-// Evaluates a JetStream condition. Nodes without usable data yield `unknown`. Without JetStream the
-// condition is met, and the result says so. Otherwise `evaluate` adds its results; if it adds none,
-// the condition is met, with the text `expected`.
+// A callback that adds the results of one JetStream condition. check_jetstream() calls it, and
+// reports the condition as met (with the text `expected`) if it adds nothing. The callback is
+// skipped if a node has no usable data (the result is `unknown`) or if no server uses JetStream
+// (the condition is met).
 using JetStreamEvaluator = std::function<void(ConditionResults&, const JetStreamContext&)>;
 std::vector<ConditionResult> check_jetstream(ConditionResults results,
                                              const JetStreamContext& jetstream,
                                              const std::string& expected,
                                              const JetStreamEvaluator& evaluate);
 
-// The leader's view of a domain's meta group; nullptr if no server of the plan leads it, or if
-// several servers claim to.
+// The state of a JetStream meta group as reported by its leader. `view` is nullptr unless exactly
+// one server in the plan claims to be the leader.
 struct MetaView {
   std::string leader;
   const nats::MetaCluster* view = nullptr;
@@ -73,14 +74,17 @@ MetaView meta_view(const GateContext& context,
 // Empty if the peer is healthy.
 std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader);
 
-// Like peer_problem(), for a peer of a stream or consumer; also checks the peer's own data.
+// Returns why a replica of a stream or consumer is unhealthy, or an empty string if it is healthy.
+// A replica that the leader reports as lagging still counts as healthy if it has reached the
+// leader's position from an earlier poll.
 std::string replica_problem(const JetStreamContext& jetstream,
                             const std::string& key,
                             const cluster::RaftGroupView& group,
                             const nats::RaftPeer& peer);
 
-// Returns the leader's state from the last poll that completed before `replica` was sampled, or
-// nullopt if that server was not the leader at the time.
+// Returns the position that `replica` should have reached: the leader's state from the last poll
+// before the replica was sampled. Returns nullopt if there is no such poll or the leader has
+// changed since.
 std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext& jetstream,
                                                          const std::string& key,
                                                          const cluster::GroupReplica& replica);
@@ -89,17 +93,18 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
 // just created it, is deleting it, or will recreate it anyway.
 bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key);
 
-// Returns the JetStream baseline taken at the start of the run, or nullptr if there is none.
+// Returns the JetStream state recorded at the start of the run, or nullptr if there is none.
 const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context);
 
-// Returns the JetStream baseline of the step's node, or else of the cluster; nullptr if there is
-// none.
+// Returns the JetStream state recorded before the step's node was changed, falling back to the
+// state at the start of the run. Returns nullptr if neither was recorded.
 const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context);
 
 // An unmet condition that the operator can override by accepting a risk.
 struct RiskyState {
-  // Whether waiting can fix the problem: possibly, only within a few seconds
-  // (ConditionResult::is_lasting), or never (ConditionResult::is_damage).
+  // Whether a problem can clear on its own. `may_pass`: it may clear at any time. `lasting`: it is
+  // unlikely to clear after the first few seconds (ConditionResult::is_lasting). `permanent`: it
+  // never will (ConditionResult::is_damage).
   enum class Outlook { may_pass, lasting, permanent };
 
   std::string node;
@@ -109,7 +114,8 @@ struct RiskyState {
   std::string hint = {};
 };
 
-// Forwards the first few unmet results, and on destruction summarizes the rest as "and N more".
+// Limits how many failures a condition reports. Adds the first few to `results`, and on destruction
+// summarizes the rest as "and N more".
 class LimitedResults {
  public:
   explicit LimitedResults(ConditionResults& results) : results_(results) {}

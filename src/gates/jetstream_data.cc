@@ -101,12 +101,13 @@ void add_replica_differences(LimitedResults& problems,
                      stream.path());
     } else if (damage.lacking.contains(replica.node) || damage.lacking.contains(leader.node)) {
       add(replica.node,
-          fmt::format("has {} messages from sequence {}, but its leader {} has {} from {}",
-                      stream_state(replica).messages,
-                      stream_state(replica).first_seq,
-                      leader.node,
-                      stream_state(leader).messages,
-                      stream_state(leader).first_seq),
+          fmt::format(
+              "has {} messages starting at sequence {}, but its leader {} has {} starting at {}",
+              stream_state(replica).messages,
+              stream_state(replica).first_seq,
+              leader.node,
+              stream_state(leader).messages,
+              stream_state(leader).first_seq),
           Outlook::lasting);
     }
   }
@@ -123,8 +124,8 @@ void check_reported(LimitedResults& problems,
       std::ranges::count(leader->replicas(), node, &nats::RaftPeer::name) > 0)
     problems.add(node,
                  "does not report " + stream.name() + " yet",
-                 "a replica; if it stays missing, check the server log for exceeded limits, a "
-                 "changed store_dir or changed accounts");
+                 "a replica on this server; if none appears, check the server log for exceeded "
+                 "limits, a changed store_dir or changed accounts");
 }
 
 std::vector<ConditionResult> streams_caught_up(const GateContext& context) {
@@ -211,7 +212,7 @@ std::string find_reappeared(const nats::StreamState& now, const cluster::StreamB
         "started at sequence {} and now starts at {}", baseline.first_seq, now.first_seq);
   const auto received = now.last_seq - baseline.last_seq;
   if (now.messages <= baseline.messages + received) return {};
-  return fmt::format("had {} messages, received {} since, and now has {}",
+  return fmt::format("had {} messages and has received only {} more, but now has {}",
                      baseline.messages,
                      received,
                      now.messages);
@@ -236,8 +237,8 @@ void check_limit(LimitedResults& problems,
          fmt::format("{} exceeds its limit with {} messages", stream.name(), state.messages),
          "no rejected messages",
          Outlook::lasting,
-         "delete the newest messages, whose publishers received an error, or raise the stream "
-         "limit"},
+         "delete the newest messages (they were stored even though the publish failed), or raise "
+         "the stream limit"},
         cluster::kStreamDamaged,
         stream.path());
   }
@@ -351,7 +352,7 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
   return compare_with_baseline(
       "no-consumer-state-lost",
       context,
-      "every consumer has kept its acks",
+      "no consumer has lost acks",
       [&](LimitedResults& problems, const JetStreamContext& jetstream, const auto& before) {
         for (const auto& [key, baseline] : before.consumers) {
           const auto at = jetstream.groups->find(key);

@@ -101,7 +101,7 @@ std::vector<ConditionResult> raft_groups_have_leader(const GateContext& context)
 std::vector<ConditionResult> replicas_complete(const GateContext& context) {
   return check_groups("replicas-complete",
                       context,
-                      "every stream and consumer has all replicas",
+                      "no stream or consumer is missing a replica",
                       find_missing_replicas);
 }
 

@@ -63,7 +63,7 @@ void check_reported_leaders(ConditionResults& results,
                             const Names& members,
                             const MetaView& meta) {
   const auto expected = meta ? "the meta leader " + meta.leader
-                             : std::string("a meta leader among the servers of this plan");
+                             : std::string("a meta leader among the servers in the plan");
   for (const auto& node : members) {
     const auto reported = reported_meta_leader(context, node);
     if (meta && reported == meta.leader) continue;
@@ -82,7 +82,9 @@ std::vector<ConditionResult> meta_leader_agreed(const GateContext& context) {
 }
 
 void add_missing_leader(ConditionResults& results) {
-  results.not_met("", "no server in this plan is the meta leader", "a leader in this plan");
+  results.not_met("",
+                  "no server in this plan is the meta leader",
+                  "a meta leader among the servers in the plan");
 }
 
 // A permanently lost peer counts toward the quorum until it is removed. Removing a peer that is
@@ -115,7 +117,7 @@ std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
   return check_domains(
       "meta-peers-match",
       context,
-      "the meta group consists of the servers with JetStream",
+      "the meta group consists of all JetStream-enabled servers",
       [](ConditionResults& results,
          const JetStreamContext&,
          const Names& members,
@@ -168,7 +170,7 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
         for (const auto& node : members) {
           if (node != meta.leader && !find(meta.view, node))
             results.not_met(
-                node, fmt::format("not a peer of the meta leader {}", meta.leader), expected);
+                node, fmt::format("not listed as a peer by meta leader {}", meta.leader), expected);
         }
         for (const auto& peer : meta.view->replicas) {
           const auto problem = peer_problem(peer, meta.leader);
@@ -181,7 +183,8 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
         if (pending > 0 && meta.before && pending >= meta.before->pending.value_or(0)) {
           results.not_met(
               meta.leader,
-              fmt::format("{} pending entries in the meta group, not decreasing", pending),
+              fmt::format("the meta group's backlog of {} pending entries is not shrinking",
+                          pending),
               "none, or a decreasing number");
         }
       });
@@ -199,7 +202,7 @@ std::vector<Condition> jetstream_meta_conditions() {
            meta_leader_agreed,
            "an election takes up to 20s and requires a majority of the meta group"},
           {"meta-peers-match",
-           "the meta group's peers are exactly the servers with JetStream",
+           "the meta group contains every JetStream-enabled server and no others",
            meta_peers_match},
           {"meta-peers-current",
            "the meta leader reports every peer as current and active within 3 s",

@@ -105,10 +105,11 @@ void check_links(ConditionResults& results, const GateContext& context, const pl
 }
 
 std::vector<Condition> link_conditions() {
-  return {for_every_server("gateways-connected",
-                           "every server has gateways to the plan's other clusters, and to "
-                           "previously connected clusters that other servers can still reach",
-                           check_gateways),
+  return {for_every_server(
+              "gateways-connected",
+              "every server has a gateway connection to each of the other clusters in the plan, "
+              "and to any previously connected cluster that is still reachable from other servers",
+              check_gateways),
           for_every_server(
               "leafnodes-connected",
               "every leaf node in the plan is connected to its hub, if the hub is also in the plan",

@@ -120,7 +120,9 @@ void check_health(ConditionResults& results,
   if (reported.ok()) return results.met(node.name, "healthz ok");
   const auto health = without_accepted(reported, context.plan.policy.accept);
   if (health.ok())
-    return results.met(node.name, "healthz ok, apart from an accepted error: " + reported.error);
+    return results.met(
+        node.name,
+        "healthz ok, apart from an error covered by an accepted risk: " + reported.error);
   if (is_transient_error(health, *now.sample))
     return results.met(node.name, "healthz ok, apart from a transient error: " + health.error);
   const auto actual = "healthz " + health.status + ": " + health.error;
@@ -191,8 +193,10 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
   } else if (others.empty()) {
     const auto risk = cluster::kSingleServer.at(context.step.node, {});
     if (findings::blocks(risk, context.plan.policy.accept)) {
-      results.not_accepted(
-          "", "no other server", "another server for its clients", {findings::entry_for(risk)});
+      results.not_accepted("",
+                           "no other server",
+                           "another server that clients can reconnect to",
+                           {findings::entry_for(risk)});
     } else {
       results.met("", "no other server");
     }

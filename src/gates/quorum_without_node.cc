@@ -27,7 +27,7 @@ std::vector<ConditionResult> check_stop(const std::string& condition,
                                         const StopEvaluator& evaluate) {
   ConditionResults results(condition);
   if (context.step.node.empty()) {
-    results.unknown("", "the step has no node", "a step with a node");
+    results.unknown("", "this step does not target a server", "a step with a node");
     return results.take();
   }
   return check_jetstream(
@@ -74,8 +74,9 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
           return results.met("", "JetStream API downtime is accepted");
         const auto meta = meta_view(context, jetstream, *members);
         if (!meta) {
-          return results.not_met(
-              "", "no server in this plan is the meta leader", "a leader in this plan");
+          return results.not_met("",
+                                 "no server in this plan is the meta leader",
+                                 "a meta leader among the servers in the plan");
         }
         std::vector<std::string> remaining;
         if (meta.leader != node) remaining.push_back(meta.leader);
@@ -86,7 +87,8 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         const auto size = static_cast<std::size_t>(meta.view->cluster_size);
         if (remaining.size() >= quorum_size(size)) return;
         const auto actual = fmt::format(
-            "stopping this server would cost the meta group of {} its quorum (remaining: {})",
+            "stopping this server would leave the {}-member meta group without a quorum "
+            "(remaining: {})",
             size,
             join_names(remaining));
         if (!is_pair)
@@ -119,12 +121,13 @@ void check_group(LimitedResults& problems,
   }
   const auto size = leader->replicas().size() + 1;
   if (!has_replica || remaining.size() >= quorum_size(size)) return;
-  problems.add(node,
-               fmt::format("stopping this server would cost {} (R{}) its quorum (remaining: {})",
-                           group.name(),
-                           size,
-                           join_names(remaining)),
-               fmt::format("{} current replicas", quorum_size(size)));
+  problems.add(
+      node,
+      fmt::format("stopping this server would leave {} (R{}) without a quorum (remaining: {})",
+                  group.name(),
+                  size,
+                  join_names(remaining)),
+      fmt::format("{} current replicas", quorum_size(size)));
 }
 
 // Groups of one or two replicas always lose their quorum; offline-accepted evaluates them.
@@ -212,7 +215,7 @@ std::vector<Condition> quorum_conditions() {
        "without the node, every stream and consumer with three or more replicas keeps a quorum",
        raft_quorum_without_node},
       {"offline-accepted",
-       "the plan accepts that the node's R1 and R2 streams are offline while it is down",
+       "the plan allows the node's R1 and R2 streams to be offline while the node is down",
        offline_accepted},
       {"loss-accepted", "the plan accepts the loss of the node's memory-only data", loss_accepted}};
 }

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-// Detects whether a restarted server is catching up or stuck (I32).
+// Detects whether a restarted server is catching up or stuck (invariant I32).
 //
 // A server lags in a Raft group if the leader does not report it as current, or if there is no
 // leader. It makes progress when any lagging replica stores more data, reduces its lag or becomes
@@ -16,8 +16,8 @@
 // Brief lag is normal under load and is ignored.
 namespace gates {
 
-// How long a server may go without progress. A stalled catch-up restarts after 30 s, and an
-// election takes up to 9 s.
+// How long a restarted server may go without making progress in catching up. This allows for NATS
+// retrying a stalled catch-up after 30 s, and for an election of up to 9 s.
 // Source: nats-server server/jetstream_cluster.go, processCatchupSnapshot; server/raft.go.
 inline constexpr base::nanoseconds kMaxTimeWithoutProgress = std::chrono::seconds(45);
 
@@ -28,23 +28,23 @@ struct Lag {
   std::set<std::string> streams =
       {};  // paths of the affected streams, including those of consumers
   base::nanoseconds without_progress{};
-  // True if no leader hears from the server, and all affected groups can survive a temporary loss
-  // of quorum: they use file storage and do not include the meta group.
+  // True if the server has no contact with any group leader, and all affected Raft groups can
+  // survive a temporary loss of quorum (they use file storage, and none is the meta group).
   bool is_only_cut_off = false;
 
   bool is_stuck() const { return without_progress >= kPatience; }
 
-  // Returns e.g. "n1 cannot rejoin stream APP > ORDERS and 2 more, and has made no progress for
-  // 45s".
+  // Describes the lag, e.g. "n1 cannot rejoin stream APP > ORDERS and 2 more, and has made no
+  // progress for 45s".
   std::string describe() const;
 };
 
-// Tracks the catch-up progress of one step's node. Not thread-safe.
+// Tracks whether a restarted server is catching up with its Raft groups. Not thread-safe.
 class RejoinWatch {
  public:
-  // Returns the node's current lag. Call it after every poll. Ignores streams that are accepted as
-  // unhealthy or damaged. If any server is not responding, progress is unknown and the timer
-  // resets.
+  // Returns the Raft groups that the node has not caught up with. Call this after every poll.
+  // Ignores streams that the operator has accepted as unhealthy or damaged. If any server is not
+  // responding, progress cannot be measured, so the stall timer is reset.
   Lag observe(const GateContext& context);
 
  private:

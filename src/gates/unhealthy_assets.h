@@ -18,21 +18,22 @@ extern const findings::Kind kAccountUnhealthy;
 // lists it.
 std::string name_of_account(const std::string& account, const cluster::Snapshot& now);
 
-// Returns the accounts, streams and consumers that make a server unhealthy: "APP", "APP/ORDERS",
-// "APP/ORDERS/DUR". Empty if there are other reasons too. 2.9 reports only the first one.
+// Returns the accounts, streams and consumers that make /healthz fail, e.g. "APP", "APP/ORDERS" or
+// "APP/ORDERS/DUR". Returns an empty list if any error concerns the server as a whole. nats-server
+// 2.9 reports only the first error.
 std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health);
 
 // Returns whether the server is healthy, ignoring errors about individual accounts, streams or
 // consumers.
 bool serves_clients(const nats::Healthz& health);
 
-// Returns `health` without the errors about accounts, streams and consumers that are accepted as
-// unhealthy.
+// Returns a copy of `health`, omitting errors for the accounts, streams and consumers that the
+// operator has allowed to be unhealthy.
 nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances& accepted);
 
-// For each accepted kAccountUnhealthy finding in `found`, accepts that account's streams as
-// unhealthy. Health gates honor only these entries, so an account that fails later still stops the
-// run.
+// For each unhealthy account in `found` that the operator has accepted as a risk, adds the
+// account's streams to `accepted`. Health gates use only these added entries, so an account that
+// becomes unhealthy later still stops the run.
 void accept_streams_of_unhealthy_accounts(findings::Acceptances& accepted,
                                           const findings::Findings& found,
                                           const cluster::Snapshot& now);
@@ -40,7 +41,8 @@ void accept_streams_of_unhealthy_accounts(findings::Acceptances& accepted,
 // Returns whether all `assets` are streams or consumers that were only just created.
 bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& sample);
 
-// Returns a sentence on how to repair an unhealthy asset. Empty if the fix depends on the cause.
+// Returns advice on how to repair the unhealthy consumer at the path `asset`. Returns an empty
+// string for an account or stream, where the fix depends on the cause.
 std::string repair_hint_for(const std::string& asset);
 
 }  // namespace gates

@@ -17,12 +17,12 @@ namespace net {
 
 struct Certificate {
   std::string sha256;       // SHA-256 of the whole certificate, lowercase hex
-  std::string expires_at;   // "Nov 23 08:22:24 2027 GMT"
+  std::string expires_at;   // expiry time, such as "Nov 23 08:22:24 2027 GMT"
   bool is_current = false;  // the certificate and its intermediates are currently valid
   // Identifies the CA that peers must trust: the issuer name and key ID of the last intermediate
   // certificate, or of this certificate if there are no intermediates. Use only for comparisons.
   std::string issuer = {};
-  std::set<std::string> purposes = {};  // "serverAuth", "clientAuth"; both if unspecified
+  std::set<std::string> purposes = {};  // "serverAuth" and/or "clientAuth"; defaults to both
   std::set<std::string> hosts = {};     // SANs, e.g. "DNS:nats.example", "IP Address:10.0.0.1"
 
   bool operator==(const Certificate&) const = default;
@@ -37,7 +37,8 @@ base::Result<Certificate> certificate_in(const std::string& pem);
 // given. Ignores the first certificate's validity period.
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities);
 
-// Returns the subject of each certificate in a PEM bundle. Use only for comparisons.
+// Returns the subject of each certificate in a PEM bundle. The strings are meant for comparison,
+// not for display.
 std::multiset<std::string> subjects_in(const std::string& pem);
 
 // The information that a listener presents during a TLS handshake.
@@ -48,8 +49,9 @@ struct ServedTls {
   std::multiset<std::string> authorities = {};
 };
 
-// When the TLS handshake takes place. Client and leaf node listeners send an INFO line first,
-// unless `handshake_first` is set. All other listeners start with the handshake.
+// Specifies whether a listener performs the TLS handshake before or after sending its INFO line.
+// Client and leaf node listeners send INFO first, unless `handshake_first` is set. All other
+// listeners start with the handshake.
 enum class Handshake { after_info, first };
 
 inline constexpr base::nanoseconds kHandshakeTimeout = std::chrono::seconds(3);

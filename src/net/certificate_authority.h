@@ -13,7 +13,7 @@ namespace net {
 // authentication.
 class CertificateAuthority {
  public:
-  // Every certificate is valid for this name, and for 127.0.0.1.
+  // The host name that every issued certificate is valid for, in addition to 127.0.0.1.
   static constexpr const char* kHost = "localhost";
 
   struct Issued {
@@ -27,8 +27,9 @@ class CertificateAuthority {
 
   std::string certificate() const;  // the CA certificate, as PEM
 
-  // Issues a certificate with the subject and the alternative names of `original` (PEM). If
-  // `original` has no certificate, `name` is the subject.
+  // Issues a certificate that copies the subject and subject alternative names from the PEM
+  // certificate in `original`. If `original` contains no certificate, `name` is used as the
+  // subject.
   base::Result<Issued> issue(const std::string& original, const std::string& name) const;
 
  private:

@@ -14,48 +14,50 @@
 
 // Opens all connections to servers, including those used by libnats and cpp-httplib.
 //
-// Each platform registers a route for its servers' host names (platform::add_routes()). An address
-// without a route is dialed directly. If the route has a tunnel, the dialer tries the path that
-// last worked (initially the direct one) and falls back to the other. Firewalls can also refuse
-// connections, so a direct refusal is trusted only if the port has accepted a direct connection
+// A Route, which is unrelated to NATS cluster routes, describes how to reach a host. Each platform
+// registers one for each of its servers' hosts (platform::add_routes()); other hosts are dialed
+// directly. If the Route has a tunnel, the dialer tries the path that last worked (initially the
+// direct one) and falls back to the other. Firewalls can also refuse connections, so a refused
+// direct connection counts as a closed port only if the port has accepted a direct connection
 // before, or if the user is not permitted to use the tunnel.
 //
 // Routes are process-wide. Thread-safe.
 namespace net {
 
 struct Route {
-  std::string id = {};                  // routes with the same ID are considered equal
-  std::shared_ptr<Tunnel> tunnel = {};  // may be null
+  std::string id = {};                  // Route objects with the same ID are considered equal
+  std::shared_ptr<Tunnel> tunnel = {};  // null if the host is only dialed directly
   // Returns the current IP address for a name that is not in DNS, such as a container name. Returns
   // ErrorCode::refused if there is definitely no address; on any other error, the previous result
   // is reused. Called at most once per second.
   std::function<base::Result<std::string>()> resolve = {};
 };
 
-// Converts a node's address to the form that the dialer uses. Loopback addresses and container
-// names are only meaningful on their own host. If that host is remote, its name is appended as a
-// zone, as in "127.0.0.1%h1", and the address is never dialed directly. No I/O.
+// Returns a node's address in the form that dial() expects. Loopback addresses and container names
+// are only meaningful on the node's own host. If that host is remote, its name is appended like an
+// IPv6 zone, as in "127.0.0.1%h1", and the address is dialed only through a tunnel. No I/O.
 plan::Address qualified(const plan::Address& address, const plan::ExecutorSpec& executor);
 plan::Address client_address(const plan::Node& node);
 std::string without_zone(const std::string& host);
 
-// Registers the route for `host`, which is the host part of a qualified() address. Replaces an
-// existing route if it differs. No I/O.
+// Tells the dialer how to reach `host`, the host part of an address returned by qualified().
+// Replaces the Route already registered for that host if the two differ. No I/O.
 void add_route(const std::string& host, Route route);
 
-// Returns a connected, non-blocking socket. `timeout` applies to the direct attempt. A tunnel can
-// take a few seconds longer, and up to 15 s when it is first opened.
+// Connects to `address`, directly or through a tunnel, and returns a non-blocking socket. `timeout`
+// applies only to the direct attempt. A tunnel can take a few seconds longer, and up to 15 s when
+// it is first opened.
 //
 // Returns ErrorCode::refused only if the port is definitely closed. Other errors imply nothing
 // about the server's state. Error messages do not include the address.
 base::Result<base::Descriptor> dial(const plan::Address& address, base::nanoseconds timeout);
 
-// Like dial(), but always uses the tunnel, whose remote end is authenticated by ssh or Kubernetes.
-// Returns ErrorCode::not_found if the address has no tunnel.
+// Connects to `address` through its tunnel, never directly, so that the remote end is authenticated
+// by ssh or Kubernetes. Returns ErrorCode::not_found if the address has no tunnel.
 base::Result<base::Descriptor> dial_through_tunnel(const plan::Address& address);
 
-// Returns the address as seen from its own host: the zone is removed, and a container name is
-// replaced with its current IP address, if known.
+// Returns the address as seen from the server's own host: the "%host" suffix added by qualified()
+// is removed, and a container name is replaced with the container's current IP address, if known.
 plan::Address resolved(const plan::Address& address);
 
 // The health of the tunnels to a set of addresses, based on recent connection attempts.

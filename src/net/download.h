@@ -15,7 +15,7 @@ struct DownloadRequest {
   std::string url = {};
   std::size_t max_bytes = 0;
   bool allows_plain_http = false;  // allow unencrypted HTTP to non-loopback hosts
-  // Called with the bytes received so far and the total size (0 if unknown).
+  // Progress callback. Receives the number of bytes downloaded and the total size (0 if unknown).
   std::function<void(std::uint64_t received, std::uint64_t total)> on_progress =
       [](std::uint64_t, std::uint64_t) {};
 };
@@ -33,12 +33,12 @@ struct Download {
 // Returns ErrorCode::refused only if the URL uses plain HTTP and the request does not allow that.
 base::Result<Download> download(const DownloadRequest& request);
 
-// Returns whether post_json() can use the URL.
+// Returns whether `url` is a valid http or https URL, as post_json() requires.
 bool is_http_url(const std::string& url);
 
 // Posts a JSON document and returns the HTTP status. Uses the same trust store and proxy as
 // download(), but does not follow redirects. Credentials in the URL are sent using basic
-// authentication. The URL may be a secret, so it never appears in logs or errors (I21).
+// authentication. The URL may be a secret, so it never appears in logs or errors (invariant I21).
 // Thread-safe.
 base::Result<int> post_json(const std::string& url,
                             const std::string& json,

@@ -28,21 +28,22 @@ struct HttpRequest {
   std::filesystem::path file = {};                       // sends this file as the body
   base::nanoseconds timeout = std::chrono::seconds(30);  // max time without data from the server
   std::size_t max_response_bytes = 0;  // raises the client's body size limit for this request
-  base::nanoseconds max_duration{};    // 0: HttpClient::kMaxTimeoutFactor times `timeout`
+  base::nanoseconds max_duration{};    // total time limit; if 0, kMaxTimeoutFactor * `timeout`
   std::map<std::string, std::string> headers = {};
   bool is_path_encoded = false;  // send `path` without encoding it
-  // Called with the bytes received so far and the total size (0 if unknown).
+  // Progress callback. Receives the number of bytes downloaded and the total size (0 if unknown).
   std::function<void(std::size_t received, std::size_t total)> on_progress = {};
 };
 
 struct HttpResponse {
-  // `refused`: the port is closed. `lost`: connected, but no complete response arrived in time.
-  // `untrusted`: the server's certificate was rejected.
+  // The reason a request failed. `refused` means that the port is closed, `untrusted` that the
+  // server's certificate was rejected, and `lost` that the client connected but did not receive a
+  // complete response in time.
   enum class Failure { none, refused, unreachable, untrusted, lost, too_large, canceled, other };
 
   Failure failure = Failure::none;
   int status = 0;
-  std::string body = {};      // holds the error message on failure
+  std::string body = {};      // response body, or the error message on failure
   std::string location = {};  // redirect target
 };
 
@@ -62,9 +63,10 @@ class HttpClient {
     // If set, uses HTTPS and verifies the server with `ca` and `tls_name`. Otherwise uses plain
     // HTTP.
     std::optional<plan::Auth> tls = {};
-    // Overrides the dialer, for servers that are not part of a cluster.
+    // If set, opens the connection instead of net::dial(). Used for HTTP servers that are not part
+    // of a NATS cluster.
     std::function<base::Result<base::Descriptor>()> connect = {};
-    bool trusts_any_certificate = false;  // like kubelet probes; never use with secrets
+    bool trusts_any_certificate = false;  // skips TLS verification; never use with secrets
   };
 
   explicit HttpClient(Server server);
@@ -80,7 +82,7 @@ class HttpClient {
   HttpResponse attempt(const HttpRequest& request);
 
   Server server_;
-  std::function<int()> next_socket_;  // for cpp-httplib, during a request
+  std::function<int()> next_socket_;  // supplies cpp-httplib with a socket during a request
   std::unique_ptr<httplib::ClientImpl> client_;
 };
 

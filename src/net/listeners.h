@@ -14,7 +14,8 @@
 namespace net {
 
 struct Listener {
-  // "127.0.0.1", "::1", "0.0.0.0", "::"; IPv4-mapped IPv6 addresses are converted to IPv4
+  // The IP address that the socket is bound to, such as "127.0.0.1" or "::". IPv4-mapped IPv6
+  // addresses are converted to IPv4.
   std::string host;
   int port = 0;
   std::uint64_t inode = 0;  // socket inode, shown as "socket:[inode]" in /proc/PID/fd

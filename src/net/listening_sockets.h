@@ -8,8 +8,9 @@
 
 namespace net {
 
-// Returns the listening TCP sockets of this host from the kernel. Faster than /proc/net/tcp, which
-// lists every connection of a busy server. Fails if the kernel does not support it.
+// Queries the kernel's sock_diag interface for this host's listening TCP sockets. This is faster
+// than reading /proc/net/tcp, which also lists every established connection. Fails if the kernel
+// does not support sock_diag.
 // Source: sock_diag(7).
 base::Result<std::vector<Listener>> listening_sockets();
 

@@ -24,7 +24,8 @@ struct Message {
   bool no_responders = false;  // the server reports that there are no responders
 };
 
-// Called by libnats's threads. Callbacks must be short and must not call the connection.
+// Callbacks for connection state changes. They run on libnats threads, so they must return quickly
+// and must not call any method of the connection.
 struct ConnectionEvents {
   std::function<void()> lame_duck = [] {};  // the server is in lame duck mode
   std::function<void()> disconnected = [] {};
@@ -43,8 +44,8 @@ struct ConnectSettings {
   // s apart). `forever`: retry indefinitely.
   enum class Reconnect { none, library, forever };
 
-  std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
-  std::string name;                  // shown in /connz
+  std::vector<std::string> servers;  // server URLs, such as "nats://127.0.0.1:4222"
+  std::string name;                  // client name, shown in /connz
   plan::Auth auth;
   GeneratedCredentials generated = {};
   Reconnect reconnect = Reconnect::library;
@@ -55,16 +56,18 @@ struct ConnectSettings {
   bool is_unbuffered = false;
 };
 
-// Thread-safe. Requests can be canceled through the thread's WaitContext.
+// A client connection to a NATS server, used to publish, subscribe and send requests. Requests can
+// be canceled through the calling thread's WaitContext. Thread-safe.
 class NatsConnection {
  public:
-  // Connects through the dialer. Detects `handshake_first` automatically, so connecting to an
-  // unresponsive server takes twice the timeout. If a tunnel is required, the addresses advertised
-  // by the cluster are unreachable and are ignored.
+  // Connects to one of the servers in `settings`. To detect servers that use `handshake_first`, a
+  // second attempt may be made, so an unresponsive server takes twice the timeout to fail. If a
+  // tunnel is required, the addresses advertised by the cluster are ignored because they are
+  // unreachable.
   static base::Result<std::unique_ptr<NatsConnection>> open(const ConnectSettings& settings);
   virtual ~NatsConnection() = default;
 
-  // Writes to the connection's buffer, which is sent by the next flush() at the latest.
+  // Publishes a message. The message may be buffered, but is sent no later than the next flush().
   virtual base::Result<void> publish(const std::string& subject,
                                      std::string_view data,
                                      const std::string& reply = {},
@@ -73,12 +76,14 @@ class NatsConnection {
   // Blocks until the server answers a PING, which confirms all earlier publishes and subscriptions.
   virtual base::Result<void> flush(base::nanoseconds timeout) = 0;
 
-  // Calls `handler` on the subscription's own thread until the connection is closed.
+  // Subscribes to `subject`. `handler` is called for each message, on the subscription's own
+  // thread, until the connection is closed.
   virtual base::Result<void> subscribe(const std::string& subject,
                                        const std::string& queue,
                                        std::function<void(const Message&)> handler) = 0;
 
-  // ErrorCode::not_found if there are no responders.
+  // Sends a request and returns the first response. Returns ErrorCode::not_found if there are no
+  // responders.
   base::Result<Message> request(const std::string& subject,
                                 std::string_view data,
                                 base::nanoseconds timeout);
@@ -105,10 +110,11 @@ class NatsConnection {
 // Returns a reply subject that other clients cannot guess. request() uses the same kind of subject.
 std::string new_inbox();
 
-// Returns a URL such as "nats://127.0.0.1:4222".
+// Returns the NATS URL for `address`, such as "nats://127.0.0.1:4222".
 std::string client_url(const plan::Address& address);
 
-// Returns the URL of the node's client port, in the form that the dialer uses.
+// Returns the NATS URL of the node's client port. The host may include the "%host" suffix that
+// qualified() adds to addresses that are only reachable through a tunnel.
 std::string client_url(const plan::Node& node);
 
 }  // namespace net

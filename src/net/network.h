@@ -13,15 +13,15 @@ class Network {
  public:
   virtual ~Network() = default;
 
-  // net::dial()
+  // Opens a connection to `address`. Replaces net::dial() in tests.
   virtual base::Result<base::Descriptor> dial(const plan::Address& address,
                                               base::nanoseconds timeout) = 0;
-  // HttpClient::request()
+  // Sends an HTTP request to `server`. Replaces HttpClient::request() in tests.
   virtual HttpResponse request(const plan::Address& server, const HttpRequest& request) = 0;
-  // NatsConnection::open()
+  // Opens a NATS client connection. Replaces NatsConnection::open() in tests.
   virtual base::Result<std::unique_ptr<NatsConnection>> connect(
       const ConnectSettings& settings) = 0;
-  // net::all_listeners()
+  // Returns this host's listening TCP sockets. Replaces net::all_listeners() in tests.
   virtual std::vector<Listener> listeners() = 0;
 };
 

@@ -23,9 +23,10 @@ base::Result<nats::ServerInfo> fetch_server_info(const plan::Address& address,
                                                  base::nanoseconds timeout);
 
 // Tests route credentials by authenticating on a route port like a cluster member, then
-// disconnecting before a route is established. `identity` is the same as for exchange_over_tls(),
-// or empty for routes without TLS. Returns whether the server accepted the credentials, or nullopt
-// if the result is inconclusive. Source: nats-server server/client.go, processConnect.
+// disconnecting before a route is established. `identity` holds the client certificate and private
+// key in PEM format, or is empty for routes without TLS. Returns whether the server accepted the
+// credentials, or nullopt if the result is inconclusive.
+// Source: nats-server server/client.go, processConnect.
 std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
                                               const nats::Url& login,
                                               const std::string& identity,

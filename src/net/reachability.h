@@ -23,12 +23,14 @@ class OpenConnection {
 // Returns whether the address accepts connections.
 bool is_reachable(const plan::Address& address);
 
-// Returns whether direct connections to the address fail and the user is not permitted to use its
-// tunnel. If a server is listening there, a firewall is blocking the port.
+// Returns true if natsctl has no way to connect to the address: direct connections fail, and the
+// user is not permitted to use the tunnel. If the server is known to be listening, this indicates
+// that a firewall is blocking the port.
 bool is_out_of_reach(const plan::Address& address);
 
-// Like is_out_of_reach(), but also requires that direct attempts are not actively refused, so the
-// result holds even if no server is listening yet.
+// Returns true if the address would be unreachable even with a server listening on it: direct
+// connections fail without being actively refused, and the user is not permitted to use the tunnel.
+// Unlike is_out_of_reach(), this can be used before the server has started.
 bool is_certainly_out_of_reach(const plan::Address& address);
 
 // Returns the node's ports that accept connections. Use it when the server process cannot be

@@ -26,13 +26,13 @@ class RemoteShell {
   RemoteShell(const RemoteShell&) = delete;
   RemoteShell& operator=(const RemoteShell&) = delete;
 
-  // Returns whether run() supports the command: it may use only arguments, plus input that fits in
-  // a shell word.
+  // Returns whether run() supports the command. Input files, environment variables and input that
+  // contains NUL bytes are not supported.
   static bool can_run(const base::Command& command);
 
-  // Like base::run_command() with `separate_stderr`. If the shell exits before the command
-  // finishes, the result holds the exit status and stderr of the shell process. Requires
-  // is_ready(), except for the first command.
+  // Runs a command in the shell and returns its exit status, with stdout and stderr captured
+  // separately. If the shell exits before the command finishes, the result holds the shell's own
+  // exit status and stderr. is_ready() must be true before every call except the first.
   base::Result<base::CommandResult> run(const base::Command& command);
 
   // Returns whether the last command has completed and the shell is still running.
@@ -43,9 +43,9 @@ class RemoteShell {
 
   std::string request_for(const base::Command& command, const std::string& marker);
 
-  base::PipedProcess process_;  // its pid is 0 once it is reaped
+  base::PipedProcess process_;  // the shell process; its PID is 0 once it has been reaped
   base::Descriptor errors_;
-  std::string script_;  // the value of the shell's variable natsctl_script
+  std::string script_;  // the long script that is currently cached in the remote shell
   bool is_complete_ = false;
 };
 

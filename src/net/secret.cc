@@ -21,8 +21,9 @@ using base::Result;
 Result<std::string> read_json_field(const plan::Secret& secret) {
   const auto json = base::Json::parse(TRY(base::read_file(secret.file)));
   if (!json || (*json)[secret.field].text().empty()) {
-    return Error(ErrorCode::not_found,
-                 fmt::format("{} has no `{}`", secret.file.string(), secret.field));
+    return Error(
+        ErrorCode::not_found,
+        fmt::format("{} does not contain the field `{}`", secret.file.string(), secret.field));
   }
   return (*json)[secret.field].text();
 }

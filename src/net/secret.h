@@ -10,10 +10,11 @@
 // stored.
 namespace net {
 
-// Returns the first line of the secret. Errors contain its source, never its value.
+// Reads a secret and returns its first line. Error messages identify the file, variable or command
+// that supplies the secret, but never contain its value.
 base::Result<std::string> read_secret(const plan::Secret& secret);
 
-// Returns the whole text of the secret.
+// Reads a secret in full, unlike read_secret(), which returns only the first line.
 base::Result<std::string> read_secret_text(const plan::Secret& secret);
 
 }  // namespace net

@@ -12,17 +12,18 @@
 #include <string>
 #include <vector>
 
-// Clients behind `natsctl sub`, `pub` and `request`, so that tutorials need no other tool. They use
-// the library's defaults and thus behave like ordinary clients during an upgrade.
+// The NATS clients that implement `natsctl sub`, `pub` and `request`, so that the tutorials require
+// no other tool. They use the libnats defaults, and therefore behave like ordinary clients during
+// an upgrade.
 namespace net {
 
 struct ClientOptions {
-  std::vector<std::string> servers;  // "nats://127.0.0.1:4222"
+  std::vector<std::string> servers;  // server URLs, such as "nats://127.0.0.1:4222"
   plan::Auth auth;
   base::nanoseconds timeout = std::chrono::seconds(2);
 };
 
-// Subscriber callbacks. They are never called concurrently.
+// The callbacks and message limit for subscribe(). The callbacks are never called concurrently.
 struct SubscribeOptions {
   std::function<void(const Message&)> on_message;
   // Called with status messages such as "connected to nats://127.0.0.1:4222".
@@ -30,7 +31,8 @@ struct SubscribeOptions {
   int max_messages = 0;  // stops after this number of messages; 0: runs until `stop` is requested
 };
 
-// Subscribes until `stop` is requested or `max_messages` have arrived. Reconnects without limit.
+// Receives messages until `stop` is requested or `max_messages` have arrived. Retries indefinitely
+// if the connection is lost.
 base::Result<void> subscribe(const ClientOptions& client,
                              const std::string& subject,
                              const std::string& queue,

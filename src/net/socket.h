@@ -23,8 +23,8 @@ using SocketAddresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
 // Resolves a host name for TCP. Blocks. Returns null if the host has no address.
 SocketAddresses socket_addresses(const plan::Address& address);
 
-// Tries each address for up to `timeout`. Returns ErrorCode::refused only if every address refuses
-// the connection.
+// Opens a TCP connection, trying each address in turn for up to `timeout`. Returns
+// ErrorCode::refused only if every address refuses the connection.
 base::Result<base::Descriptor> connect_tcp(const SocketAddresses& addresses,
                                            base::nanoseconds timeout);
 
@@ -36,12 +36,13 @@ base::Time deadline_in(base::nanoseconds time);
 // Waits for POLLIN or POLLOUT, or for the connection to close. Returns false on timeout.
 bool wait_for_socket(int socket, short event, base::Time deadline);
 
-// These return ErrorCode::timeout if the deadline passes, and ErrorCode::io if the connection is
-// closed.
+// send_all() writes all of `data`, and receive_exactly() reads exactly `size` bytes. Both return
+// ErrorCode::timeout if the deadline passes, and ErrorCode::io if the connection is closed.
 base::Result<void> send_all(int socket, std::string_view data, base::Time deadline);
 base::Result<std::string> receive_exactly(int socket, std::size_t size, base::Time deadline);
 
-// Reads up to and including `end`, and nothing after it. ErrorCode::protocol after 64 KiB.
+// Reads from the socket up to and including the delimiter `end`, leaving later data unread. Returns
+// ErrorCode::protocol if the delimiter is not found within 64 KiB.
 base::Result<std::string> receive_until(int socket, std::string_view end, base::Time deadline);
 
 }  // namespace net

@@ -10,12 +10,13 @@
 // Command lines for the user's ssh client.
 namespace net {
 
-// `shared`: one persistent connection per host, so that commands take milliseconds. `separate`: a
-// separate connection that is closed with the command.
+// Selects the ssh connection that a command uses. `shared` reuses one persistent connection per
+// host, so that commands take milliseconds. `separate` opens a new connection that closes when the
+// command exits.
 enum class Connection { shared, separate };
 
-// Returns {"ssh", "-T", "-o", …}, up to but not including the host. Non-interactive: fails instead
-// of prompting.
+// Returns the start of an ssh command line: the program and its options, to which the caller
+// appends the host. The options make ssh fail instead of prompting.
 // Source: ssh(1), ssh_config(5).
 std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection connection);
 

@@ -97,7 +97,7 @@ Result<void> SshSocket::open() {
     return Error(
         ErrorCode::refused,
         fmt::format(
-            "{}: {} not found; start the container engine on that host, or set executor.socket",
+            "{}: {} not found; start the container runtime on that host, or set executor.socket",
             spec_.host,
             destination_));
   }
@@ -109,7 +109,7 @@ Result<void> SshSocket::open() {
                   destination_,
                   is_podman_socket
                       ? "connect as the user who owns the containers (host: USER@HOST)"
-                      : "run as root on that host: usermod -aG docker USER, then log in again"));
+                      : "run `usermod -aG docker USER` as root on that host, then log in again"));
 }
 
 }  // namespace net

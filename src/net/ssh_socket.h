@@ -7,18 +7,19 @@
 #include <memory>
 #include <mutex>
 
-// Forwards the Unix socket of a remote container engine to a local socket through the user's ssh.
-// The remote host needs only a shell, cat, and sshd's AllowStreamLocalForwarding, its default.
+// Forwards the Unix socket of a remote container runtime to a local socket, using the user's ssh
+// client. The remote host needs only a shell, cat, and an sshd with AllowStreamLocalForwarding
+// enabled (the default).
 //
-// The local socket exists as long as this object, and is closed even if natsctl is killed.
-// Thread-safe.
+// The local socket is closed when the SshSocket is destroyed or natsctl exits, even if it is
+// killed. Thread-safe.
 // Source: ssh(1), -L local_socket:remote_socket.
 namespace net {
 
 class SshSocket {
  public:
-  // `destination` is the path of a socket on spec.host. Does no I/O. Concurrent users of the same
-  // destination share one object and its connection.
+  // Returns the SshSocket that forwards to the socket path `destination` on spec.host, without
+  // connecting yet. Callers with the same destination share one object and its connection.
   static std::shared_ptr<SshSocket> to(const plan::ExecutorSpec& spec,
                                        const std::string& destination);
 

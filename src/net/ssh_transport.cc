@@ -146,7 +146,7 @@ constexpr auto kSshFailures = std::to_array<SshFailure>({
      ErrorCode::refused},
     {"Too many authentication failures",
      "access denied",
-     "the agent offers too many keys; set IdentitiesOnly in ~/.ssh/config",
+     "ssh-agent offers too many keys; set IdentitiesOnly in ~/.ssh/config",
      ErrorCode::refused},
     {"Could not resolve hostname",
      "unknown host name",

@@ -20,18 +20,18 @@ class Transport {
   // the host denied access.
   virtual base::Result<base::CommandResult> run(const base::Command& command) = 0;
 
-  // For display: "h1", "this host".
+  // Returns the host's name for use in messages, such as "h1" or "this host".
   virtual std::string host() const = 0;
 };
 
-// Runs commands on this host.
+// Returns a Transport that runs commands on the local host.
 std::unique_ptr<Transport> local_transport();
 
-// Runs commands through the ssh client with the user's configuration: agent, jump hosts, known
-// hosts. Non-interactive (BatchMode): returns an error instead of prompting. Keeps one connection
-// per host open for a while (ControlMaster), and a shell in it (remote_shell.h).
+// Returns a Transport that runs commands over ssh, using the user's agent, jump hosts and known
+// hosts. It returns an error instead of prompting (BatchMode). Commands reuse one connection per
+// host (ControlMaster) and a persistent remote shell (remote_shell.h).
 //
-// Not thread-safe: use one transport per thread; they share the connection.
+// Not thread-safe: use one Transport per thread. They still share the connection.
 // Source: ssh(1), ssh_config(5).
 std::unique_ptr<Transport> ssh_transport(const plan::ExecutorSpec& spec);
 

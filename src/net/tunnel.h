@@ -13,7 +13,7 @@ class Tunnel {
  public:
   virtual ~Tunnel() = default;
 
-  // Returns a non-blocking socket connected to the address, as seen from the remote end.
+  // Connects to `address` from the remote end of the tunnel and returns a non-blocking socket.
   //
   // Returns ErrorCode::refused if the port is definitely closed, and ErrorCode::invalid if the user
   // is not permitted to use the tunnel. Other errors imply nothing about the server's state.

@@ -22,11 +22,11 @@ namespace net {
 class TunnelProcess {
  public:
   struct Program {
-    std::string name;  // for messages: "ssh to h1"
+    std::string name;  // name used in messages, such as "ssh to h1"
     std::function<std::vector<std::string>(const plan::fs::path& socket)> command;
     std::string ready;  // text that the process prints once the socket is ready
-    // Converts the process's stderr into an error after it exits. ErrorCode::invalid delays the
-    // next restart.
+    // Builds an error from the stderr output of the exited process. If the error's code is
+    // ErrorCode::invalid, TunnelProcess waits longer before restarting the process.
     std::function<base::Error(const std::string& errors)> explain;
   };
 
@@ -39,8 +39,8 @@ class TunnelProcess {
   // start. For a restart it waits only 2 s, and startup continues in the background.
   base::Result<plan::fs::path> open();
 
-  // Stderr accumulates across restarts. These return its current size, and everything written after
-  // a given size.
+  // error_size() returns the number of bytes that the process has written to stderr, across all
+  // restarts. Pass that value to errors_since() later to get the output written in the meantime.
   std::size_t error_size() const;
   std::string errors_since(std::size_t size) const;
 

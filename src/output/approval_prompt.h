@@ -14,7 +14,8 @@ namespace output {
 // Not thread-safe.
 class ApprovalPrompt {
  public:
-  // Calls `send` with ControlRequest::approve for yes, and with ControlRequest::pause for no.
+  // Creates a prompt that passes the operator's answer to `send`: ControlRequest::approve for yes,
+  // or ControlRequest::pause for no.
   explicit ApprovalPrompt(std::function<void(run::ControlRequest)> send) : send_(std::move(send)) {}
 
   // Opens the prompt, discarding any input that was typed earlier.

@@ -12,10 +12,11 @@
 // The server table shown by `natsctl status` and the live view. No I/O.
 namespace output {
 
-// Additional notes by node: "done", "in progress", "temporary".
+// The text for the table's ROLLOUT column by node name, such as "done" or "in progress".
 using Notes = std::map<std::string, std::string>;
 
-// Estimated drain duration and method by node: "12s in batches". If empty, the column is omitted.
+// The text for the table's DRAIN column by node name: how long moving the node's clients should
+// take, and by which method, such as "12s in batches". If the map is empty, the column is omitted.
 using Drains = std::map<std::string, std::string>;
 
 // Returns one row per node, in the order of `nodes`. Columns in brackets are optional:
@@ -26,7 +27,8 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const Terminal& terminal,
                     const Drains& drains = {});
 
-// Returns the narrower table for the live view, which uses only values from the journal.
+// Returns a compact server table for the live progress display, built only from data in the run's
+// journal.
 Table rollout_table(const std::vector<std::string>& nodes,
                     const cluster::ServerStatuses& statuses,
                     const Notes& notes,

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-// The standard streams of natsctl.
+// Interface to stdin, stdout and stderr, which tests can replace.
 namespace output {
 
 class Console {
@@ -27,11 +27,11 @@ class Console {
 // Returns the process's console, or the injected replacement (base/injected.h).
 Console& console();
 
-// The formats of --output.
+// The output formats that --output can select.
 enum class Output { text, jsonl, json };
 
-// Write one line to stdout or stderr; print() adds no newline. Terminal control characters are
-// escaped.
+// print_line() writes a line to stdout, print_error() writes a line to stderr, and print() writes
+// to stdout without adding a newline. All three escape terminal control characters.
 void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
@@ -45,9 +45,9 @@ bool has_printed();
 // Returns whether stdin is a terminal, so that the operator can answer prompts.
 bool can_ask();
 
-// Prompts for confirmation. Returns 0 to continue, or an exit code. If `rehearse` is set, answering
-// `r` calls it and then prompts again, unless it returns a nonzero exit code. `rehearse` may modify
-// the question.
+// Prompts for confirmation. Returns 0 to continue, or an exit code. If the `rehearse` callback is
+// set, the operator can answer `r` to run a rehearsal first. The prompt is then repeated, unless
+// the callback returns a nonzero exit code. The callback may modify the question.
 int ask_to_confirm(std::string question,
                    const std::function<int(std::string& question)>& rehearse = nullptr);
 
@@ -58,7 +58,8 @@ int fail(const base::Error& error, int exit_code);
 // writes {"reason", "exit_code", "text"} to stdout.
 int fail(Output format, run::Reason reason, const std::string& text);
 
-// Appends the reason ID, which the manual explains: "the text [locked]".
+// Returns `text` followed by the reason's ID in brackets, such as "[locked]", which users can look
+// up in the manual.
 std::string with_reason(const std::string& text, run::Reason reason);
 
 // After Ctrl-C, prints that nothing was changed and returns the exit code; otherwise returns 0.

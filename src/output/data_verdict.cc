@@ -57,9 +57,9 @@ std::string find_stream_difference(const findings::Acceptances& accepted,
     return fmt::format(": {} deleted or lost", base::count_of(now.removed, "message"));
   const auto* risk = find_accepted_loss(
       accepted, key, before.storage, before.may_have_dead_letters || now.may_have_dead_letters);
-  return !risk && now.is_in_doubt
-             ? " shows no damage, but could not be compared while messages were being removed"
-             : describe_acceptance(risk);
+  return !risk && now.is_in_doubt ? " shows no damage, but could not be fully verified because "
+                                    "messages were being removed"
+                                  : describe_acceptance(risk);
 }
 
 bool may_have_skipped_messages(const run::RunState& state, const std::string& key) {

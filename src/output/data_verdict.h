@@ -10,21 +10,22 @@
 
 namespace output {
 
-// The result of comparing JetStream data at the start and end of a run. All outputs base their
-// statements about data on this result. Counts cover what existed at the start, excluding consumers
-// that expire.
+// The result of comparing JetStream data at the start and end of a run. Every report uses this
+// result to state whether data was lost. The counts cover the streams and consumers that existed at
+// the start, except consumers that expire automatically.
 struct DataVerdict {
   std::size_t streams = 0;
   std::size_t remaining_streams = 0;
-  // Streams that were not recreated, have no accepted data risk, and lost messages only to limits
-  // or acks.
+  // The number of streams verified as intact: they were not recreated, are not covered by an
+  // accepted data loss risk, and had messages removed only by retention limits or acks.
   std::size_t complete_streams = 0;
   std::size_t consumers = 0;
   std::size_t remaining_consumers = 0;
   std::uint64_t messages_before = 0;
   std::uint64_t messages_after = 0;
   bool has_smaller_stream = false;
-  // Why a stream or consumer is not complete, streams first: "stream APP > ORDERS no longer exists".
+  // One explanation for each stream or consumer that could not be verified as intact, with streams
+  // listed first. Example: "stream APP > ORDERS no longer exists".
   std::vector<std::string> differences = {};
   bool is_verified = false;  // the run succeeded and included the `verify` step
 };

@@ -117,7 +117,7 @@ struct EventText {
     if (!finished.recovered)
       return terminal.paint(Color::red, event.node + ": recovery failed: " + event.text);
     const auto* result =
-        finished.restarted ? ": recovered to its previous state" : ": the server was not stopped";
+        finished.restarted ? ": restored to its previous state" : ": the server was not stopped";
     return terminal.paint(Color::yellow, event.node + result);
   }
 

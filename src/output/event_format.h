@@ -9,7 +9,7 @@
 
 namespace output {
 
-// Formats an event as one line of text; returns nothing for events that are not shown. Pure.
+// Formats an event as one line of text; returns nullopt for events that are not displayed.
 //
 //   07:15:31  A/move-clients              started
 //   07:15:32  A/move-clients              waiting: 3 clients are connected

@@ -98,7 +98,7 @@ std::vector<std::string> sentences_of(const Block& block) {
                        : finding.what);
   }
   if (shown.size() < block.variants.size())
-    add(fmt::format("--output json lists {} more.", block.variants.size() - shown.size()));
+    add(fmt::format("Use --output json to see {} more.", block.variants.size() - shown.size()));
   if (block.standing == Standing::accepted) return sentences;
   if (block.standing != Standing::note) add(shown.front().finding.why);
   for (const auto& variant : shown)

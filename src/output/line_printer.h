@@ -9,8 +9,8 @@
 
 namespace output {
 
-// Prints permanent lines and, below them, a block that is redrawn in place. The block is omitted if
-// the output cannot be overwritten.
+// Prints normal scrolling output with a status area below it that is redrawn in place. The status
+// area is omitted if the output does not support redrawing.
 //
 // Not thread-safe.
 class LinePrinter {

@@ -11,7 +11,7 @@
 // Builds the webhook payloads for a run.
 namespace output {
 
-// Applies the event to `state`. Returns the payload, or nullopt if the event is not posted.
+// Applies the event to `state` and returns its webhook payload, or nullopt if none should be sent.
 //
 //   {"text":"The upgrade of prod to 2.10.29 was started by alice@laptop.","event":"run_started",
 //    "run":"20261123-082216-prod-5c0f1e","seq":1,"time":"2026-11-23T08:22:16Z","cluster":"prod", ...}

@@ -85,10 +85,10 @@ base::Result<void> Notifier::finish() {
   const base::ProgressScope scope([has_said = false](const std::string& text) mutable {
     if (!std::exchange(has_said, true)) print_error(text);
   });
-  const base::Wait wait{
-      "waiting for the webhook for up to " + base::format_duration(timing_.finish),
-      timing_.finish,
-      kNotifierInterval};
+  const base::Wait wait{"delivering the remaining webhook notifications; waiting up to " +
+                            base::format_duration(timing_.finish),
+                        timing_.finish,
+                        kNotifierInterval};
   static_cast<void>(base::wait_until(wait, [this] { return is_done_.load(); }));
   thread_.request_stop();
   thread_.join();

@@ -17,7 +17,7 @@ namespace output {
 
 // Posts a run's notifications to a webhook, in order (notification.h). Reads the journal on its own
 // thread, so it cannot delay the run. Failed posts are retried with backoff, so the webhook may
-// receive duplicates. The URL never appears in messages (I21).
+// receive duplicates. The URL never appears in messages (invariant I21).
 class Notifier {
  public:
   struct Timing {
@@ -26,12 +26,12 @@ class Notifier {
     base::nanoseconds finish = std::chrono::seconds(8);
   };
 
-  // Posts the events that are written to the journal from now on.
+  // Starts a background thread that posts newly written journal events to `url`.
   Notifier(std::string url, const run::fs::path& journal, Timing timing);
 
-  // Waits up to Timing::finish for the remaining posts. Call once, after the last event. The
-  // calling thread's WaitContext can cancel the wait. An error reports how many posts were not
-  // delivered, and why.
+  // Waits up to Timing::finish for pending notifications to be sent. Call once, after the last
+  // event. The calling thread's WaitContext can cancel the wait. On failure, the error states how
+  // many notifications were not delivered, and why.
   base::Result<void> finish();
 
  private:

@@ -85,7 +85,7 @@ std::string temporary_changes(const plan::Plan& plan,
 std::string path_text(const std::string& from, const RunDetails& details) {
   const auto& omitted = details.omitted_hops;
   if (details.releases.size() == 1) return omitted.empty() ? "" : "direct, " + omitted;
-  return fmt::format("{} → {}, one run per hop{}",
+  return fmt::format("{} → {}, one rolling upgrade per version{}",
                      from,
                      base::join(details.releases, " → "),
                      omitted.empty() ? "" : "; " + omitted);
@@ -146,7 +146,8 @@ std::string describe_undo(const run::RunRecord& record) {
                       base::count_of(consumers, "consumer"));
   if (record.unlisted_groups > 0) {
     changes.push_back(
-        fmt::format("{} more stay at R3, because they are listed only in that run's journal",
+        fmt::format("{} more streams or consumers stay at R3, because only the earlier run's "
+                    "journal lists them",
                     record.unlisted_groups));
   }
   return base::join(changes, "; ");
@@ -237,8 +238,8 @@ std::string overview_of_repair(const plan::Plan& plan,
   return text +
          row("during",
              (temp.empty() ? "" : temp + "; ") +
-                 "each replica briefly becomes leader, even a damaged one; then only the good "
-                 "replica is kept until the others are rebuilt from it",
+                 "each replica, including damaged ones, briefly becomes leader; the stream is then "
+                 "scaled down to the good replica, and the others are rebuilt from it",
              terminal) +
          row("backup", details.backup, terminal);
 }
@@ -309,13 +310,14 @@ std::string overview_of_reload(const plan::Plan& plan,
          rows("changes", details.changes, kMaxChanges, terminal) +
          row("files",
              followed(base::first_few(details.edited, kMaxListed),
-                      " may have changed; old values are known only where monitoring reports them"),
+                      " may have changed; previous values are known only for settings that the "
+                      "monitoring endpoints report"),
              terminal) +
          row("replaces", base::first_few(details.replaced, kMaxHostChanges), terminal) +
          row("reloads",
              followed(base::first_few(reloaded, kMaxOrderedNodes),
                       playbook::reloads_together(steps)
-                          ? ", all at once because of the route password"
+                          ? ", all at once because the route password may change"
                           : ""),
              terminal) +
          row("restarts",

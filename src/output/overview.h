@@ -22,7 +22,7 @@ namespace output {
 // Details for the overview that cannot be derived from the run's steps.
 struct RunDetails {
   std::vector<std::string> releases;     // target versions of this run and of later hops
-  std::string omitted_hops;              // see upgrade::ReleasePath
+  std::string omitted_hops;              // describes skipped intermediate versions
   base::nanoseconds pauses{};            // total wait between hops
   std::vector<std::string> kept_online;  // streams and consumers that are scaled up
   std::vector<std::string> host_changes;

@@ -7,15 +7,16 @@
 #include <string>
 #include <vector>
 
-// Run reports. No I/O: the same events always produce the same text.
+// Renders a run's events as text, JUnit XML and Markdown reports. These functions do no I/O, and
+// the same events always produce the same report.
 namespace output {
 
 // Returns the plain text report that `natsctl report` prints.
 std::string text_report(const std::vector<run::Event>& events);
 
-// Returns JUnit XML for CI systems: one test case per step, one for message loss, and one for each
-// finding, which fails if the finding blocks the run. `more`: findings that are not in the journal.
-// `suite` is the name of the test suite: "rehearsal of demo".
+// Returns JUnit XML for CI systems, with a test case for each step, for message loss, and for each
+// finding. A finding's test case fails if the finding blocks the run. `more` holds additional
+// findings that are not in the journal. `suite` names the test suite, such as "rehearsal of demo".
 std::string junit_report(const std::vector<run::Event>& events,
                          const std::string& suite,
                          const findings::Findings& more = {});

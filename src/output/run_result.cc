@@ -155,8 +155,8 @@ std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic) {
     return base::format_duration(std::chrono::duration_cast<base::milliseconds>(stats.longest_gap));
   };
   return fmt::format(
-      "{} messages confirmed{}; handover subscribers lost {} (max gap {}), plain subscribers lost "
-      "{} (max gap {})",
+      "{} messages confirmed{}; handover subscribers lost {} (max gap {}), subscribers with "
+      "default reconnect behavior lost {} (max gap {})",
       traffic->confirmed,
       traffic->unconfirmed() > 0 ? fmt::format(", {} unconfirmed", traffic->unconfirmed()) : "",
       traffic->handover.lost,

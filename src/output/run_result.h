@@ -37,7 +37,8 @@ struct RunResult {
   // The JetStream state at the end of the run, or nullopt without JetStream.
   std::optional<cluster::JetStreamBaseline> jetstream;
 
-  // Applies an event. Adds only executed steps to `steps`; see steps_not_started() for the rest.
+  // Updates the result from a journal event. Only executed steps are added to `steps`; see
+  // steps_not_started() for the rest.
   void apply(const run::Event& event);
 
   std::vector<StepResult> steps_not_started() const;
@@ -47,18 +48,21 @@ RunResult make_run_result(const std::vector<run::Event>& events);
 
 std::string step_status_name(StepStatus end);  // "succeeded", "failed" ...
 
-// Returns "step-failed (exit code 5)"; "running, or natsctl was killed" if the run has not stopped.
+// Describes how the run ended, for example "step-failed (exit code 5)". If the journal records no
+// ending, returns "running, or natsctl was killed".
 std::string describe_result(const run::RunState& state);
 
-// Returns "error", "risk" or "note", and "accepted" for a risk that the run has accepted.
+// Returns the finding's severity label: "error", "risk" or "note", or "accepted" for a risk that
+// was accepted for this run.
 std::string severity_in_run(const findings::Finding& finding, const run::RunState& state);
 
-// Compares JetStream with the start of the run and names every difference: "peers A, B, D
-// unchanged; 3 of 3 streams and 1 of 1 consumer remain, 120 messages before and 240 after; no data
-// lost". Empty without JetStream.
+// Summarizes how the JetStream state changed during the run, for example "peers A, B, D unchanged;
+// 3 of 3 streams and 1 of 1 consumer remain, 120 messages before and 240 after; no data lost".
+// Returns an empty string if JetStream is not enabled.
 std::string jetstream_summary(const RunResult& result);
 
-// Returns "120 messages confirmed; handover subscribers lost 0 ..."; empty without traffic.
+// Summarizes the traffic probe's results: how many messages were confirmed and lost, and the
+// longest delivery gaps. Returns an empty string if no probe ran.
 std::string traffic_sentence(const std::optional<probe::ProbeResult>& traffic);
 
 }  // namespace output

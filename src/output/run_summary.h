@@ -19,8 +19,8 @@ std::string summary_text(const ProgressState& progress,
                          const run::Ending& ending,
                          const Terminal& terminal);
 
-// Returns the summary line about reconnected applications and verified streams, or an empty string
-// if there were neither.
+// Returns the summary line that reports how many applications reconnected and how many streams were
+// verified, or an empty string if there is nothing to report.
 std::string describe_verification(const run::RunState& state, const run::Ending& ending);
 
 // Describes the impact on consumers: "longest consumer pause: 3s (APP/ORDERS/DUR); 2 stalled
@@ -36,7 +36,7 @@ std::string next_steps_text(const run::RunState& state,
                             const std::string& report,
                             const Terminal& terminal);
 
-// Returns the recovery options, each with its command.
+// Formats the commands that the operator can run next, each labeled with its purpose.
 std::string recovery_options_text(const run::RunState& state, const Terminal& terminal);
 
 }  // namespace output

@@ -18,11 +18,11 @@
 
 namespace output {
 
-// Prints a run as it proceeds. It knows only the events, so a new run, a resumed run and the run of
+// Prints a run's progress. The view uses only journal events, so new runs, resumed runs and runs in
 // another process look the same.
 //
 //   text   one line for each step that did something, and a summary at the end; one line for each
-//          event if verbose; on a terminal also a block with the progress, below the lines
+//          event if verbose; on a terminal, a live progress display follows these lines
 //   jsonl  each event as one line of JSON
 //   json   one document when the run stops
 //
@@ -32,20 +32,21 @@ class RunView {
   RunView(std::FILE* out, Output format, const Terminal& terminal)
       : format_(format), printer_(out, terminal) {}
 
-  // Makes follow() respond to the first Ctrl-C by printing on stderr what the run is finishing.
-  // Only for the process that executes the run. `interrupt` must outlive the view.
+  // Makes follow() acknowledge the first Ctrl-C with a message on stderr, such as "Finishing node
+  // A, then pausing." Call this only in the process that executes the run. `interrupt` must outlive
+  // the view.
   void acknowledge_signals(const base::Interrupt& interrupt) { interrupt_ = &interrupt; }
 
-  // Makes follow() prompt for approvals and pass the answers to `send`. Only for the process that
-  // executes the run.
+  // Makes follow() prompt for approvals and pass the answers to `send`. Call this only in the
+  // process that executes the run.
   void take_answers(std::function<void(run::ControlRequest)> send) {
     prompt_.emplace(std::move(send));
   }
 
-  // Applies an event without printing it.
+  // Updates the view's state with an event without printing it.
   void add(const run::Event& event);
 
-  // Applies an event and prints it.
+  // Updates the view's state with an event and prints it.
   void show(const run::Event& event);
 
   // Prints new events from `reader` as they are written. Returns after an event that stops the run,

@@ -8,8 +8,8 @@
 
 namespace output {
 
-// Rows of text. Columns are as wide as their content; the last one is clipped at the terminal's
-// width.
+// A plain text table. When formatted, each column is as wide as its content, and the last column is
+// truncated to fit the terminal.
 struct Table {
   std::vector<std::string> heads;
   std::vector<std::vector<std::string>> rows;

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <vector>
 
-// Capabilities of the output: a terminal that can overwrite lines, or a file, pipe or CI log.
+// Colors, wraps and truncates text to suit the output device: an interactive terminal, or a file,
+// pipe or CI log.
 namespace output {
 
 enum class Color { plain, green, red, yellow, blue, dim, bold };
@@ -29,20 +30,23 @@ struct Terminal {
   std::string escape(std::string_view text) const;
 };
 
-// Returns the display width of a text in columns: 0 for a color sequence, 1 for a UTF-8 sequence.
+// Returns the display width of `text` in columns. Each UTF-8 character counts as one column, and
+// color escape sequences are not counted.
 std::size_t columns(std::string_view text);
 
-// Clips the text to the width and appends "…" if it was longer. Resets the color.
+// Truncates `text` to `width` columns. Truncated text ends with "…", and any active color is reset.
 std::string clip(std::string_view text, int width);
 
 // Word-wraps the text to `width`, indenting each line by `indent` spaces. Long words, such as
 // paths, are never split. Every line ends with a newline.
 std::string wrap(std::string_view text, int width, int indent = 0);
 
-// Like wrap(), but prefixes the first line with `label` and indents the other lines to match.
+// Word-wraps `text` to `width`, prefixing the first line with `label` and indenting the other lines
+// to match.
 std::string wrap_after(std::string_view label, std::string_view text, int width);
 
-// Returns the width for text on this file descriptor, as Terminal::of_stdout() determines it.
+// Returns the column at which to wrap text written to this file descriptor, using the same rules as
+// Terminal::of_stdout().
 int width_of(int descriptor);
 
 }  // namespace output

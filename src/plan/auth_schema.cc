@@ -24,7 +24,7 @@ MapSchema<Secret> secret_keys(const std::string& name, const std::string& what) 
       key<Secret>(name + "_command",
                   &Secret::command,
                   command_value(),
-                  "Shell command, run on this host, whose first output line is " + what)};
+                  "Local shell command whose first line of output is " + what)};
 }
 
 void add_secret(MapSchema<Auth>& schema,

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-// The observed state of the cluster. compile() takes this as input, along with the plan and the
-// playbook.
+// The observed state of the cluster. playbook::compile() generates the steps of a run from this
+// state, the plan and the playbook.
 namespace plan {
 
-// What a server needs in order to pick up its new config.
+// Whether a server needs a reload or a restart to apply its new config.
 enum class ConfigLoad { reload, restart, none };
 
 struct NodeView {
@@ -29,7 +29,7 @@ struct NodeView {
   bool healthy = false;        // /healthz returns 200
   bool meta_leader = false;    // leader of the JetStream meta group
   bool jetstream = false;      // JetStream is enabled
-  bool has_template = false;   // restarts from a Pod template
+  bool has_template = false;   // the server is a Pod that is recreated from a template
   bool advertises = true;      // advertises its peers to clients
   bool operator_mode = false;  // accounts and users are JWTs
   bool access_only = false;    // a temporary node that accepts only natsctl
@@ -38,13 +38,14 @@ struct NodeView {
   std::uint64_t stored = 0;    // total size of those streams, in bytes
   // The platform's overhead for a restart, on top of the server's own shutdown and startup time.
   base::nanoseconds restart_time{};
-  std::string machine = {};  // platform::Facts::machine; set only when needed
+  std::string machine = {};  // the Pod's Kubernetes node; set only when needed
   ConfigLoad config_load = ConfigLoad::reload;
 
   bool operator==(const NodeView&) const = default;
 };
 
-// The additional replicas that keep streams and consumers online during a run.
+// The replicas that natsctl adds temporarily, so that streams and consumers stay online while
+// servers restart.
 struct Replication {
   std::size_t streams = 0;
   std::size_t consumers = 0;  // only consumers with an explicit replica count
@@ -57,7 +58,7 @@ struct Replication {
   bool operator==(const Replication&) const = default;
 };
 
-// State that a new run inherits from the unfinished run it takes over.
+// State that a new run inherits when it takes over from an unfinished run.
 struct LeftOver {
   std::set<std::string> restarted = {};  // servers that were already restarted
   std::string node_in_progress = {};     // server whose post-restart steps are still pending
@@ -67,23 +68,24 @@ struct LeftOver {
 };
 
 struct ClusterView {
-  // By node name; contains every node of the plan.
+  // The state of every node in the plan, keyed by node name.
   std::map<std::string, NodeView> nodes;
   Replication replication = {};
   std::uint64_t excluded_bytes = 0;  // stream data on excluded nodes, such as a departing server
   std::uint64_t stream_bytes = 0;    // total stream data, counting one replica each
-  // The replicas that policy.jetstream.verify_content selects, and their total size.
+  // The number of replicas that policy.jetstream.verify_content selects for comparison, and their
+  // total message count and size.
   std::int64_t verified_replicas = 0;
   std::int64_t verified_messages = 0;
   std::uint64_t verified_bytes = 0;
   LeftOver left_over = {};
-  // Whether the cluster's config allows one temporary node to both serve clients and give natsctl
-  // access.
+  // Whether the cluster's config allows one temporary node to accept both application clients and
+  // natsctl's own connections to the cluster's accounts.
   bool can_share_temp_node = true;
-  // Whether all servers must reload at once because the route password may change, which would stop
-  // servers with the old and new configs from connecting to each other.
+  // Whether all servers must reload at the same time. This is required if the route password may
+  // change, because servers with different passwords cannot connect to each other.
   bool reloads_together = false;
-  bool toggles_jetstream = false;  // see playbook::Steps
+  bool toggles_jetstream = false;  // the run enables or disables JetStream
 
   bool operator==(const ClusterView&) const = default;
 };

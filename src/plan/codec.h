@@ -13,12 +13,12 @@ namespace plan {
 
 // Reads and writes one type of plan value, and describes it in the JSON Schema. `read` expands
 // variables and `write` escapes them, so text reported by a server is never interpreted as a
-// variable (I30).
+// variable (invariant I30).
 template <class V>
 struct Codec {
   base::Json schema;  // JSON Schema of the value
   std::function<void(V&, const base::Yaml&, Source&)> read;
-  // Returns null to omit the key.
+  // Serializes the value. Returns null if the key should be omitted from the plan file.
   std::function<base::Json(const V&, const fs::path& directory)> write;
 };
 
@@ -26,7 +26,8 @@ Codec<std::string> text_value();
 Codec<std::string> argument_value();  // a command argument; must not start with '-'
 Codec<std::vector<std::string>> texts_value();
 Codec<std::string> url_value();  // http or https, without a password
-// Read as an absolute path; written relative if inside the plan's directory.
+// Returns a codec for a file path. Reading makes the path absolute. Writing makes it relative again
+// if it is inside the plan's directory.
 Codec<fs::path> path_value();
 Codec<Address> address_value();  // "host:port", {host: …, port: …}, or only the port
 Codec<base::nanoseconds> duration_value();
@@ -34,7 +35,8 @@ Codec<std::uint64_t> size_value();  // bytes, as in a server config: "512MiB", "
 Codec<int> number_value(int min, int max);
 Codec<bool> flag_value();
 
-// A node name; valid in step IDs, file names and logs.
+// Returns a codec for a node name. Only names that are safe to use in step IDs, file names and logs
+// are accepted.
 Codec<std::string> name_value();
 bool is_node_name(std::string_view text);
 

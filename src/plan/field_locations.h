@@ -22,8 +22,8 @@ class FieldLocations {
 
   bool contains(const std::string& path) const { return positions_.contains(path); }
 
-  // Creates a problem located at the field `path`, or at the nearest enclosing element if the field
-  // is not in the file.
+  // Creates a validation error that points to the field at `path`. If that field is not in the
+  // file, the error points to the nearest enclosing element.
   base::Problem problem(const std::string& path,
                         const std::string& what,
                         std::string hint = "") const;

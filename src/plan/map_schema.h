@@ -30,7 +30,7 @@ struct Key {
   Need need = Need::optional;
   base::Json schema;
   std::function<void(T&, const base::Yaml&, Source&)> read;
-  // Returns null to omit the key.
+  // Serializes this key's value. Returns null if the key should be omitted from the plan file.
   std::function<base::Json(const T&, const fs::path& directory)> write;
 };
 
@@ -62,7 +62,8 @@ Key<T> key(std::string name,
           }};
 }
 
-// Adapts the schema of a member of T so that its keys appear directly in T's map.
+// Flattens the schema of a nested struct, so that its keys appear directly in the YAML map of the
+// enclosing type T.
 template <class T, class Part, class Get>
 MapSchema<T> lifted(const MapSchema<Part>& shape, Get get) {
   MapSchema<T> result;
@@ -81,7 +82,8 @@ MapSchema<T> lifted(const MapSchema<Part>& shape, Get get) {
   return result;
 }
 
-// Reads a map. Reports every error as a Problem with its position.
+// Reads a YAML map into `value`, using the schema `shape`. Each error is recorded as a
+// base::Problem with its position in the file.
 template <class T>
 void read_map(const MapSchema<T>& shape, T& value, const base::Yaml& yaml, Source& source) {
   base::YamlMap map(yaml);

@@ -29,12 +29,14 @@ struct NatsContext {
 base::Result<NatsContext> read_nats_context(const std::string& name,
                                             const Environment& environment = process_environment());
 
-// Returns `auth` with unset fields filled in from `auth.context`, if a context is set.
+// Returns a copy of `auth` whose unset fields are filled in from the nats CLI context named by
+// `auth.context`, if any.
 base::Result<Auth> with_context(const Auth& auth,
                                 const Environment& environment = process_environment());
 
-// Returns `auth.creds` or, if it is a directory, a sorted list of the *.creds files under it. The
-// result is empty only if `auth.creds` is unset.
+// Returns the credentials files for `auth`: the sorted *.creds files under `auth.creds` if that is
+// a directory containing any, otherwise `auth.creds` itself. The result is empty only if
+// `auth.creds` is unset.
 std::vector<fs::path> creds_files(const Auth& auth);
 
 }  // namespace plan

@@ -44,7 +44,7 @@ const MapSchema<ExecutorSpec>& executor_map() {
                 &Spec::host,
                 argument_value(),
                 "ssh destination: a name from ~/.ssh/config, or user@host; for docker and podman, "
-                "the host of a remote engine"),
+                "the remote host that runs the containers"),
       key<Spec>(
           "ssh_config", &Spec::ssh_config, path_value(), "ssh config file; default ~/.ssh/config"),
       key<Spec>(
@@ -58,8 +58,8 @@ const MapSchema<ExecutorSpec>& executor_map() {
       key<Spec>("start",
                 &Spec::start,
                 text_value(),
-                "Without systemd: command that starts $NATSCTL_PROGRAM, which is "
-                "DIR/current/nats-server"),
+                "Command that starts the server if systemd is not used; it must run "
+                "$NATSCTL_PROGRAM (current/nats-server under executor.dir)"),
       key<Spec>(
           "stop", &Spec::stop, text_value(), "Command that stops the server; default: SIGINT"),
       key<Spec>("install",
@@ -72,10 +72,11 @@ const MapSchema<ExecutorSpec>& executor_map() {
                 argument_value(),
                 "For docker and podman: name of the server's container; for kubernetes: name of "
                 "the container in the Pod, default nats"),
-      key<Spec>("socket",
-                &Spec::socket,
-                path_value(),
-                "Container engine socket; default /var/run/docker.sock or /run/podman/podman.sock"),
+      key<Spec>(
+          "socket",
+          &Spec::socket,
+          path_value(),
+          "Container runtime socket; default /var/run/docker.sock or /run/podman/podman.sock"),
       key<Spec>("pod",
                 &Spec::pod,
                 argument_value(),
@@ -126,7 +127,7 @@ Codec<ExecutorSpec> executor_value() {
     type.add_problem(
         fmt::format("unknown executor '{}'", word),
         word == "systemd"
-            ? "use 'process' or 'ssh' with service: UNIT"
+            ? "for systemd, use type 'process' or 'ssh' and set executor.service to the unit name"
             : "expected process (servers on this host), ssh (on other hosts), docker or "
               "podman (in containers) or kubernetes (in Pods of a StatefulSet)");
   };
@@ -153,7 +154,7 @@ void check_pod(const Node& node, const base::Yaml& at) {
   const auto& pod = spec.pod.empty() ? node.name : spec.pod;
   if (spec.is_pod() && !is_stateful_set_pod(pod)) {
     at.add_problem(fmt::format("'{}' is not a Pod of a StatefulSet", pod),
-                   "expected a name like nats-0; add pod: NAME-NUMBER to executor");
+                   "expected a name like nats-0; set executor.pod to the Pod's name");
   }
 }
 
@@ -190,7 +191,7 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
   if (!spec.service.empty() &&
       (!spec.start.empty() || !spec.stop.empty() || !spec.install.empty())) {
     at.add_problem("executor.service cannot be combined with start, stop or install",
-                   "use either the service or the commands");
+                   "use either a systemd unit or custom commands");
   }
   if (!spec.is_pod() && spec.is_container() == spec.container.empty()) {
     at.add_problem(spec.is_container()
@@ -201,8 +202,8 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
   const bool may_have_unit = spec.type == "podman" || !spec.runs_image();
   if ((!spec.service.empty() && !may_have_unit) || (!spec.start.empty() && spec.runs_image())) {
     at.add_problem(
-        "executor.service and start are not supported for containers, which are started by their "
-        "engine",
+        "executor.service and start are not supported for containers, which are started by the "
+        "container runtime",
         "remove them");
   }
   check_pod(node, at);
@@ -233,7 +234,7 @@ void set_node_variable(const base::Yaml& yaml, Source& source) {
 void require_host(const Node& node, const base::Yaml& yaml) {
   if (!node.client || !node.client.host.empty()) return;
   field_of(yaml, "client")
-      .add_problem("expected HOST:PORT, got a port only", "for example 127.0.0.1:4222");
+      .add_problem("expected HOST:PORT, got only a port", "for example 127.0.0.1:4222");
 }
 
 void read_node(Node& node, const base::Yaml& yaml, Source& source) {
@@ -310,14 +311,17 @@ const MapSchema<Node>& node_map() {
       key<Node>("cluster",
                 &Node::cluster,
                 text_value(),
-                "Cluster of the node, if the plan has several; default: the plan's cluster. For a "
-                "standalone leaf node server: any unique name"),
+                "Cluster that the node belongs to, if the plan covers several clusters; default: "
+                "the top-level `cluster`. For a standalone leaf node server, use any unique name"),
       key<Node>("client",
                 &Node::client,
                 address_value(),
                 "Address for clients",
                 Need::here_or_in_defaults),
-      key<Node>("route", &Node::route, address_value(), "Address for routes from other servers"),
+      key<Node>("route",
+                &Node::route,
+                address_value(),
+                "Address on which the server accepts route connections"),
       key<Node>("monitor",
                 &Node::monitor,
                 address_value(),
@@ -326,8 +330,8 @@ const MapSchema<Node>& node_map() {
       key<Node>("monitor_tls",
                 &Node::monitor_tls,
                 flag_value(),
-                "Whether `monitor` is the server's `https` port; the certificate is verified "
-                "against `auth.ca`"),
+                "Whether the `monitor` address uses HTTPS; the certificate is verified against "
+                "`auth.ca`"),
       key<Node>("monitor_path", &Node::monitor_path, text_value(), "The server's `http_base_path`"),
       key<Node>("config", &Node::config, path_value(), "Server config file"),
       key<Node>("args",
@@ -365,8 +369,9 @@ const MapSchema<TempNode>& temp_node_map() {
             &TempNode::use,
             choice_value<Use>(
                 {{"auto", Use::automatic}, {"always", Use::always}, {"never", Use::never}}),
-            "auto: the node gives natsctl access to the servers and serves clients, where useful "
-            "and possible; always: the node serves clients; never: no temporary node is started"),
+            "When to start the temporary node. auto: if possible, when it is needed to serve "
+            "clients or to let natsctl query the servers; always: start it and let it serve "
+            "clients; never: do not start it"),
     };
     for (auto& row : lifted<TempNode>(node_map(), &TempNode::node)) {
       if (row.name == "cluster" || row.name == "config" || row.name == "args" ||
@@ -376,13 +381,14 @@ const MapSchema<TempNode>& temp_node_map() {
       if (row.name == "name") row.description = "Name of the server; default temp";
       if (row.name == "client")
         row.description =
-            "Address for clients. If `client`, `route` and `executor` are all omitted, the node "
-            "runs alongside `copy_from`: on the same host with ports offset by 100, or as a Pod";
+            "Client address. If `client`, `route` and `executor` are all omitted, the temporary "
+            "node runs on the same host as the `copy_from` node with ports offset by 100, or as a "
+            "Pod in the same namespace";
       if (row.name == "monitor")
         row.description =
-            "Monitoring address, used if the node serves clients. Uses TLS or the loopback "
-            "interface if `copy_from` does; default: the client port + 4000, or none if "
-            "`copy_from` has no monitoring port";
+            "Monitoring address, used if the temporary node serves clients. TLS and loopback "
+            "binding are inherited from the `copy_from` node; default: the client port + 4000, or "
+            "none if that node has no monitoring port";
       result.push_back(std::move(row));
     }
     result.push_back(key<TempNode>("copy_from",

@@ -12,8 +12,9 @@
 #include <string_view>
 #include <vector>
 
-// The desired state: plan.yaml as plain structs, after validation. Independent of the upgrade
-// strategy (playbook) and of the observed state (cluster_view.h).
+// The validated contents of plan.yaml as plain structs. A plan describes the desired state of a
+// cluster, and is independent of both the upgrade strategy (the playbook) and the observed state
+// (cluster_view.h).
 namespace plan {
 
 namespace fs = std::filesystem;
@@ -31,7 +32,8 @@ struct Address {
   bool operator==(const Address&) const = default;
 };
 
-// Parses "127.0.0.1:4222", "[::1]:4222" or "4222". The host may be missing; callers must check.
+// Parses an address such as "127.0.0.1:4222" or "[::1]:4222". A bare port such as "4222" is also
+// accepted and leaves `host` empty, so callers that need a host must check for one.
 base::Result<Address> parse_address(std::string_view text);
 
 // The target release: a binary, or an image for containers. Only the version is required; see
@@ -44,7 +46,8 @@ struct Release {
   // image at the target version.
   std::string image = {};
   std::string image_id = {};  // image ID, lower-case hex; empty: not checked
-  // Archive from `docker save`; empty: use the engine's image or pull it.
+  // An image archive created by `docker save`. If empty, the container runtime uses its local copy
+  // of the image, or pulls the image.
   fs::path image_archive = {};
   std::string mirror = {};  // base URL of a release mirror; empty: the default
   // Intermediate versions to upgrade through, oldest first. If unset, natsctl chooses the path.
@@ -57,11 +60,11 @@ struct Release {
 };
 
 // Describes how to reach a node's host and how its server is started: as a systemd `service`, by a
-// custom `start` command, as a container, as a Pod or, by default, as a plain process.
+// custom `start` command, as a container, as a Pod or, by default, directly by natsctl.
 struct ExecutorSpec {
   std::string type = "process";  // "process" (this host), "ssh", "docker", "podman" or "kubernetes"
-  // Absolute path of natsctl's directory on the node's host, holding releases, the PID record and
-  // the log.
+  // The absolute path of the directory on the node's host where natsctl keeps releases, the
+  // server's process ID and the server log.
   fs::path dir = {};
   std::string host = {};     // ssh destination: a name from ~/.ssh/config, or user@host
   fs::path ssh_config = {};  // replaces ~/.ssh/config
@@ -73,7 +76,7 @@ struct ExecutorSpec {
   // Custom command that installs a binary where the process supervisor expects it.
   std::string install = {};
   std::string container = {};  // container name; in a Pod, the server's container
-  fs::path socket = {};        // container engine socket; empty: the default
+  fs::path socket = {};        // container runtime socket; empty: the default
   std::string pod = {};        // Pod of a StatefulSet: NAME-ORDINAL
   // The Pod's namespace. If this, `context` or `kubeconfig` is empty, kubectl's default applies.
   std::string name_space = {};
@@ -81,21 +84,22 @@ struct ExecutorSpec {
   fs::path kubeconfig = {};
   std::string kubectl = {};    // replaces the `kubectl` binary
   std::string copy_from = {};  // Pod that a temporary Pod is cloned from; not in the plan file
-  // A command prefix that runs a binary in the server's process context or, for a container, the
-  // Compose command that starts it. Used by runbooks; not part of the plan file.
+  // A command prefix for launching a binary with the same process settings as the running server.
+  // For a container, holds the Compose command that starts the container. Used only to generate
+  // runbooks; not part of the plan file.
   std::string launcher = {};
   // The file that receives the server's output, by default DIR/server.log. Used by runbooks; not
   // part of the plan file.
   fs::path log = {};
-  // The binary that the unit runs, the Debian package that owns it, and whether it has a dpkg
-  // diversion. Used by runbooks; not part of the plan file.
+  // The binary that the systemd unit runs, the Debian package that owns the binary, and whether
+  // dpkg-divert has diverted it. Used by runbooks; not part of the plan file.
   fs::path program = {};
   std::string package = {};
   bool is_diverted = false;
 
   bool is_container() const { return type == "docker" || type == "podman"; }
 
-  // Returns whether the host or container engine is reached over ssh.
+  // Returns whether the node's host or container runtime is reached over ssh.
   bool is_remote() const { return type == "ssh" || (is_container() && !host.empty()); }
 
   // Returns whether `address` is only valid on the remote host, such as a loopback address or a
@@ -120,9 +124,8 @@ struct ExecutorSpec {
   // local one.
   bool has_own_files() const { return is_remote() || runs_image(); }
 
-  // Returns whether the server is a plain process on this host. Otherwise it is a service or on a
-  // remote host (platform/host/host_executor.h), a container (platform/container/container_executor.h) or a Pod
-  // (platform/kubernetes/kubernetes_executor.h).
+  // Returns whether the server is a local process that natsctl starts directly. Returns false for
+  // systemd services, custom start commands, remote hosts, containers and Pods.
   bool is_plain_process() const {
     return !is_remote() && !runs_image() && service.empty() && start.empty();
   }
@@ -155,7 +158,7 @@ struct Auth {
   fs::path ca = {};
   fs::path cert = {};
   fs::path key = {};
-  std::string tls_name = {};  // expected certificate name; default: net/server_name.h
+  std::string tls_name = {};  // host name to expect in server certificates; optional
 
   bool empty() const { return *this == Auth(); }
 
@@ -170,7 +173,7 @@ struct Node {
   Address monitor = {};
   fs::path config = {};                // absolute path; empty if the server has no config file
   std::vector<std::string> args = {};  // additional command-line arguments
-  // Where the server writes its PID; empty: the process is found by its listening port.
+  // The server's PID file. If empty, natsctl finds the process by its listening port.
   fs::path pid_file = {};
   ExecutorSpec executor = {};
   int line = 0;  // line in the plan file, for findings about this node
@@ -195,7 +198,8 @@ struct TempNode {
   // The cluster member from which accounts, users, permissions and TLS settings are copied.
   std::string copy_from;
   fs::path binary;  // empty: use the target release
-  // How long the node may outlive natsctl. Once this has expired, any run may remove the node.
+  // How long the temporary node may keep running without hearing from natsctl. After that, any run
+  // may remove the node.
   base::nanoseconds ttl = std::chrono::hours(4);
 
   fs::path config_file() const;  // path on the node's host; exists only while the node runs
@@ -205,7 +209,7 @@ struct TempNode {
 
 enum class OnFailure { pause, rollback };
 
-// The finding ID for the risk that a server will load a disruptive config change.
+// The ID of the finding that warns about a disruptive server config change.
 inline constexpr const char* kConfigChangeRisk = "config-change";
 
 struct Policy {
@@ -231,11 +235,12 @@ struct Policy {
     bool operator==(const Canary&) const = default;
   } canary;
 
-  // What natsctl does to protect streams. Patterns: "ORDERS" in any account, "APP/ORDERS", "APP/*",
-  // "*"; for one consumer "APP/ORDERS/DUR" or "ORDERS/DUR".
+  // Settings that protect streams during a run. Streams are selected by patterns such as "ORDERS"
+  // (in any account), "APP/ORDERS", "APP/*" or "*". The patterns "APP/ORDERS/DUR" and "ORDERS/DUR"
+  // select a single consumer.
   struct JetStream {
-    // Streams and consumers to scale to R3 during the run. If unset, all with fewer than three
-    // replicas.
+    // The streams and consumers to scale to R3 during the run. If unset, every stream and consumer
+    // with fewer than three replicas is selected.
     std::optional<std::vector<std::string>> keep_online;
     std::uint64_t keep_online_max_size = std::uint64_t{1} << 30U;  // in bytes, per stream
     fs::path backup;                          // directory for a backup of all streams; empty: none
@@ -249,17 +254,20 @@ struct Policy {
   OnFailure on_failure = OnFailure::pause;
   findings::Acceptances accept;
 
-  // Returns whether kConfigChangeRisk is accepted for a config key, such as "server_name".
+  // Returns whether the operator has accepted the risk of a disruptive change (kConfigChangeRisk)
+  // to the server config setting `key`, such as "server_name".
   bool accepts_config_change(const std::string& key) const;
 
   bool operator==(const Policy&) const = default;
 };
 
-// Returns a built-in playbook name unchanged, and resolves a playbook path against `directory`.
+// Resolves `name_or_file` against `directory` if it is the path of a playbook file. The name of a
+// built-in playbook is returned unchanged.
 std::string resolve_playbook(const std::string& name_or_file, const fs::path& directory);
 
-// Returns whether a pattern matches the stream, including its consumers ("ORDERS", "APP/ORDERS",
-// "APP/*", "*"), or one consumer ("APP/ORDERS/DUR", "ORDERS/DUR").
+// Returns whether any of `patterns` matches the given stream or consumer. A stream pattern
+// ("ORDERS", "APP/ORDERS", "APP/*", "*") also matches all of the stream's consumers. A consumer
+// pattern ("APP/ORDERS/DUR", "ORDERS/DUR") matches only that consumer.
 bool matches_asset(const std::vector<std::string>& patterns,
                    const std::string& account,
                    const std::string& stream,
@@ -276,7 +284,8 @@ struct Probe {
   bool operator==(const Probe&) const = default;
 };
 
-// Custom commands that run locally, with NATSCTL_NODE set to the node name.
+// Custom shell commands to run before and after each node is changed. They run locally, with
+// NATSCTL_NODE set to the node name.
 struct Hooks {
   std::vector<std::string> before_node;
   std::vector<std::string> after_node;
@@ -286,7 +295,7 @@ struct Hooks {
 
 struct Plan {
   fs::path file;  // absolute; relative paths are resolved against its directory
-  // Cluster name that the servers report; empty: generated by the servers.
+  // The cluster name that the servers report. Empty if the servers generate the name themselves.
   std::string cluster;
   Release release;
   std::vector<Node> nodes;  // in file order
@@ -304,7 +313,8 @@ struct Plan {
   Hooks hooks;
   Secret notify;  // webhook URL, if any
 
-  // Finds a member, an excluded node or the temporary node by name.
+  // Returns the node with this name, or null if there is none. Excluded nodes and the temporary
+  // node are also searched.
   const Node* find(const std::string& name) const;
 
   // Returns whether `name` is in `nodes`. False for excluded nodes and the temporary node.
@@ -325,8 +335,8 @@ struct Plan {
   // [n2, n3]".
   std::string line_excluding(const std::vector<std::string>& servers) const;
 
-  // Returns whether some excluded servers are not monitored. Their state and their clients are
-  // unknown.
+  // Returns whether the plan excludes any server that natsctl cannot monitor. natsctl knows nothing
+  // about the health or clients of such a server.
   bool has_unmonitored_servers() const;
 
   // Returns the name of a node's cluster, which defaults to the plan's cluster. The temporary node

@@ -112,10 +112,10 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
   }
   if (temp.node.executor.is_pod() && !temp.node.executor.is_temporary_pod() &&
       (temp.copy_from.empty() || is_member(temp.copy_from))) {
-    problems.push_back(
-        locations.problem("temp_node.executor",
-                          "a temporary Pod can only be copied from a node that runs in a Pod",
-                          "set temp_node.copy_from to such a node, or use type: process"));
+    problems.push_back(locations.problem(
+        "temp_node.executor",
+        "a temporary Pod can only be copied from a node that runs in a Pod",
+        "set temp_node.copy_from to a node that runs in a Pod, or use type: process"));
   }
   if (temp.node.executor.is_pod() && !temp.binary.empty()) {
     problems.push_back(locations.problem("temp_node.binary",
@@ -152,7 +152,7 @@ void check_routes(const Plan& plan, const FieldLocations& locations, Problems& p
     problems.push_back(
         locations.problem(fmt::format("nodes[{}].route", i),
                           "missing",
-                          "nodes of a cluster connect to each other at this address"));
+                          "the other nodes in the cluster need this address to connect"));
   }
 }
 
@@ -172,9 +172,9 @@ void check_monitoring(const Plan& plan, const FieldLocations& locations, Problem
     problems.push_back(locations.problem(
         path,
         "missing key 'monitor'",
-        fmt::format(
-            "or add `temp_node: {{ use: auto }}` or `system_auth`, or exclude such servers with {}",
-            plan.line_excluding(names))));
+        fmt::format("alternatively, add `temp_node: {{ use: auto }}` or `system_auth`, or exclude "
+                    "the servers that have no monitoring port with {}",
+                    plan.line_excluding(names))));
   }
 }
 
@@ -190,13 +190,14 @@ void check_policy(const Plan& plan, const FieldLocations& locations, Problems& p
         "rejects this combination"));
   }
   if (policy.gates.stable_for >= policy.gates.timeout) {
-    problems.push_back(
-        locations.problem(locations.contains("policy.gates.stable_for") ? "policy.gates.stable_for"
-                                                                        : "policy.gates.timeout",
-                          fmt::format("a gate that must hold for {} cannot pass within {}",
-                                      base::format_duration(policy.gates.stable_for),
-                                      base::format_duration(policy.gates.timeout)),
-                          "stable_for must be shorter than timeout"));
+    problems.push_back(locations.problem(
+        locations.contains("policy.gates.stable_for") ? "policy.gates.stable_for"
+                                                      : "policy.gates.timeout",
+        fmt::format(
+            "a health gate that must be stable for {} can never pass within a timeout of {}",
+            base::format_duration(policy.gates.stable_for),
+            base::format_duration(policy.gates.timeout)),
+        "stable_for must be shorter than timeout"));
   }
   if (policy.gates.max_sample_age <= base::nanoseconds(0)) {
     problems.push_back(locations.problem(
@@ -218,7 +219,7 @@ void check_secret(const Secret& secret,
   problems.push_back(
       locations.problem(where + "." + given.back(),
                         fmt::format("{} are mutually exclusive", base::join(given, " and ")),
-                        "remove all but one"));
+                        "set only one of these keys"));
 }
 
 void check_auth(const Auth& auth,
@@ -229,7 +230,8 @@ void check_auth(const Auth& auth,
   check_secret(auth.token, where, "token", locations, problems);
   check_secret(auth.nkey, where, "nkey", locations, problems);
   if (!auth.password.empty() && auth.user.empty() && auth.context.empty()) {
-    problems.push_back(locations.problem(where, "password without a user", "add user: NAME"));
+    problems.push_back(
+        locations.problem(where, "a password is set, but no user", "add user: NAME"));
   }
   if (auth.cert.empty() != auth.key.empty()) {
     problems.push_back(locations.problem(where + (auth.key.empty() ? ".cert" : ".key"),
@@ -262,7 +264,7 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
       });
   if (!plan.nodes.empty() && !has_upgrades)
     problems.push_back(locations.problem(
-        "excluded_servers", "every node is excluded", "at least one must remain"));
+        "excluded_servers", "every node is excluded", "leave at least one node to upgrade"));
   check_names(plan, locations, problems);
   check_ports(plan, locations, problems);
   check_temp_node(plan, locations, problems);

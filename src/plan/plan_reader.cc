@@ -41,7 +41,7 @@ bool is_other_document(const base::Yaml& yaml) {
     if (key != "kind" || field.kind() != base::Yaml::Kind::scalar || field.text() == "ClusterPlan")
       continue;
     const bool playbook = field.text() == "Playbook";
-    field.add_problem(fmt::format("this file is a {}, expected a ClusterPlan", field.text()),
+    field.add_problem(fmt::format("this file is a {}, not a ClusterPlan", field.text()),
                       playbook ? "pass the plan file instead, and set policy.playbook to this file"
                                : "set kind: ClusterPlan");
     return true;

@@ -19,15 +19,16 @@ std::optional<Plan> read_plan(const fs::path& file,
                               base::Problems& problems,
                               const Environment& environment = process_environment());
 
-// Like read_plan(), but parses `text` and does not check local files. `file` is used to resolve
-// relative paths and in error messages.
+// Parses and validates the plan in `text`. On failure, returns nullopt and stores all errors in
+// `problems`. Unlike read_plan(), does not check the files that the plan refers to. `file` is only
+// used to resolve relative paths and in error messages.
 std::optional<Plan> parse_plan(const fs::path& file,
                                const std::string& text,
                                base::Problems& problems,
                                const Environment& environment = process_environment());
 
-// Returns the JSON Schema of plan.yaml, for editors. Generated from the tables that the reader
-// uses.
+// Returns the JSON Schema of plan.yaml for use in editors. The schema is generated from the same
+// key definitions that the parser uses.
 base::Json plan_schema();
 
 }  // namespace plan

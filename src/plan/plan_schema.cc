@@ -46,7 +46,7 @@ Codec<std::string> digest_value() {
     value = base::lower(source.text(yaml));
     const bool is_hex = value.find_first_not_of("0123456789abcdef") == std::string::npos;
     if (yaml.kind() == base::Yaml::Kind::scalar && (value.size() != 64 || !is_hex)) {
-      yaml.add_problem(fmt::format("expected a SHA-256 of 64 hex digits, got {}",
+      yaml.add_problem(fmt::format("expected a SHA-256 checksum (64 hex digits), got {}",
                                    base::count_of(value.size(), "character")),
                        "compute the checksum with `sha256sum FILE`");
     }
@@ -71,7 +71,7 @@ Key<Plan> fixed(const std::string& name, const std::string& value, const std::st
 
 Key<Plan> defaults_row() {
   return {"defaults",
-          "Default values for the keys of all nodes",
+          "Default settings for all nodes",
           Need::optional,
           map_schema(defaults_map()),
           [](Plan&, const base::Yaml& yaml, Source& source) { source.defaults = yaml; },
@@ -130,7 +130,7 @@ const MapSchema<Release>& release_map() {
           "image_archive",
           &Release::image_archive,
           path_value(),
-          "Archive of the image from `docker save`, for engines without access to a registry"),
+          "Image archive created by `docker save`, for hosts without access to a registry"),
       key<Release>("mirror",
                    &Release::mirror,
                    url_value(),
@@ -173,10 +173,11 @@ const MapSchema<Plan>& plan_map() {
                 "alongside the first node, unless that node is a container"),
       key<Plan>(
           "policy", &Plan::policy, map_value(policy_map()), "Safety settings for the upgrade"),
-      key<Plan>("probe",
-                &Plan::probe,
-                optional_value(map_value(probe_map())),
-                "Synthetic traffic during the upgrade, to measure loss and gaps"),
+      key<Plan>(
+          "probe",
+          &Plan::probe,
+          optional_value(map_value(probe_map())),
+          "Synthetic traffic sent during the upgrade to measure message loss and delivery gaps"),
       key<Plan>("auth",
                 &Plan::auth,
                 map_value(auth_map()),
@@ -184,8 +185,8 @@ const MapSchema<Plan>& plan_map() {
       key<Plan>("system_auth",
                 &Plan::system_auth,
                 optional_value(map_value(auth_map())),
-                "System account credentials, with the same keys as `auth`; default: access through "
-                "temp_node, if possible"),
+                "System account credentials, with the same keys as `auth`; if omitted, natsctl "
+                "tries to reach the system account through the temporary node"),
       key<Plan>("hooks", &Plan::hooks, map_value(hooks_map()), "Custom commands, run on this host"),
       key<Plan>("notify",
                 &Plan::notify,

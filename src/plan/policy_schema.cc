@@ -17,13 +17,14 @@ const MapSchema<Policy::Drain>& drain_map() {
                  &Drain::grace,
                  duration_value(),
                  "The servers' lame_duck_grace_period: the delay before the first client is "
-                 "disconnected. When natsctl drains a server, it waits only as long as clients "
-                 "keep leaving; default 10s"),
-      key<Drain>("adaptive",
-                 &Drain::adaptive,
-                 flag_value(),
-                 "Drain clients in batches that the other servers can absorb, before lame duck "
-                 "mode; requires access to the system account and nats-server 2.10; default true"),
+                 "disconnected. When natsctl drains a server, it stops waiting once clients are no "
+                 "longer disconnecting on their own; default 10s"),
+      key<Drain>(
+          "adaptive",
+          &Drain::adaptive,
+          flag_value(),
+          "Before lame duck mode, disconnect clients in batches small enough for the other servers "
+          "to absorb; requires system account access and nats-server 2.10; default true"),
   };
   return shape;
 }
@@ -39,11 +40,10 @@ const MapSchema<Policy::Gates>& gates_map() {
                  &Gates::timeout,
                  duration_value(),
                  "How long to wait for a health gate before the step fails; default 5m"),
-      key<Gates>(
-          "max_sample_age",
-          &Gates::max_sample_age,
-          duration_value(),
-          "Maximum age of monitoring data; older data never satisfies a condition; default 2s"),
+      key<Gates>("max_sample_age",
+                 &Gates::max_sample_age,
+                 duration_value(),
+                 "Maximum age of the monitoring data that a health check accepts; default 2s"),
   };
   return shape;
 }
@@ -54,7 +54,7 @@ const MapSchema<Policy::Canary>& canary_map() {
       key<Canary>("nodes",
                   &Canary::nodes,
                   number_value(0, 1000),
-                  "Number of nodes that are upgraded and observed first; default 0"),
+                  "Number of canary nodes to upgrade and observe before the rest; default 0"),
       key<Canary>("soak",
                   &Canary::soak,
                   optional_value(duration_value()),
@@ -87,7 +87,7 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
                      size_value(),
-                     "Streams larger than this are not kept online; default 1GiB"),
+                     "Maximum size of a stream that keep_online scales to R3; default 1GiB"),
       key<JetStream>("backup",
                      &JetStream::backup,
                      path_value(),
@@ -96,8 +96,8 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
       key<JetStream>("verify_content",
                      &JetStream::verify_content,
                      streams_value(),
-                     "Streams whose messages are compared on all replicas, before and after the "
-                     "upgrade: all, or a list like keep_online; default: none"),
+                     "Streams whose messages are compared across replicas before and after the "
+                     "upgrade: all, or a list in the same format as keep_online; default: none"),
       key<JetStream>("verify_rate",
                      &JetStream::verify_rate,
                      size_value(),
@@ -191,7 +191,8 @@ const MapSchema<Probe>& probe_map() {
       key<Probe>("subscribers",
                  &Probe::subscribers,
                  number_value(1, 1000),
-                 "Number of subscribers of each kind, and of publishers; default: one per server"),
+                 "Number of probe publishers, and number of probe subscribers per subscriber type; "
+                 "default: one per server"),
       key<Probe>("max_lost",
                  &Probe::max_lost,
                  number_value(0, 1'000'000'000),
@@ -199,7 +200,8 @@ const MapSchema<Probe>& probe_map() {
       key<Probe>("max_gap",
                  &Probe::max_gap,
                  duration_value(),
-                 "Longest allowed gap between messages for a handover subscriber; default 500ms"),
+                 "Longest allowed delivery gap for probe subscribers that switch servers by "
+                 "opening a new connection before closing the old one; default 500ms"),
       key<Probe>("auth",
                  &Probe::auth,
                  map_value(auth_map()),

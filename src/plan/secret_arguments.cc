@@ -78,7 +78,7 @@ base::Result<std::vector<std::string>> with_secrets(std::vector<std::string> arg
       return base::Error(
           base::ErrorCode::invalid,
           fmt::format(
-              "args: no value for {0} in '{1}': the running server does not have this argument; "
+              "args: cannot fill in {0} in '{1}': the running server does not have this argument; "
               "use ${{VARIABLE}} instead of {0}, and set VARIABLE in natsctl's environment",
               kSecret,
               is_value ? original[i - 1] + " " + original[i] : original[i]));

@@ -10,7 +10,7 @@
 
 namespace plan {
 
-// Context for the field readers while a plan file is read.
+// Parser state that is shared by all codecs while a plan file is being read.
 struct Source {
   fs::path directory;  // relative paths are resolved against this
   FieldLocations locations;
@@ -24,7 +24,7 @@ struct Source {
   // Expands the variables in `text`, reporting errors at the position of `yaml`.
   std::string expanded(const std::string& text, const base::Yaml& yaml) const;
 
-  // Records the position of the current field.
+  // Records where the current field appears in the file, for use in later error messages.
   void note(const base::Yaml& yaml) { locations.note(where, yaml.place()); }
 };
 

@@ -9,17 +9,18 @@ namespace plan {
 inline constexpr const char* kTempNodeName = "temp";                   // default name
 inline constexpr const char* kTemporaryPodDirectory = "/etc/natsctl";  // default directory
 
-// Assigns the temporary node a name, executor and addresses based on its `copy_from` server: either
-// a process on the same host or a Pod in the same namespace. Values set in the plan are kept.
-// Returns false and changes nothing if that server is a container or has no route address.
+// Assigns the temporary node a name, executor and addresses so that it runs alongside its
+// `copy_from` server, either as a process on the same host or as a Pod in the same namespace. A
+// name or monitoring address set in the plan is kept. Returns false and changes nothing if the
+// `copy_from` server is a container or has no route address.
 bool place_temp_node(Plan& plan);
 
-// Returns whether monitoring depends on the temporary node, because some server has no monitoring
-// port and the plan has no system account credentials.
+// Returns whether natsctl must monitor the cluster through the temporary node. This is the case if
+// a server has no monitoring port and the plan has no system account credentials.
 bool is_watched_through_temp_node(const Plan& plan);
 
-// Returns an executor spec for a plain process on the same host as `spec`, whether local or reached
-// over ssh.
+// Returns an executor spec for a process that natsctl starts directly, on the local or remote host
+// that `spec` describes.
 ExecutorSpec process_on_host_of(const ExecutorSpec& spec);
 
 }  // namespace plan

@@ -36,7 +36,7 @@ base::Result<std::string> value_of(const std::string& name, const Variables& var
   return base::Error(
       base::ErrorCode::invalid,
       fmt::format(
-          "unknown variable {{{}}}; known variables: {}; write two braces for a literal one",
+          "unknown variable {{{}}}; known variables: {}; double the braces to use them literally",
           name,
           known.empty() ? "none" : base::join(known, ", ")));
 }

@@ -10,19 +10,21 @@
 
 namespace plan {
 
-// Returns the value of an environment variable, or nothing if it is not set. Injectable for tests.
+// A function that looks up an environment variable and returns nullopt if it is not set. Tests can
+// supply their own.
 using nats::Environment;
 using nats::process_environment;
 
-// Variables available for expansion.
+// The variables that expand() can substitute into plan values.
 struct Variables {
   std::map<std::string, std::string> values;  // "node" -> "A", "release.version" -> "2.10.27"
   Environment environment;                    // empty: ${…} is not expanded
 };
 
-// Expands {node}, {release.version} and ${HOME}. Braces around anything but a single word are kept,
-// so `awk '{print $1}'` needs no escaping; "{{node}}" and "$${HOME}" yield "{node}" and "${HOME}".
-// Fails if a variable is unknown or not set, and names it.
+// Expands variables such as {node}, {release.version} and ${HOME} in `text`. Braces around anything
+// other than a single word are left alone, so `awk '{print $1}'` needs no escaping. Write
+// "{{node}}" or "$${HOME}" for a literal "{node}" or "${HOME}". If a variable is unknown or unset,
+// returns an error that identifies it.
 base::Result<std::string> expand(std::string_view text, const Variables& variables);
 
 // Escapes `text` so that expand() returns the original text, regardless of the variables defined.

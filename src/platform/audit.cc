@@ -27,7 +27,7 @@ const findings::Kind kTempNodeRefused(
 const findings::Kind kAbruptStop(
     {.id = "abrupt-stop",
      .severity = findings::Severity::note,
-     .why = "natsctl drains the server, but any other shutdown drops all clients at once.",
+     .why = "If anything but natsctl stops the server, its clients are all dropped at once.",
      .explanation =
          "A server in lame duck mode disconnects its clients gradually. SIGUSR2 starts this mode, "
          "which lasts for lame_duck_duration (two minutes by default). This server's unit, "
@@ -47,7 +47,7 @@ const findings::Kind kExecutorMismatch(
 const findings::Kind kInterruptedRun(
     {.id = "interrupted-run",
      .severity = findings::Severity::note,
-     .why = "Normal restarts and updates are suspended until the settings are restored.",
+     .why = "Automatic restarts and updates stay off until natsctl re-enables them.",
      .explanation =
          "While natsctl replaces a server, it prevents systemd, the container engine or Kubernetes "
          "from restarting the old version. A run was interrupted before it could restore the "

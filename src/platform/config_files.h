@@ -12,7 +12,7 @@
 namespace platform {
 
 using Files =
-    std::map<plan::fs::path, std::string>;  // contents by the path at which the server sees them
+    std::map<plan::fs::path, std::string>;  // file contents, keyed by the server's path to the file
 
 enum class FileOperation {
   dry_run,  // only checks that natsctl can replace the files
@@ -20,37 +20,39 @@ enum class FileOperation {
   replace,  // replaces each file atomically; completes even if natsctl exits
 };
 
-// The files that one reload replaces on one host.
+// The config files that `natsctl reload` replaces on a single host.
 struct FileChange {
   std::string id;  // identifies the backup of the replaced files
   Files files;
-  std::set<std::string> sources =
-      {};  // the config and its includes, which reference the other files
+  std::set<std::string> sources = {};  // config files, as opposed to the files they refer to
 };
 
-// Changes the config files of one node's server, for `natsctl reload`. Part of its Executor.
+// Changes the config files of one node's server, for `natsctl reload`. One of the interfaces that
+// make up Executor.
 class ConfigFiles {
  public:
   virtual ~ConfigFiles() = default;
 
-  // Like HostAccess::run(), but creates private temporary files for the duration of the command.
-  // All files must be in a single directory under /tmp that does not exist yet.
+  // Creates the given files as private temporary files, runs a command in the server's environment,
+  // and then deletes the files. All files must be in the same new subdirectory of /tmp.
   virtual base::Result<base::CommandResult> run_with_files(const base::Command&, const Files&) {
     return managed_config_error();
   }
 
-  // Checks, backs up or replaces config files. Files and their backups keep their owner and mode,
-  // and new files are readable only by the server's user. Root writes a file only if that user
-  // could also write it or cannot have influenced its path (I30). Fails if the server's user is
-  // unknown. Keeps the backups of the last two changes. Idempotent.
+  // Checks, backs up or replaces config files, depending on the operation. Files and their backups
+  // keep their owner and mode, and new files are readable only by the server's user. The backups of
+  // the last two changes are kept. Idempotent.
+  //
+  // To prevent privilege escalation, natsctl writes a file as root only if the server's user could
+  // write it too, or has no control over its path (invariant I30). Fails if the server's user is unknown.
   virtual base::Result<void> change_files(FileOperation, const FileChange&) {
     return managed_config_error();
   }
 
-  // Starts a watcher on the host that, for one minute, reloads the server as soon as it loses a
-  // connection to or from one of `ports`. The watcher runs independently of natsctl (I27), and an
-  // empty `ports` cancels it. Does nothing on platforms where natsctl cannot leave a process
-  // running.
+  // Starts a watcher on the host that reloads the server's config as soon as the server loses a
+  // connection to or from one of `ports`. The watcher runs for up to one minute, even if natsctl
+  // exits (invariant I27). Pass an empty `ports` to cancel it. Does nothing on platforms where natsctl cannot
+  // start a background process.
   virtual base::Result<void> reload_when_routes_close(const base::ProcessId&,
                                                       const std::set<int>& /*ports*/) {
     return {};
@@ -63,7 +65,8 @@ class ConfigFiles {
   }
 };
 
-// Returns the path of a file's backup, for use with HostAccess::read_file().
+// Returns the path on the node's host where `file` is backed up before a reload replaces it.
+// `change` is the reload's FileChange::id.
 plan::fs::path backup_path(const plan::Node& node,
                            const std::string& change,
                            const plan::fs::path& file);

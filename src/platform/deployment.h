@@ -10,62 +10,70 @@
 
 namespace platform {
 
-// The server settings that audit() depends on. The defaults match nats-server's.
+// The server config settings that Deployment::audit() needs. The defaults match nats-server's.
 struct ConfigSummary {
   base::nanoseconds lame_duck_duration = std::chrono::minutes(2);
   bool has_jetstream = false;
 };
 
-// Describes how to permanently remove a server that only the deployment's owner can remove.
+// Describes how an operator can permanently remove a server that natsctl does not remove itself,
+// such as a Pod of a StatefulSet.
 struct Removal {
   std::vector<std::string> along = {};  // other servers that would be removed along with this one
-  std::string request = {};             // instructions for the owner
-  bool has_begun = false;               // the owner has already requested the removal
+  std::string request = {};             // instructions for the operator
+  bool has_begun = false;               // the operator has already requested the removal
   std::string remains = {};             // a sentence describing what is left behind; may be empty
 };
 
-// The systemd unit, Compose project or StatefulSet that manages a server. It must keep working as
-// before once natsctl is done (I26). Part of the node's Executor.
+// Interface to the systemd unit, Compose project or StatefulSet that manages a server. The
+// deployment must keep working as before once natsctl is done (invariant I26). One of the interfaces that
+// make up Executor.
 class Deployment {
  public:
   virtual ~Deployment() = default;
 
-  // Checks the deployment for problems that facts() does not reveal. Read-only.
+  // Checks the deployment's settings for problems that would affect a restart of the server.
+  // Read-only.
   virtual base::Result<findings::Findings> audit(const ConfigSummary& /*config*/) {
     return findings::Findings();
   }
 
-  // Adds the host details that a runbook needs to `spec`. Read-only.
+  // Fills in `spec` with the host details that are needed to generate a runbook. Does not change
+  // the host.
   virtual void add_runbook_details(plan::ExecutorSpec& /*spec*/) {}
 
-  // Called once a run has acquired its leases. Records the current deployment settings as the
-  // baseline. Idempotent.
+  // Saves the current deployment settings, so that find_external_change() can detect later edits.
+  // Called after a run has locked the cluster. Idempotent.
   virtual base::Result<void> begin_change() { return {}; }
 
-  // Describes the other servers that the platform is not yet routing clients to, even though they
-  // may be healthy. An empty result means that this server can be taken out of service. Read-only.
+  // Returns a description of any other servers that the platform is not yet sending client traffic
+  // to, such as unready Pods. An empty result means that this server can be taken out of service.
+  // Read-only.
   virtual base::Result<std::string> find_unready_peers() { return std::string(); }
 
-  // Describes any external change since begin_change() that affects the server's next start, and
-  // what to do about it. Returns an empty string if there is none. Read-only.
+  // Checks whether someone else has changed the deployment since begin_change() in a way that
+  // affects the server's next start. Returns a description of the change with advice for the
+  // operator, or an empty string if nothing changed. Read-only.
   virtual std::string find_external_change() { return {}; }
 
-  // Restores the settings that the run suspended. Called after the last step. Returns
-  // ErrorCode::refused if a restart would switch the server to a different release. Idempotent.
+  // Restores the deployment settings that natsctl overrode during the run. Called after the last
+  // step. Returns ErrorCode::refused if the server's next restart would switch it to a different
+  // release. Idempotent.
   virtual base::Result<void> finish_change() { return {}; }
 
-  // Restores settings and cleans up as far as is safe. Called whenever a run stops, before its
-  // leases are released.
+  // Cleans up after a run, and restores deployment settings where it is safe to do so. Called
+  // before the run unlocks the cluster, whether or not the run succeeded.
   virtual void end_change() {}
 
-  // Returns how the deployment's owner removes this server, or nullopt if natsctl has to stop it
-  // permanently itself. Read-only.
+  // Returns instructions for the operator to remove this server from its deployment. Returns
+  // nullopt if natsctl is responsible for shutting the server down permanently. Read-only.
   virtual base::Result<std::optional<Removal>> removal_by_owner() {
     return std::optional<Removal>();
   }
 
-  // Whether a config change is the only reason that the server is outdated (Facts::is_outdated),
-  // and if so, how the config gets reloaded.
+  // How a pending config change is applied: by a manual reload or by a config reloader. The value
+  // is `none` if no config change is pending, or if the Pod also differs from its StatefulSet's Pod
+  // template in other ways.
   enum class ConfigUpdate { none, manual, by_reloader };
 
   virtual ConfigUpdate pending_config_update() { return ConfigUpdate::none; }
@@ -74,8 +82,8 @@ class Deployment {
   // if no controller manages them.
   virtual std::string describe_controller() { return {}; }
 
-  // Returns the manual follow-up steps that remain once the active release is running, one sentence
-  // each.
+  // Returns the steps that the operator must perform manually after the upgrade, one sentence per
+  // step.
   virtual std::vector<std::string> manual_follow_ups() { return {}; }
 };
 

@@ -11,17 +11,18 @@
 #include <string>
 #include <vector>
 
-// Finds the processes, containers or Pods of servers before a plan exists. Read-only.
+// Server discovery: finds the processes, containers or Pods that run NATS servers, without needing
+// a plan. Read-only.
 namespace platform {
 
-// Where to search. These are options of `natsctl discover`.
+// Specifies where to look for servers. The fields correspond to options of `natsctl discover`.
 struct Search {
   std::vector<std::string> hosts = {};  // reached over ssh
   std::string ssh_config = {};
   bool sudo = false;
 
-  // Container names. For a StatefulSet, the first entry names the nats-server container in the
-  // Pods.
+  // The names of the containers to inspect. When searching a StatefulSet, the first entry is the
+  // name of the nats-server container in each Pod.
   std::vector<std::string> containers = {};
   std::string project = {};  // Compose project
   bool podman = false;
@@ -33,24 +34,25 @@ struct Search {
 
 // How a server is installed and run, as reported by its platform.
 struct Installation {
-  // How to access the host. `dir` is the parent of the node directories, or empty for the default.
+  // The settings for accessing the server's host. Here, `executor.dir` is the parent of all
+  // per-node state directories, or empty to use the default.
   plan::ExecutorSpec executor = {};
   std::vector<std::string> command = {};  // complete command line; empty if the process is unknown
   plan::fs::path binary = {};             // symbolic links are resolved
   plan::fs::path working_directory = {};
   std::vector<plan::Address> listeners = {};  // set only by inspect_local_server()
-  // The process owner, according to the kernel. Empty for root, natsctl's own user, containers and
-  // Pods.
+  // The OS user that owns the server process. Empty if that user is root or natsctl's own user, or
+  // if the server runs in a container or Pod.
   std::string user = {};
   bool is_service = false;  // started as a NATS server by an administrator's systemd unit
-  // The config path, set only if natsctl's state on the host identifies the server as a temporary
-  // node.
+  // The path of the server's config file if natsctl started the server as a temporary node;
+  // otherwise empty.
   plan::fs::path temp_node_config = {};
   std::string host = {};    // host address; if empty, the monitoring host is used
   std::set<int> busy = {};  // TCP ports in use on the host; remote hosts only
 
-  // For containers and Pods: the published addresses by container port, the IP address or DNS name
-  // (if any), and the image.
+  // The next three fields apply only to containers and Pods. They hold the host address of each
+  // published container port, the container's own IP address or DNS name (if any), and its image.
   std::map<int, plan::Address> published = {};
   std::string address = {};
   std::string image = {};
@@ -60,9 +62,9 @@ struct Installation {
   // Returns the version of `pending_image`. Runs the image once if the tag does not contain the
   // version.
   std::function<base::Result<std::string>()> find_pending_version = {};
-  std::string gateway = {};  // address of the engine's host in the container's network
-  // True if the container and local processes can connect to each other. False if the engine is
-  // rootless or runs in a virtual machine.
+  std::string gateway = {};  // the host's address in the container's network
+  // True if the container and local processes can connect to each other. False if the container
+  // runtime is rootless or runs in a virtual machine.
   bool is_in_local_network = false;
   bool is_retired = false;        // removed from the cluster by `natsctl replace`
   bool is_down = false;           // not running, or about to exit
@@ -84,18 +86,20 @@ bool is_empty(const Search& search);
 // Returns the candidates that match the search. Fails if any search target cannot be inspected.
 base::Result<std::vector<Candidate>> find_candidates(const Search& search);
 
-// Inspects the systemd unit on `host` that has the same name as the unit of `model`. The unit does
-// not have to be running.
+// Returns the installation details of a server on `host`, assuming the same setup and systemd unit
+// name as the known server `model`. The unit must exist, but does not have to be running.
 base::Result<Installation> inspect_unit_like(Installation model, const std::string& host);
 
 // Describes the server that listens on an address. The result is empty if the address belongs to another
 // host, or if the process cannot be found.
 base::Result<Installation> inspect_local_server(const plan::Address& listens);
 
-// Returns the executor spec for a plain process on `host`, using the ssh options from `search`.
+// Returns the executor spec for reaching `host` with the ssh options in `search`. The spec does not
+// name a systemd unit or container.
 plan::ExecutorSpec ssh_access(const Search& search, const std::string& host);
 
-// Returns the parent of the nodes' directories for a new plan in `plan_directory`.
+// Returns the default directory under which natsctl keeps per-node state, for a new plan that is
+// saved in `plan_directory`.
 plan::fs::path default_state_directory(const plan::ExecutorSpec& spec,
                                        const plan::fs::path& plan_directory);
 

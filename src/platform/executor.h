@@ -18,19 +18,20 @@ namespace platform {
 namespace fs = std::filesystem;
 
 // Manages one node's server on its platform. Every operation is safe to retry after natsctl or the
-// host crashes: completed parts remain in effect, and incomplete parts have no effect. After
-// ErrorCode::timeout, which includes a lost connection, the outcome is unknown; call facts() to
-// find out. tests/support/executor_contract.h verifies this contract for every executor.
+// host crashes: completed parts remain in effect, and incomplete parts have no effect. If an
+// operation returns ErrorCode::timeout (also used for a lost connection), it may or may not have
+// taken effect; call facts() to read the current state. tests/support/executor_contract.h verifies
+// this contract for every executor.
 //
-// Not thread-safe, but separate executors are independent.
+// Not thread-safe, but separate executors can be used concurrently.
 class Executor : public ServerControl,
                  public Releases,
                  public HostAccess,
                  public ConfigFiles,
                  public Deployment {
  public:
-  // Returns the node's run record store, which is owned by this executor. May return nullptr for a
-  // temporary node.
+  // Returns the store that keeps records of natsctl runs for this node. The executor owns the
+  // store. May return nullptr for a temporary node.
   virtual RecordStore* records() { return nullptr; }
 };
 

@@ -10,18 +10,20 @@
 
 namespace platform {
 
-// Runs commands and accesses files in the environment of a node's server. Part of the node's
-// Executor.
+// Runs commands and accesses files in the environment of a node's server. One of the interfaces
+// that make up Executor.
 class HostAccess {
  public:
   virtual ~HostAccess() = default;
 
-  // Runs a command on the host and waits for it to exit. If argv[0] is program() or
-  // RunningServer::binary, the command has access to the server's files.
+  // Runs a command on the host and waits for it to exit. If argv[0] is a server binary (from
+  // Releases::program() or RunningServer::binary), the command sees the same files as the server,
+  // even if the server runs in a container.
   virtual base::Result<base::CommandResult> run(const base::Command& command) = 0;
 
-  // Returns the resources that will be available to the server when it restarts. `directory` is its
-  // data directory. Read-only.
+  // Returns the disk space, open file limit and memory limit that the server will have when it
+  // restarts. `directory` is its data directory. The result also reports whether a second path,
+  // `other`, is on the same disk. Read-only.
   virtual base::Result<Resources> resources(const base::ProcessId& running,
                                             const plan::fs::path& directory,
                                             const plan::fs::path& other) {

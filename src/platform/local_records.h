@@ -4,11 +4,13 @@
 #include <filesystem>
 #include <vector>
 
-// Helpers for code that allocates ports for local servers and must avoid leftover run records. See
-// host/host_record_store.h.
+// Finds and removes run records on the local host. Run records are stored by client port (see
+// host/host_record_store.h), so a new server that reuses a port could otherwise inherit a stale
+// one.
 namespace platform {
 
-// Returns the local run record directories for a client port, regardless of owner.
+// Returns the local directories that hold run records for a server with client port `port`,
+// including directories owned by other users.
 std::vector<std::filesystem::path> local_record_directories(int port);
 
 // Removes the run record directories for a client port, where permissions allow. Use only for

@@ -75,14 +75,14 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
   };
   if (spec.runs_image())
     return add("The server runs in a container or a Pod.",
-               "Drain the host with --run-local instead.");
+               "Pass your own drain command to --run-local instead.");
   const auto boot = TRY(ask_machine(node, {"boot", spec.service, store.string()}));
   if (boot.value("id") == base::trim(base::read_or_empty("/proc/sys/kernel/random/boot_id")))
     return add("natsctl itself is running on the server's host.",
                "Run natsctl from another machine, using --ssh.");
   const auto state = boot.value("UnitFileState");
   if (spec.service.empty() || spec.user_unit) {
-    add("No systemd system unit starts the server at boot.",
+    add("The server has no system-wide systemd unit to start it at boot.",
         "Run the server as a systemd service.");
   } else if (state == "enabled-runtime" || state == "transient" ||
              (state != "enabled" && (boot.value("WantedBy") + boot.value("RequiredBy")).empty())) {
@@ -97,7 +97,7 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
 
 std::string find_retirement_blocker(const plan::Node& node) {
   if (node.executor.runs_image()) return "it runs in a container";
-  return node.executor.start.empty() ? "" : "your own supervisor would start it again";
+  return node.executor.start.empty() ? "" : "its process supervisor would start it again";
 }
 
 base::Result<void> retire_unit(const plan::Node& node) {

@@ -36,8 +36,8 @@ base::Result<Boot> read_boot(const plan::Node& node);
 
 extern const findings::Kind kCannotReboot;
 
-// Reports what rebooting the node's host would break. `store` is the JetStream directory, if any.
-// Read-only.
+// Checks whether the node's host can be rebooted safely, and returns a finding for each problem.
+// `store` is the JetStream storage directory, if any. Read-only.
 base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan::fs::path& store);
 
 // Returns the reason why natsctl cannot stop the node's server permanently, or an empty string if
@@ -45,7 +45,7 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
 std::string find_retirement_blocker(const plan::Node& node);
 
 // Prevents the node's systemd unit from starting again, including at boot. Does not stop a running
-// server, and does nothing for a plain process. Idempotent.
+// server, and does nothing if the node has no unit. Idempotent.
 base::Result<void> retire_unit(const plan::Node& node);
 base::Result<void> reinstate_unit(const plan::Node& node);
 

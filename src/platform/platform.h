@@ -9,47 +9,56 @@
 #include <memory>
 #include <string>
 
-// The platform-independent interface to wherever a server runs. Code outside this directory never
-// branches on a node's platform; it uses the node's Executor (executor.h), Runbook (runbook.h) and
-// Traits. See platform_table.h for how to add a platform.
+// The platform-independent interface for managing servers, whether they run as processes,
+// containers or Pods. Code outside this directory never branches on a node's platform; it uses the
+// node's Executor (executor.h), Runbook (runbook.h) and Traits. See platform_table.h for how to add
+// a platform.
 namespace platform {
 
-// The properties of a node's platform on which other code depends.
+// Describes how a node's platform behaves, so that callers do not need to check for specific
+// platforms.
 struct Traits {
-  // A release is an image, not a binary.
+  // True if nats-server is installed as a container image instead of a binary.
   bool uses_images = false;
-  // The server's host is reached over ssh.
+  // True if natsctl connects to the server's host over ssh.
   bool is_behind_ssh = false;
-  // Paths in the server's config and arguments are not local, or require sudo to access.
+  // True if natsctl cannot directly open the paths in the server's config and arguments, because
+  // they are not on the local file system or require sudo.
   bool has_foreign_paths = false;
-  // The server may run in its own network namespace, where ports differ from those in the plan. The
-  // executor finds it by name instead of by client port.
+  // True if the server may run in its own network namespace, where its ports can differ from those
+  // in the plan. Such a server is located by container or Pod name instead of by client port.
   bool has_own_network = false;
-  // The server has an IP address only while it runs. It listens on all interfaces and advertises its name.
+  // True if the server has an IP address only while it is running. Such a server listens on all
+  // interfaces and advertises its host name.
   bool has_ephemeral_address = false;
-  // natsctl's directory for the node is a read-only mount. Only the executor can change its files.
+  // True if natsctl's state directory for the node is mounted read-only, so its files can be
+  // changed only through the Executor.
   bool has_read_only_directory = false;
-  // The server is started by a service manager, container engine or custom command, which may
-  // create or mount directories.
+  // True if the server is started by a service manager, container runtime or custom command, any of
+  // which may create or mount directories at startup.
   bool is_supervised = false;
-  // The server is started with the plan's `config` and `args`. Otherwise it keeps its own arguments.
+  // True if the server is started with the plan's `config` and `args`; false if it keeps its
+  // existing command line.
   bool takes_plan_arguments = false;
-  // The node does not exist yet, so it inherits its release from the cluster member it is copied
-  // from.
+  // True if the node does not exist yet and will be cloned from a cluster member, inheriting that
+  // member's nats-server version.
   bool inherits_release = false;
-  // The image and settings are read from a template at every start. The template may contain
-  // pending changes.
+  // True if the server's image and settings are read from a template, such as a Pod template, at
+  // every start. A restart therefore also applies any pending changes to the template.
   bool starts_from_template = false;
-  // Clients reach all servers through a single address, so they need only one URL.
+  // True if clients reach all servers through a single address, such as a Kubernetes Service, and
+  // so need only one URL.
   bool is_behind_service = false;
 };
 
 Traits traits_of(const plan::ExecutorSpec& spec);
 
-// Tells the dialer (net/dialer.h) how to reach the node's addresses. Idempotent. Does no I/O.
+// Tells the dialer (net/dialer.h) how to reach the node's addresses, for example through ssh.
+// Unrelated to NATS cluster routes. Idempotent. No I/O.
 void add_routes(const plan::Node& node);
 
-// Creates the executor for the node's platform and registers its routes with the dialer. No I/O.
+// Creates the executor for the node's platform. Also tells the dialer (net/dialer.h) how to connect
+// to the node's addresses. No I/O.
 std::unique_ptr<Executor> make_executor(const plan::Node& node);
 
 // Returns a function that reads files from the node's host.
@@ -59,7 +68,7 @@ std::function<base::Result<std::string>(const plan::fs::path&)> reader_for(const
 // the plan.
 StartSpec start_spec(const plan::Node& node);
 
-// Returns true if a server that responds to monitoring requests is not accepting clients, because
+// Returns true if the server responds to monitoring requests but is not accepting clients, because
 // it is starting or in lame duck mode. `reported_port` is the client port from /varz.
 bool refuses_clients(const plan::Node& node, int reported_port, const Facts& facts);
 
@@ -67,8 +76,8 @@ bool refuses_clients(const plan::Node& node, int reported_port, const Facts& fac
 // "Start the server."
 std::string missing_server_remedy(const plan::Plan& plan);
 
-// Returns the finding for a server that responds to monitoring requests but cannot be found by its
-// executor.
+// Returns the finding to report when a server responds to monitoring requests, but natsctl cannot
+// find its process, container or Pod.
 findings::Finding server_not_found(const plan::Node& node);
 
 // Copies the running server's binary to a local file, even if the original was replaced or deleted.

@@ -23,15 +23,18 @@ struct Platform {
   std::unique_ptr<Executor> (*make_executor)(const plan::Node& node) = nullptr;
   std::unique_ptr<Runbook> (*make_runbook)(const plan::Node& node,
                                            const plan::Release& release) = nullptr;
-  // Returns the dialer's route to a host name in a node's addresses. An empty route ID means a
-  // direct connection.
+  // Returns the connection method, such as an ssh tunnel, for `host`, which is one of a node's host
+  // names. An empty Route ID means a direct connection.
   net::Route (*route)(const plan::ExecutorSpec& spec, const std::string& host) = nullptr;
 
-  // Discovery hooks: whether a search applies to this platform, and how to find its servers.
+  // These hooks implement server discovery. is_searched() returns whether a search applies to this
+  // platform, and find_candidates() returns the matching servers.
   bool (*is_searched)(const Search& search) = nullptr;
   base::Result<std::vector<Candidate>> (*find_candidates)(const Search& search) = nullptr;
 
-  // See server_not_found() and copy_server_binary() in platform.h.
+  // These hooks implement two functions from platform.h. server_not_found() returns the finding for
+  // a server whose process, container or Pod cannot be found. copy_binary() copies a running
+  // server's binary to a local file.
   findings::Finding (*server_not_found)(const plan::Node& node) = nullptr;
   base::Result<void> (*copy_binary)(Executor& executor,
                                     const plan::Node& node,
@@ -43,8 +46,9 @@ Platform host_platform();
 Platform container_platform();
 Platform kubernetes_platform();
 
-// Returns all platforms in priority order; a search uses the first that applies. The host platform
-// is last because a container search may also list hosts.
+// Returns all platforms in priority order. Server discovery uses the first one that matches the
+// user's options. The host platform comes last because host options can also be used to find
+// containers.
 const std::vector<Platform>& platforms();
 
 // Returns the platform for `spec`, which must come from a validated plan.

@@ -9,7 +9,8 @@
 
 namespace platform {
 
-// The binaries or images that one node can start. Part of its Executor.
+// Installs and selects the nats-server releases (binaries or images) that one node can run. One of
+// the interfaces that make up Executor.
 class Releases {
  public:
   virtual ~Releases() = default;
@@ -18,7 +19,8 @@ class Releases {
   // plan::Release::package. Returns an empty string if there is none. Read-only.
   virtual std::string find_package(const std::string& /*version*/) { return {}; }
 
-  // Reports foreseeable problems with staging the release. Leaves no changes behind.
+  // Checks whether the release can be installed on the node, and returns a finding for each
+  // problem. Makes no lasting changes.
   virtual base::Result<findings::Findings> audit_release(const plan::Release& /*release*/) {
     return findings::Findings();
   }
@@ -27,8 +29,8 @@ class Releases {
   // phrases omit the node name so that duplicates can be merged. Read-only.
   virtual std::vector<std::string> describe_change(const plan::Release& /*release*/) { return {}; }
 
-  // Installs a release next to the active one and verifies its sha256. Does not affect the active
-  // release. Idempotent.
+  // Installs a release alongside the active one and verifies its SHA-256 checksum. The staged
+  // release is not used until activate() is called. Idempotent.
   virtual base::Result<void> stage(const plan::Release& release) = 0;
 
   // Takes over a running server that natsctl did not start: saves its binary as release
@@ -38,11 +40,12 @@ class Releases {
   // the binary may be unavailable afterwards.
   virtual base::Result<void> adopt(const std::string& running_version) = 0;
 
-  // Atomically selects a staged release for the next start, regardless of who starts the server.
-  // Does not affect a running server.
+  // Atomically selects the release that the server runs at its next start, regardless of who starts
+  // it. The release must have been installed with stage(). Does not affect a running server.
   virtual base::Result<void> activate(const std::string& version) = 0;
 
-  // Returns the binary of a staged release in a form that run() accepts. Fails if it is not staged.
+  // Returns the binary or image for `version`, for use as argv[0] in HostAccess::run(). Fails if
+  // that version has not been installed with stage().
   virtual base::Result<plan::fs::path> program(const std::string& version) = 0;
 
   // Deletes all state that natsctl stores for this node. Returns ErrorCode::refused if the node's

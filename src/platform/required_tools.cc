@@ -23,7 +23,7 @@ bool is_installed(const std::string& program) {
 base::Result<void> find_ssh() {
   if (is_installed("ssh")) return {};
   return base::Error(base::ErrorCode::invalid,
-                     "ssh: not found in $PATH, but needed to reach the hosts; install the "
+                     "ssh: not found in $PATH; natsctl needs it to reach the hosts, so install the "
                      "openssh-client package (openssh-clients on RHEL)");
 }
 
@@ -32,7 +32,7 @@ base::Result<void> find_kubectl(const plan::ExecutorSpec& spec) {
   return base::Error(
       base::ErrorCode::invalid,
       spec.kubectl.empty()
-          ? "kubectl: not found in $PATH, but needed to reach Kubernetes; install kubectl"
+          ? "kubectl: not found in $PATH; natsctl needs it to reach Kubernetes, so install kubectl"
           : spec.kubectl + ": command not found; check executor.kubectl in the plan");
 }
 

@@ -8,8 +8,8 @@
 // Checks for the external tools that natsctl relies on: ssh for hosts and kubectl for Kubernetes.
 namespace platform {
 
-// Returns ErrorCode::invalid if a tool required by the plan or the search is not installed locally.
-// The error names the tool and explains how to install it.
+// Returns ErrorCode::invalid if a tool needed to run the plan or to discover servers is not
+// installed locally. The error names the tool and explains how to install it.
 base::Result<void> check_required_tools(const plan::Plan& plan);
 base::Result<void> check_required_tools(const Search& search);
 

@@ -9,8 +9,9 @@
 #include <optional>
 #include <string>
 
-// The disk space, file descriptors and memory available to a server, as seen from its mount
-// namespace and cgroups. No I/O; an executor runs the command.
+// Measures the disk space, file descriptors and memory available to a server, as seen from its
+// mount namespace and cgroups. These functions only build a shell command and parse its output; the
+// caller runs the command.
 namespace platform {
 
 // Resource usage and limits of a server. Values that could not be read are unset.
@@ -24,8 +25,9 @@ struct Resources {
   std::optional<std::uint64_t> max_memory;  // cgroup memory limit; unset if unlimited
 };
 
-// Returns a POSIX shell command that measures resources on the server's host or in its container.
-// `directory` may be relative to the server's working directory.
+// Returns a POSIX shell command that measures the resources of server process `pid`, to be run on
+// its host or in its container. The command reports the free space in `directory`, which may be
+// relative to the server's working directory, and whether `other` is on the same disk.
 base::Command resources_command(int pid,
                                 const std::filesystem::path& directory,
                                 const std::filesystem::path& other);

@@ -19,15 +19,17 @@ class Runbook {
   Runbook(plan::Node node, plan::Release release);
   virtual ~Runbook() = default;
 
-  // Installs the release next to the active one.
+  // Returns the commands that install the new release alongside the active one.
   virtual Lines stage() const = 0;
-  // Validates the node's config against the new release.
+  // Returns a command that validates the node's config against the new release.
   virtual std::string test_config() const = 0;
-  // activate() selects the new release for the next start; revert() selects the previous one.
+  // These functions return the commands that select a release for the server's next start: the new
+  // release for activate(), and the previous one for revert().
   virtual Lines activate() const = 0;
   virtual Lines revert() const = 0;
 
-  // Stops the server, if it is running, using lame duck mode, and starts the active release.
+  // Returns the commands that shut down the server in lame duck mode, if it is running, and then
+  // start it with the active release.
   virtual Lines restart() const = 0;
 
   virtual std::string signal(Signal signal) const = 0;
@@ -35,8 +37,8 @@ class Runbook {
   // nats CLI with a system account user.
   virtual std::string request(const std::string& path) const;
 
-  // Fetches the details of the node's container or StatefulSet that the commands depend on.
-  // Read-only.
+  // Fetches the details of the node's container or StatefulSet that are needed to generate the
+  // runbook's commands. Read-only.
   virtual base::Result<void> read_deployment(const plan::Policy::Drain& /*drain*/) { return {}; }
 
  protected:
@@ -50,7 +52,7 @@ class Runbook {
   std::string on_host(const std::string& command) const;
   std::string as_root(const std::string& command) const;
 
-  // "systemctl", or "systemctl --user"
+  // Returns the command for controlling the node's systemd unit: "systemctl" or "systemctl --user".
   std::string systemctl() const;
 
  private:
@@ -60,11 +62,11 @@ class Runbook {
 
 std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Release& release);
 
-// Returns the name of the node's Pod, container or unit; empty for a plain process.
+// Returns the name of the node's Pod, container or systemd unit, or an empty string if it has none.
 std::string service_name(const plan::Node& node);
 
-// Adds the details to `node` that a runbook needs to start the server the same way it was last
-// started. Does nothing if they cannot be read or a supervisor starts the server.
+// Stores in `node` how its server was last started, so that a runbook can start it the same way.
+// Does nothing if this cannot be determined or if a supervisor starts the server.
 void add_launcher(plan::Node& node, Executor& executor);
 
 }  // namespace platform

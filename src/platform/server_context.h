@@ -15,8 +15,8 @@
 // user, limits) and builds scripts that start a new process in the same context. No I/O.
 namespace platform {
 
-// Decodes a value from a host response or a saved context. Both formats have one field per line and
-// encode newlines within a value as the byte 037.
+// Decodes a field value from the output of host_script.sh or from a saved ServerContext. Both
+// formats have one field per line, so newlines within a value are encoded as the byte 0x1F.
 std::string decode_field(std::string_view value);
 
 struct ServerContext {
@@ -25,14 +25,15 @@ struct ServerContext {
   // The working directory, against which relative paths in the config are resolved. Empty if
   // unknown.
   std::filesystem::path directory;
-  // User, groups, capabilities, limits, umask, priorities, cgroups and output files, as "NAME
-  // VALUE" lines in the format of launch.sh. Empty if they are inherited from natsctl or set by a
-  // service manager.
+  // The process's user, groups, capabilities, limits, umask, priorities, cgroups and output files,
+  // as "NAME VALUE" lines in the format of launch.sh. Empty if they are inherited from natsctl or
+  // set by a service manager.
   std::string attributes = {};
 
-  // Parses a saved context, or the output of the `context` verb of host_script.sh. The format is:
-  // attribute lines, "argument WORD" lines, "directory PATH", and "environment" followed by
-  // NUL-terminated variables. Omits the variables that natsctl sets for start commands.
+  // Parses a context that was saved with text() or printed by the `context` subcommand of
+  // host_script.sh. The input consists of attribute lines, "argument WORD" lines, "directory PATH",
+  // and "environment" followed by NUL-terminated variables. Variables that natsctl itself sets for
+  // start commands are dropped.
   static ServerContext read(const std::string& text);
   std::string text() const;
 
@@ -60,10 +61,11 @@ std::map<std::string, std::string> new_environment(
     const nats::Environment& variables,
     const std::function<void(const nats::Environment&)>& read_config);
 
-// These functions return command prefixes for an operator logged in as `own_user`.
-// manual_user_switch() switches to the server's user and groups, and is empty if no switch is
-// needed. manual_launch_command() also sets the open file limit and working directory, and reads
-// the environment from stdin in the format of /proc/PID/environ.
+// These functions return shell command prefixes with which an operator, logged in as `own_user`,
+// can run a command in the server's context. manual_user_switch() switches to the server's user and
+// groups, and is empty if no switch is needed. manual_launch_command() also sets the open file
+// limit and working directory, and reads the environment from stdin in the format of
+// /proc/PID/environ.
 std::string manual_user_switch(const ServerContext& context, const std::string& own_user);
 std::string manual_launch_command(const ServerContext& context, const std::string& own_user);
 
@@ -73,15 +75,15 @@ enum class Output {
   tried,      // inherit, but report output files that cannot be opened as lost
 };
 
-// Returns whether the process is still executing start.sh (see start_script()), and so does not
-// have the server's context yet.
+// Returns whether `context` was captured from a process that is still running natsctl's start
+// script (see start_script()) and has not yet become the server.
 bool is_starting(const ServerContext& context);
 
 // Returns a shell script that execs `argv` in `context`. Run the script with an empty environment.
 // It drops privileges before touching the directory, output files, environment or binary, all of
-// which the server's user may control (I30). It prints "lost NAME VALUE" for each attribute that it
-// cannot set; only the user and the directory are fatal. The script embeds the environment, so
-// never pass it on a command line.
+// which the server's user may control (invariant I30). It prints "lost NAME VALUE" for each attribute that it
+// cannot set, but aborts only if it cannot set the user or the working directory. The script embeds
+// environment variables, which may be secret, so never pass it on a command line.
 std::string start_script(const ServerContext& context,
                          const std::vector<std::string>& argv,
                          Output output);

@@ -20,8 +20,8 @@ struct RunningServer {
   plan::fs::path binary;             // resolved path of the executable, or a container's image
   std::vector<std::string> command;  // the complete command line
   std::vector<int> listens;          // TCP ports; excludes the client port in lame duck mode
-  // The staged release that the server was started from. Empty if natsctl has not adopted the
-  // server yet.
+  // The version of the natsctl-managed release that the server is running. Empty if natsctl has
+  // neither started the server nor taken it over with Releases::adopt().
   std::string release;
   std::string image = {};  // image reference of a container or Pod: "nats:2.10.27-alpine"
 };
@@ -39,10 +39,11 @@ struct Facts {
   // Directories that outlive the server's container or Pod. Unset if the server is not
   // containerized, in which case all files persist.
   std::optional<std::vector<std::string>> persistent_directories = {};
-  // The image that the next start will use. Only set with Traits::starts_from_template.
+  // The image that the server will run after its next restart. Set only on platforms that start
+  // servers from a template (Traits::starts_from_template).
   std::string next_image = {};
-  // True if the server was created from an older template. Only set with
-  // Traits::starts_from_template.
+  // True if the server's template, such as a Pod template, has changed since the server was
+  // created. Always false on platforms without templates.
   bool is_outdated = false;
   bool is_ready = true;  // false if the platform is not routing clients to the server
   // True if a restart() requested by any natsctl process is in progress and the new server has not
@@ -78,12 +79,13 @@ constexpr const char* shell_signal_name(Signal signal) {
   return "";
 }
 
-// Options for starting the active release.
+// Options for starting a server.
 struct StartSpec {
   std::vector<std::string> args;
-  // Time to live of a temporary node. The server enters lame duck mode if keep_alive() is not
-  // called for this long, and its secrets are removed when it exits. If no watchdog can run, a Pod
-  // gets a fixed lifetime instead, and a container runs indefinitely.
+  // The time to live of a temporary node. A watchdog puts the server into lame duck mode if
+  // keep_alive() is not called for this long, and the server's secrets are removed when it exits.
+  // Where a watchdog cannot run, Pods get a fixed lifetime instead, and containers have no time
+  // limit.
   std::optional<base::nanoseconds> ttl = {};
 };
 
@@ -95,7 +97,7 @@ struct RestartSpec {
   bool reboots_host = false;  // reboot to restart the server; requires audit_reboot() to pass
 };
 
-// Finds, starts and stops the server of one node. Part of its Executor.
+// Finds, starts and stops one node's server. One of the interfaces that make up Executor.
 class ServerControl {
  public:
   virtual ~ServerControl() = default;
@@ -103,13 +105,15 @@ class ServerControl {
   // Returns the current state of the host and the server. Read-only.
   virtual base::Result<Facts> facts() = 0;
 
-  // Returns the process context of the running server. Falls back to the context saved from the
-  // previous server, and then to the default for a new server. Read-only.
+  // Returns the environment, working directory, user and limits of the running server. If no server
+  // is running, returns the values saved from the previous server or, failing that, the defaults
+  // for a new server. Read-only.
   virtual base::Result<ServerContext> context() { return ServerContext(); }
 
-  // Queries the server ID from the server's own host, so that a wrong address in the plan cannot
-  // reach a different server (I2). Returns an empty string if natsctl already connects that way or
-  // the server does not respond. Read-only.
+  // Returns the server ID, as queried from the server's own host. Callers use it to detect a plan
+  // address that points to a different server (invariant I2). Returns an empty string if the server does not
+  // respond, or if the check is unnecessary because natsctl already connects from that host.
+  // Read-only.
   virtual base::Result<std::string> ask_server_id() { return std::string(); }
 
   // Returns whether the process is running.
@@ -120,20 +124,20 @@ class ServerControl {
   std::string last_output(int lines) { return base::redacted_output(read_output(lines)); }
 
   // Asks the platform to stop the server and then start the active release. Returns as soon as the
-  // request is accepted; the restart completes even if natsctl exits (I27). Does nothing if the
+  // request is accepted; the restart completes even if natsctl exits (invariant I27). Does nothing if the
   // restart is already in progress. Returns ErrorCode::not_found if the server is no longer
   // running.
   virtual base::Result<void> restart(const RestartSpec& spec) = 0;
 
   // Ensures that the server is running and returns its process ID, without checking its health. If
-  // a restart is in progress, waits for it and reports its failure. Otherwise starts the active
-  // release if necessary. Containers and systemd units keep their own arguments. Returns
-  // ErrorCode::invalid if the server would start without arguments.
+  // a restart is in progress, waits for it and returns an error if it fails. Otherwise starts the
+  // active release if necessary. Containers and systemd units use their own arguments instead of
+  // `spec.args`. Returns ErrorCode::invalid if the server would start without any arguments.
   virtual base::Result<base::ProcessId> start(const StartSpec& spec) = 0;
 
-  // Sends a signal to the server. May be called during a restart to speed it up. Never prevents a
-  // supervisor from restarting the server. Returns ErrorCode::not_found if `expected` is no longer
-  // running.
+  // Sends a signal to the server process `expected`, or returns ErrorCode::not_found if that
+  // process is no longer running. May be called during a restart to make the old server exit
+  // sooner. If the signal stops the server, its supervisor may still restart it.
   virtual base::Result<void> signal(Signal signal, const base::ProcessId& expected) = 0;
 
   // Prepares the node's directory for a brand-new server, such as the temporary node. The server

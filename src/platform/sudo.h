@@ -11,7 +11,7 @@
 // Runs commands as root through sudo, supplying a password if required.
 //
 // The password is held only in memory. It is sent as the first line of a script's stdin and piped
-// to sudo (host/sudo.sh), so it never appears in a file, command line or environment (I21). It is
+// to sudo (host/sudo.sh), so it never appears in a file, command line or environment (invariant I21). It is
 // sent only to hosts on which sudo prompts for it.
 //
 // Thread-safe.
@@ -27,10 +27,10 @@ struct SudoPasswordSource {
 // Sets the process-wide password source and clears all cached passwords.
 void set_sudo_password_source(SudoPasswordSource source);
 
-// Returns a password that sudo accepts on the host, trying the previous host's password first.
-// Returns an empty string if no password is needed or no source is set. Once authentication has
-// failed permanently, returns ErrorCode::refused without trying other hosts, to avoid locking the
-// account.
+// Returns a password that sudo accepts on the host, first trying the one that worked on the
+// previous host. Returns an empty string if no password is needed or no password source is set.
+// Once authentication has failed permanently on one host, further calls return ErrorCode::refused,
+// to avoid locking the account.
 base::Result<std::string> sudo_password(net::Transport& transport);
 
 // Runs `command` as root. Command::input_file must be empty.

@@ -21,9 +21,9 @@ const std::vector<ActionType>& action_types() {
        .effect = stages_release,
        .duration = 300ms},
       {.name = "add-temp-node",
-       .meaning = "starts the temporary node with routes to all cluster members: either with a "
-                  "member's users so that it can serve clients, or only to give natsctl access to "
-                  "every account; with `only_for: system-account`, the node never serves clients",
+       .meaning = "starts the temporary node with routes to all cluster members; the node either "
+                  "serves clients, with users copied from a member, or only lets natsctl connect "
+                  "to every account; with `only_for: system-account`, it never serves clients",
        .effect = adds_server,
        .scope = temp_node,
        .arguments = {"only_for"},
@@ -35,9 +35,9 @@ const std::vector<ActionType>& action_types() {
        .effect = backs_up_streams,
        .duration = 1s},
       {.name = "verify-content",
-       .meaning = "compares the messages of the streams listed in "
-                  "`policy.jetstream.verify_content` across all replicas, and against the first "
-                  "verify-content step; skipped if that key is not set",
+       .meaning = "verifies that the streams listed in `policy.jetstream.verify_content` have the "
+                  "same messages on all replicas, and that the messages match those seen by the "
+                  "first verify-content step; skipped if that key is not set",
        .effect = reads_replicas,
        .duration = 1s},
       {.name = "add-replicas",
@@ -60,8 +60,8 @@ const std::vector<ActionType>& action_types() {
        .duration = 8s,
        .undo = "restore-replicas"},
       {.name = "repair-streams",
-       .meaning = "backs up each damaged stream and rebuilds its replicas from a good replica; "
-                  "`good` selects that replica, like `--good`",
+       .meaning = "backs up each damaged stream and rebuilds its replicas from an intact one; the "
+                  "`good` argument selects the replica to copy from, like the `--good` option",
        .effect = rebuilds_replicas,
        .arguments = {"good"},
        .duration = 15s,
@@ -86,8 +86,8 @@ const std::vector<ActionType>& action_types() {
            "restarts a retired server, unless it has already been removed from the meta group",
        .effect = reinstates_server},
       {.name = "wait",
-       .meaning =
-           "waits for a health gate to pass; may move the leader of a stalled mirror or source"},
+       .meaning = "waits for a set of health checks (a gate) to pass; may move the leader of a "
+                  "stalled mirror or source"},
       {.name = "step-down",
        .meaning = "moves JetStream leadership off the node when that is less disruptive than lame "
                   "duck mode; covers the meta group, and the streams and consumers in accounts "
@@ -101,8 +101,8 @@ const std::vector<ActionType>& action_types() {
        .effect = moves_clients,
        .scope = each_node},
       {.name = "move-clients",
-       .meaning = "moves the node's clients in batches for as long as they all reconnect to other "
-                  "servers; lame duck mode handles any remaining clients",
+       .meaning = "moves the node's clients to other servers in batches, and stops if any fail to "
+                  "reconnect elsewhere; lame duck mode handles the remaining clients",
        .effect = drains_server,
        .scope = each_node},
       {.name = "activate-release",
@@ -115,8 +115,9 @@ const std::vector<ActionType>& action_types() {
        .effect = selects_release,
        .scope = each_node},
       {.name = "restart-node",
-       .meaning = "asks the platform to stop the server through lame duck mode and start the "
-                  "active release; the restart completes even if natsctl exits",
+       .meaning = "asks the server's host, container runtime or Kubernetes to stop the server "
+                  "using lame duck mode and restart it with the active release; the restart "
+                  "completes even if natsctl exits",
        .effect = restarts_server,
        .scope = each_node,
        .duration = 500ms},
@@ -142,8 +143,9 @@ const std::vector<ActionType>& action_types() {
        .duration = 1min,
        .maintains_host = true},
       {.name = "keep-config",
-       .meaning = "records the user, binary and process context of each server, and backs up the "
-                  "files that `natsctl reload` will replace",
+       .meaning =
+           "records how each server was started (user, binary and environment), and backs up the "
+           "files that `natsctl reload` will replace",
        .effect = keeps_config,
        .duration = 200ms},
       {.name = "install-config",
@@ -151,9 +153,10 @@ const std::vector<ActionType>& action_types() {
        .effect = reloads_config,
        .scope = each_node},
       {.name = "reload-config",
-       .meaning = "installs the new config files, reloads the server, and verifies its config, "
-                  "certificate, clients and subscriptions; outside each-node, reloads all servers "
-                  "at once; in `recover`, loads the previous files",
+       .meaning =
+           "installs the new config files, reloads the server, and verifies its config, "
+           "certificate, clients and subscriptions; reloads all servers at once if used outside an "
+           "each-node block, and restores the previous files if used in a `recover` block",
        .effect = reloads_config,
        .duration = 700ms},
       {.name = "restore-config",
@@ -170,9 +173,10 @@ const std::vector<ActionType>& action_types() {
                   "not reconnect",
        .scope = each_node},
       {.name = "analyze-canary",
-       .meaning = "compares authentication failures, JetStream API errors, subscriptions and "
-                  "message flow between changed and unchanged servers, and fails on a regression; "
-                  "moves a few leaders and leaf nodes to a changed server to exercise it",
+       .meaning =
+           "compares authentication failures, JetStream API errors, subscriptions and message flow "
+           "on updated servers with those on the remaining servers, and fails on a regression; "
+           "moves a few leaders and leaf nodes to an updated server to test it",
        .scope = each_node},
       {.name = "remove-temp-node",
        .meaning = "drains the temporary node, stops it and deletes its configuration",

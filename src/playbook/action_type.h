@@ -57,14 +57,16 @@ struct ActionType {
   // Whether the action can take down the node's host, including a temporary node running there.
   bool maintains_host = false;
 
-  // Whether the step changes a server or moves clients.
+  // Returns whether natsctl must hold the node leases to run this action, because the action
+  // changes a server or moves clients.
   bool needs_leases() const {
     return effect != Effect::none && effect != Effect::moves_leaders &&
            effect != Effect::balances_leaders && effect != Effect::repairs_interest &&
            !reads_streams();
   }
 
-  // Whether the node needs recovery if this step or a later one fails.
+  // Returns whether the action modifies the node, so that recovery steps are needed if this step or
+  // a later one fails.
   bool changes() const {
     return needs_leases() && effect != Effect::moves_clients && effect != Effect::balances_clients;
   }
@@ -76,8 +78,8 @@ struct ActionType {
            effect == Effect::balances_leaders || effect == Effect::balances_clients;
   }
 
-  // Whether a failure is undone and terminates the run instead of pausing it. No server has been
-  // changed at that point, so there is nothing to resume.
+  // Returns whether natsctl responds to a failure of this action by undoing it and ending the run,
+  // instead of pausing the run so that it can be resumed.
   bool ends_run_on_failure() const {
     return effect == Effect::rebuilds_replicas || effect == Effect::removes_peers ||
            effect == Effect::moves_replicas || effect == Effect::retires_server;
@@ -89,7 +91,8 @@ struct ActionType {
            effect == Effect::keeps_config;
   }
 
-  // Whether the step can change a host in ways that the executor cannot track.
+  // Returns whether the action can change a host in ways that natsctl cannot track, for example by
+  // running a user-supplied command.
   bool is_opaque() const {
     return maintains_host || effect == Effect::runs_command || effect == Effect::retires_server ||
            effect == Effect::reinstates_server;
@@ -120,7 +123,8 @@ struct ActionType {
 
 const std::vector<ActionType>& action_types();
 
-// Looks up an action by name. For an unknown action, the result has an empty name and no effect.
+// Looks up an action by name. For an unknown name, returns a placeholder with an empty name and
+// Effect::none.
 const ActionType& action_type(const std::string& name);
 
 }  // namespace playbook

@@ -13,16 +13,20 @@ namespace playbook {
 // The role of the temporary node, as chosen by make_preview(). Ignored if the plan or playbook has
 // no temporary node.
 // - `with`: the node serves clients.
-// - `access_only`: the node only gives natsctl access to the servers.
-// - `with_access`: both.
-// A node that provides access is removed last. If natsctl monitors the cluster through that node,
-// no removal step is generated, because monitoring is needed until the run ends.
+// - `access_only`: natsctl uses the node only to log in to the cluster's accounts.
+// - `with_access`: the node serves both purposes.
+// - `without`: the node is not used.
+// If natsctl logs in through the node, the node is removed last. If natsctl also monitors the
+// cluster through it, no removal step is generated, because monitoring is needed until the run
+// ends.
 enum class Temp { with, with_access, access_only, without };
 
-// Returns the steps of an upgrade. Members that already run the release are skipped, with a reason.
+// Returns the steps of an upgrade. Servers that already run the target version are listed in
+// Steps::skipped.
 //
-// Step IDs are "NODE/ACTION" or "cluster/ACTION", with a number from 2 appended to duplicates;
-// hooks are "NODE/before-1" and "NODE/after-1", recovery steps "recover/NODE/ACTION".
+// Step IDs have the form "NODE/ACTION" or "cluster/ACTION"; repeated IDs get a numeric suffix,
+// starting at 2. Hooks use "NODE/before-1" and "NODE/after-1", and recovery steps use
+// "recover/NODE/ACTION".
 Steps compile(const plan::Plan& plan,
               const Playbook& playbook,
               const plan::ClusterView& view,

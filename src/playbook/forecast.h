@@ -38,14 +38,15 @@ struct Forecast {
   plan::Replication replication;  // empty if no step adds replicas
 };
 
-// Returns how long a server in lame duck mode takes to close its clients: the grace period, then
-// one client at a time, spread over the rest of the duration, but at least one per second. Without
-// clients it stops immediately. Includes the mean of the server's jitter.
+// Estimates how long a server in lame duck mode takes to disconnect its clients. The server waits
+// for the grace period, then spreads the disconnects over the rest of the lame duck duration, at
+// most one second apart. A server with no clients stops immediately. The estimate accounts for the
+// server's random jitter.
 // Source: nats-server server/server.go lameDuckMode; measured on 2.9.10, 2.10.27, 2.15.1.
 base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients);
 
-// Returns how long natsctl takes to drain a server in batches if the other servers are not
-// overloaded and its clients ignore the lame duck notification.
+// Estimates how long natsctl takes to drain a server in batches. Assumes that the other servers are
+// not overloaded and that clients ignore the lame duck notification.
 base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double clients);
 
 // Returns whether a server of this version can disconnect individual clients.
@@ -67,17 +68,18 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain,
 // `max_over_mean` times `mean`, rounded up.
 double client_limit(const Step& step, double mean);
 
-// Returns the client count to which rebalance-clients reduces an overloaded server. The target is
-// halfway between the mean and the limit, as a compromise: each move may lose a message, but some
-// moved clients reconnect to the same server.
+// Returns the number of clients that a rebalance-clients step aims to leave on an overloaded
+// server, which is halfway between `mean` and client_limit(). Aiming below the limit allows for
+// clients that reconnect to the same server. Aiming above the mean avoids needless disconnects,
+// each of which may lose a message.
 double rebalance_target(const Step& step, double mean);
 
 // Returns the estimated time for the additional replicas to catch up.
 base::nanoseconds copy_time(const plan::Replication& replication);
 
 // Returns the worst-case time for a server to close its consumers at shutdown. The server waits 10
-// ms per consumer with unflushed state, which is nearly every consumer on 2.15.1 and almost none on
-// 2.10.27.
+// ms for each consumer with unflushed state. Nearly every consumer has such state on 2.15.1,
+// whereas almost none do on 2.10.27.
 // Source: nats-server server/filestore.go, waitOnFlusher.
 base::nanoseconds shutdown_time(std::int64_t consumers);
 

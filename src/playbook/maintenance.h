@@ -38,7 +38,8 @@ struct MaintenanceOptions {
 // not restart any servers.
 bool add_maintenance(Playbook& playbook, const MaintenanceOptions& options);
 
-// Return whether there is a host maintenance step in the playbook, or for `node`, respectively.
+// Returns whether the playbook contains a host maintenance step. The second overload checks the
+// compiled steps of a single node.
 bool maintains(const Playbook& playbook);
 bool maintains(const Steps& steps, const std::string& node);
 

@@ -9,10 +9,11 @@
 
 // Static properties of each operation: rolling change, reload, repair and replacement. Checks, the
 // runner and the output code read these properties instead of branching on the kind of operation.
-// The implementations are behind upgrade/operations/operation.h. No I/O.
+// The operations themselves implement the interface in upgrade/operations/operation.h. No I/O.
 namespace playbook {
 
-// The points at which checks can run. Each row in checks/check_table.cc lists the ones that apply.
+// The points at which preflight checks can run. Each check in checks/check_table.cc lists the
+// points at which it applies.
 enum class Occasion {
   before_run,          // `check`, `upgrade`, `restart` and `rehearse`
   before_path,         // for each later hop of a multi-hop upgrade
@@ -26,7 +27,7 @@ enum class Occasion {
 struct OperationType {
   OperationKind kind = OperationKind::rolling_change;
   std::string name;          // as recorded in the journal
-  std::string noun;          // "replacement"
+  std::string noun;          // used in messages, such as "replacement"
   std::string heading = {};  // progress display title; empty: the target version
   Occasion checks = Occasion::before_run;
   // Whether servers are processed one at a time and must all end up on the plan's version. If
@@ -35,8 +36,8 @@ struct OperationType {
   // Whether the operation may restore old messages, which invalidates the stream counters recorded
   // at the start of the run.
   bool restores_messages = false;
-  // Whether a failure on one server terminates the run once that server is recovered, because the
-  // operator must correct the input first.
+  // Whether a failure on one server ends the run instead of pausing it, because the operator must
+  // correct the input before retrying. The failed server is recovered first.
   bool ends_on_failure = false;
   // Whether the operation is meant to apply pending config edits. If so, a server is restarted only
   // when an edit requires it.
@@ -56,8 +57,8 @@ base::Result<OperationKind> parse_operation(const std::string& name);
 // set for a rolling change applies.
 Occasion occasion_of(const Steps& steps);
 
-// Describes the progress of a stopped run, given its completed step IDs and pending undo actions.
-// Returns nullopt if the server versions already show the progress.
+// Returns a message that tells the operator how far a stopped reload or replacement got, given the
+// completed step IDs and the pending undo actions. Returns nullopt for all other operations.
 std::optional<std::string> describe_progress(const Steps& steps,
                                              const std::set<std::string>& done,
                                              const std::vector<std::string>& undo);

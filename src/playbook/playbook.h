@@ -7,10 +7,12 @@
 #include <string>
 #include <vector>
 
-// An upgrade strategy: ordered steps with gates. Read from playbooks/*.yaml (playbook_reader.h).
+// A playbook defines an upgrade strategy as an ordered list of steps and their health gates.
+// Playbooks are loaded from YAML files by playbook_reader.h.
 namespace playbook {
 
-// Every playbook runs kPreflight before its first change and kVerify after its last change.
+// Names of well-known actions. Every playbook runs kPreflight before its first change and kVerify
+// after its last change.
 inline constexpr const char* kPreflight = "preflight";
 inline constexpr const char* kVerify = "verify";
 inline constexpr const char* kAnalyzeCanary = "analyze-canary";
@@ -20,9 +22,10 @@ inline constexpr const char* kAnalyzeCanary = "analyze-canary";
 inline constexpr const char* kWhenJetStream = "jetstream";
 inline constexpr const char* kWhenTemplate = "template";
 
-// `when` values that depend on plan::ConfigLoad. A cluster-wide step with `restart` runs if any
-// server restarts. With `together`, all servers reload in a single step and the per-server steps
-// are omitted.
+// Values for a step's `when` key that make the step conditional on how servers load their new
+// config (plan::ConfigLoad). A cluster-wide step with `when: restart` runs if any server must
+// restart. A step with `when: together` replaces the per-server steps if all servers must reload
+// simultaneously.
 inline constexpr const char* kWhenReload = "reload";
 inline constexpr const char* kWhenRestart = "restart";
 inline constexpr const char* kWhenTogether = "together";
@@ -31,7 +34,7 @@ inline constexpr const char* kWhenWords[] = {
     kWhenJetStream, kWhenTemplate, kWhenReload, kWhenRestart, kWhenTogether};
 
 // The step argument `only_for: system-account`. It marks a temporary node that serves no clients
-// and only gives natsctl access to the system account.
+// and exists only so that natsctl can log in to the system account through it.
 inline constexpr const char* kOnlyFor = "only_for";
 inline constexpr const char* kSystemAccount = "system-account";
 
@@ -69,7 +72,8 @@ struct StepTemplate {
   bool operator==(const StepTemplate&) const = default;
 };
 
-// Either one step for the whole cluster, or a list of steps for each node in order.
+// One entry in a playbook's step list: either a single cluster-wide step, or a sequence of steps
+// that is repeated for each node.
 struct Phase {
   std::vector<StepTemplate> steps;
   bool each_node = false;
@@ -86,7 +90,8 @@ struct Playbook {
   std::vector<Phase> phases;
   std::vector<StepTemplate> canary = {};  // after the canary nodes, before the next node
   std::vector<StepTemplate> recover;      // for the node whose step failed
-  // An unset stable_for or timeout is taken from the plan's policy.gates.
+  // The health gates that steps can refer to, keyed by name. If a gate does not set stable_for or
+  // timeout, the value comes from the plan's policy.gates.
   std::map<std::string, Gate> gates;
 
   bool operator==(const Playbook&) const = default;

@@ -138,7 +138,7 @@ class Reader {
       map.finish();
       if (gate.timeout > base::nanoseconds(0) && gate.stable_for >= gate.timeout) {
         field.add_problem("stable_for must be shorter than timeout",
-                          "otherwise the gate cannot pass");
+                          "otherwise the health gate will always time out");
       }
     }
   }

@@ -21,7 +21,8 @@ struct BuiltInPlaybook {
 
 const std::vector<BuiltInPlaybook>& built_in_playbooks();
 
-// Returns the text of playbooks/common/gates.yaml, whose gates every playbook can use.
+// Returns the text of playbooks/common/gates.yaml, which defines the health gates shared by all
+// playbooks.
 std::string_view common_gates();
 
 // Loads a built-in playbook by name, or a playbook file by absolute path. On failure, returns

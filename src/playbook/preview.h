@@ -11,8 +11,9 @@
 
 namespace playbook {
 
-// The data shown by `natsctl upgrade --dry-run`: the steps and their forecast. If the temporary
-// node is optional, it includes forecasts both with and without that node.
+// The data shown by `natsctl upgrade --dry-run`: the steps, their estimated durations and their
+// impact on clients. If the temporary node is optional, estimates are given both with and without
+// it.
 struct Preview {
   Steps steps;
   std::string last;  // why the final server is ordered last; may be empty

@@ -14,11 +14,12 @@ namespace playbook {
 inline constexpr const char* kReload = "reload";  // playbook name
 inline constexpr const char* kReloadConfig = "reload-config";
 
-// Argument of a cluster-wide step that lists the affected servers, separated by commas.
+// The name of the step argument that holds a comma-separated list of the affected servers. Used by
+// cluster-wide steps.
 inline constexpr const char* kNodes = "nodes";
 
-// The source of the new config files. If empty, the files were edited in place and natsctl has no
-// copy of the previous versions.
+// Specifies where the new config files of a reload come from. An empty FileSource means that the
+// operator edited the files in place, so natsctl has no copy of the previous versions.
 struct FileSource {
   std::string path = {};      // absolute local file or directory; may contain {node}
   std::string restores = {};  // alternative to `path`: ID of the change to revert
@@ -27,12 +28,12 @@ struct FileSource {
   bool empty() const { return path.empty() && restores.empty(); }
 };
 
-// Records `source` in the playbook. If `source` is empty, removes the steps that install and
-// restore files.
+// Stores the location of the new config files in the playbook. If `source` is empty (the files were
+// edited in place), removes the steps that install and restore config files.
 void add_file_source(Playbook& playbook, const FileSource& source);
 FileSource file_source_of(const Steps& steps);
 
-// Returns the servers whose config this step reloads or whose config files it handles.
+// Returns the names of the servers that a step of `natsctl reload` applies to.
 std::vector<std::string> nodes_of_step(const Step& step);
 
 // Returns the servers that are reloaded rather than restarted.
@@ -44,7 +45,8 @@ bool reloads_together(const Steps& steps);
 std::vector<std::string> nodes_with_new_config(const Steps& steps,
                                                const std::set<std::string>& done);
 
-// See describe_progress() in operation_type.h.
+// Returns a message that tells the operator which servers had loaded the new config when the reload
+// stopped. `done` contains the IDs of the completed steps.
 std::string describe_stopped_reload(const Steps& steps, const std::set<std::string>& done);
 
 }  // namespace playbook

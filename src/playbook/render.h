@@ -14,7 +14,8 @@ namespace playbook {
 // Returns a text table of the steps with their gates, durations and expected client counts.
 std::string to_text(const plan::Plan& plan, const Preview& preview);
 
-// Returns the steps, in journal format, together with the forecast.
+// Returns the steps as JSON, in the format used by the run journal, with their estimated durations
+// and client counts.
 base::Json to_json(const plan::Plan& plan, const Preview& preview);
 
 }  // namespace playbook

@@ -9,9 +9,10 @@
 #include <string>
 #include <vector>
 
-// Re-evaluates `meta-leader-last` and `fewest-clients-first` during a run. The JetStream meta
-// leader can change at any time. Also, drained clients often all reconnect to the same server, and
-// would be moved again immediately if that server were next. No I/O.
+// Reorders the remaining servers during a run by reapplying the sort criteria `meta-leader-last`
+// and `fewest-clients-first`. This is necessary because the JetStream meta leader can change at any
+// time. Also, drained clients often all reconnect to the same server, and would be moved again
+// immediately if that server were next. No I/O.
 namespace playbook {
 
 struct NewOrder {
@@ -19,8 +20,9 @@ struct NewOrder {
   std::string reason;  // a sentence for the operator
 };
 
-// Returns the new order of the members that are not in `started`. Returns nothing if the order is
-// unchanged, or if the steps of a member are not contiguous. `view` must contain every member.
+// Returns a new order for the servers that the run has not reached yet (those not in `started`).
+// Returns nullopt if the order is unchanged, or if a server's steps are not contiguous and so
+// cannot be moved. `view` must contain every cluster member.
 std::optional<NewOrder> reorder_remaining(const Steps& steps,
                                           const std::set<std::string>& started,
                                           const plan::ClusterView& view);

@@ -12,15 +12,15 @@ namespace playbook {
 inline constexpr const char* kRepair = "repair";  // playbook name
 
 struct RepairOptions {
-  // The values of --good: "SERVER" for all streams, or "STREAM=SERVER" for a single stream, as in
-  // "APP/ORDERS=n1".
+  // The servers that hold a known-good replica, as given with --good. Each entry is either
+  // "SERVER", which applies to all streams, or "STREAM=SERVER", as in "APP/ORDERS=n1".
   std::vector<std::string> good;
   std::vector<std::string> peers;  // names or IDs of the peers to remove
 
   // Returns the server specified as holding the stream's good replica, or "" if there is none.
   std::string good_server(const std::string& stream_path) const;
 
-  // Returns whether `good` has an entry specifically for this stream.
+  // Returns whether the operator passed --good STREAM=SERVER for this particular stream.
   bool names_stream(const std::string& stream_path) const;
 };
 

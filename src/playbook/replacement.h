@@ -7,10 +7,11 @@
 #include <string>
 #include <vector>
 
-// The options of `natsctl replace`. They are stored as step arguments so that they are journaled.
+// The options of `natsctl replace`. They are stored as step arguments so that they are saved in the
+// run's journal.
 //
-// The plan treats the departing server as an excluded node: it is monitored, but holds no lease and
-// receives no clients. Health gates include it for as long as it responds. No I/O.
+// The server being replaced is still monitored, but natsctl does not lock it or move clients to it.
+// Health checks include that server for as long as it responds. No I/O.
 namespace playbook {
 
 inline constexpr const char* kReplace = "replace";  // playbook name
@@ -20,8 +21,9 @@ inline constexpr const char* kLeaving = "leaving";  // argument added to every s
 struct Replacement {
   std::string leaving = {};    // server to remove; empty if the run is not a replacement
   std::string successor = {};  // empty: the remaining servers take over
-  // Higher-numbered Pods that are removed along with `leaving`, highest first. Each is removed from
-  // the meta group as soon as it is empty, so that JetStream does not move streams onto it.
+  // Higher-numbered Pods that are removed along with the `leaving` server, highest ordinal first.
+  // Each is removed from the meta group as soon as it hosts no streams, so that JetStream does not
+  // move other streams onto it.
   std::vector<std::string> ahead = {};
 
   std::vector<std::string> all() const;  // all departing servers, in drain order
@@ -38,7 +40,8 @@ void add_arguments(Playbook& playbook, const Replacement& replacement);
 Replacement replacement_of(const Step& step);
 Replacement replacement_of(const Steps& steps);
 
-// See describe_progress() in operation_type.h.
+// Returns a message that tells the operator what state the departing server was left in when the
+// replacement stopped, given the completed step IDs and the pending undo actions.
 std::string describe_stopped_replacement(const Steps& steps,
                                          const std::set<std::string>& done,
                                          const std::vector<std::string>& undo);

@@ -50,8 +50,8 @@ std::string describe_purpose(const RunbookInput& input) {
   if (!input.preview.last.empty()) text += " " + input.preview.last + ".";
   if (!input.later_releases.empty()) {
     text += fmt::format(
-        " Further upgrades follow, to {}. Generate each runbook after completing the previous "
-        "upgrade.",
+        " The cluster must then be upgraded to {}. Generate each runbook after completing the "
+        "previous upgrade.",
         base::join(input.later_releases, ", then "));
   }
   Texts skipped;
@@ -218,13 +218,13 @@ std::string title_of(const Step& step) {
       {"wait", "Wait until all servers are healthy"},
       {"activate-release", "Switch to the new release"},
       {"revert-release", "Switch to the previous release"},
-      {"restart-node", "Restart the server through lame duck mode, and wait until it is healthy"},
+      {"restart-node", "Restart the server using lame duck mode, and wait until it is healthy"},
       {"reload-config", "Reload the config"},
       {"run-command", "Run the custom command from the plan"},
-      {"soak", "Watch the cluster for a while"},
+      {"soak", "Monitor the cluster before continuing"},
       {"verify", "Verify the result"}};
   if (step.type().adds_temp_node() && is_access_only(step))
-    return "Add a temporary node for access to the streams in all accounts";
+    return "Add a temporary node so that you can manage streams in all accounts";
   const auto title = kTitles.find(step.action);
   return title != kTitles.end() ? title->second : "This step " + step.type().meaning;
 }
@@ -336,8 +336,7 @@ class Procedure {
     std::string steps;
     if (!input_.save_plan.empty()) {
       steps = fmt::format(
-          "## Save the plan\n\n{}. Write the file that later steps need, on this "
-          "host:\n{}\n",
+          "## Save the plan\n\n{}. On this host, write the plan file that later steps need:\n{}\n",
           ++number_,
           fenced(base::printable(input_.save_plan)));
     }
@@ -405,11 +404,12 @@ class Procedure {
       if (!turn.first.empty())
         selections.push_back("`use " + merger_.name_of(index_of(turn.first)) + "`");
     }
-    const auto introduction = selections.empty() ? std::string()
-                              : part.heading == kRollbackHeading
-                                  ? "Select the server with `use`, then follow these steps.\n\n"
-                                  : "Repeat these steps for each server, selecting it first: " +
-                                        base::join(selections, ", ") + ".\n\n";
+    const auto introduction =
+        selections.empty() ? std::string()
+        : part.heading == kRollbackHeading
+            ? "Select the server with `use`, then follow these steps.\n\n"
+            : "Repeat these steps for each server. Before each pass, select the server: " +
+                  base::join(selections, ", ") + ".\n\n";
     return fmt::format("## {}\n\n{}{}", part.heading, introduction, text);
   }
 

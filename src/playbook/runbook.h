@@ -22,9 +22,10 @@ struct RunbookInput {
   const Preview& preview;
   const findings::Findings& findings;            // from the preflight checks
   std::vector<std::string> later_releases = {};  // remaining hops to the target version
-  // Returns the shell commands for a step (`manual_commands` in the action table).
+  // Returns the shell commands that an operator would run to perform the step manually.
   std::function<std::vector<std::string>(const Step&)> commands;
-  // Returns a command that prints a monitoring endpoint of the node, such as "/varz".
+  // Returns a shell command that fetches the monitoring endpoint `path`, such as "/varz", from the
+  // node.
   std::function<std::string(const plan::Node&, const std::string& path)> request;
   // Returns the name of the node's systemd unit, container or Pod, or "" if there is none.
   std::function<std::string(const plan::Node&)> service_name = [](const plan::Node&) {
@@ -32,7 +33,8 @@ struct RunbookInput {
   };
   // Definitions of additional shell functions that the commands call.
   std::string functions = {};
-  // Whether the commands need an access-only temporary node. If false, the runbook omits that node.
+  // Whether the commands log in to the cluster's accounts through a temporary node. If false, the
+  // runbook includes a temporary node only if it serves clients.
   bool needs_access = false;
   // The command that writes the plan file used by later commands; empty if no file is needed.
   std::string save_plan = {};

@@ -81,14 +81,15 @@ Json playbook_schema(const Words& conditions) {
        {"steps", list_of(Json::object({{"anyOf", Json::Array{step_ref, each_node()}}}))},
        {"canary", list_of(step_ref)},
        {"recover", list_of(step_ref)}});
-  return Json::object({{"$schema", "https://json-schema.org/draft/2020-12/schema"},
-                       {"title", "natsctl Playbook"},
-                       {"description", "Order and gates of the steps that change a cluster"},
-                       {"type", "object"},
-                       {"additionalProperties", false},
-                       {"required", Json::Array{"apiVersion", "kind", "name", "steps"}},
-                       {"properties", properties},
-                       {"$defs", Json::object({{"step", step()}})}});
+  return Json::object(
+      {{"$schema", "https://json-schema.org/draft/2020-12/schema"},
+       {"title", "natsctl Playbook"},
+       {"description", "The steps of a cluster operation, their order and their health checks"},
+       {"type", "object"},
+       {"additionalProperties", false},
+       {"required", Json::Array{"apiVersion", "kind", "name", "steps"}},
+       {"properties", properties},
+       {"$defs", Json::object({{"step", step()}})}});
 }
 
 }  // namespace playbook

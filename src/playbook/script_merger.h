@@ -25,9 +25,9 @@ class ScriptMerger {
     bool is_parameter = false;  // a function parameter; substituted even if all values match
   };
 
-  // The first variable must be NODE, with unique values that need no quoting. The other variables
-  // name values that may appear in the scripts. Any other difference is assigned a generated
-  // variable, such as VALUE1.
+  // Creates a merger that can substitute the given shell variables. The first variable must be
+  // NODE, and its values must be unique and need no shell quoting. If no variable accounts for a
+  // difference between the scripts, the merger generates one, such as VALUE1.
   explicit ScriptMerger(std::vector<Variable> variables) : variables_(std::move(variables)) {}
 
   // The scripts to merge, keyed by server index. A script may be empty.

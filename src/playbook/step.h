@@ -10,13 +10,14 @@
 #include <string>
 #include <vector>
 
-// Steps are plain values: they are printed as one line, stored in the journal, compared in golden
-// tests and shown in runbooks. A step is complete when the conditions of its gate are met.
+// A step is one action in a run, optionally followed by a health gate that must pass before the
+// step is complete. Steps are plain values, so they can be printed, stored in the journal and
+// compared in tests.
 namespace playbook {
 
 struct Gate {
   std::string name;                                  // "node-healthy"
-  std::vector<std::string> conditions = {};          // rows of gates/conditions.h; all must be met
+  std::vector<std::string> conditions = {};          // names from gates/conditions.h; all must hold
   static constexpr base::nanoseconds kOfPolicy{-1};  // use stable_for from the plan's policy
   // How long the conditions must hold continuously. If zero, one passing sample is enough.
   base::nanoseconds stable_for = kOfPolicy;
@@ -28,9 +29,10 @@ struct Gate {
 inline constexpr const char* kUndoPrefix = "recover/";  // Step::id prefix for recovery steps
 
 struct Step {
-  // Stable for the same plan, playbook and cluster view: "A/move-clients", "cluster/preflight".
+  // The step's unique ID, such as "A/move-clients" or "cluster/preflight". Compiling the same plan,
+  // playbook and cluster state always produces the same IDs.
   std::string id;
-  std::string action;  // a row of action_type.h: "move-clients"
+  std::string action;  // name of an ActionType, such as "move-clients"
   std::string node;    // "A"; empty: the whole cluster
   std::map<std::string, std::string> args = {};
   std::optional<Gate> gate = {};
@@ -62,13 +64,15 @@ struct Skipped {
 // The operation that the operator requested; see operation_type.h.
 enum class OperationKind { rolling_change, reload, repair, replace };
 
-// The result of compile(). Previews, runbooks, rehearsals, runs and reports all work from this.
+// The complete set of steps for a run, as produced by compile(). Previews, runbooks, rehearsals and
+// reports are based on the same data.
 struct Steps {
   std::vector<Step> list = {};
-  // Recovery steps by node, executed if a step of that node fails.
+  // The recovery steps to execute if a step fails on a node, keyed by node name.
   std::map<std::string, std::vector<Step>> recovery = {};
   std::vector<Skipped> skipped = {};
-  // The playbook's sort criteria. Some are re-evaluated during the run (reorder_nodes.h).
+  // The playbook's criteria for ordering the servers. Some are reapplied during the run
+  // (reorder_nodes.h).
   std::vector<std::string> order = {};
   // Explains why the temporary node is or is not used. Empty if the playbook has no temporary node.
   std::string temp_node = {};

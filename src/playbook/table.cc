@@ -48,12 +48,13 @@ std::string load_text(const Load& load) {
 }
 
 std::string describe_forecast(const Forecast& forecast) {
-  return fmt::format("final clients {}; {} reconnects; max {} clients on one server ({}); about {}",
-                     load_text(forecast.after),
-                     std::lround(forecast.moved),
-                     std::lround(forecast.peak_clients),
-                     forecast.peak_node,
-                     about(forecast.total));
+  return fmt::format(
+      "final client counts {}; {}; peak of {} on {}; about {}",
+      load_text(forecast.after),
+      base::count_of(static_cast<std::size_t>(std::lround(forecast.moved)), "reconnect"),
+      base::count_of(static_cast<std::size_t>(std::lround(forecast.peak_clients)), "client"),
+      forecast.peak_node,
+      about(forecast.total));
 }
 
 // Describes the limits of the drains, and the method for each node.
@@ -64,15 +65,15 @@ std::string drain_sentence(const plan::Plan& plan, const Forecast& forecast) {
     if (row.drained.empty()) continue;
     (row.in_batches ? in_batches : by_lame_duck).push_back(row.drained);
   }
-  auto text = fmt::format("drain: grace period of up to {}, max {}",
+  auto text = fmt::format("drain: at most {1}, including a grace period of up to {0}",
                           base::format_duration(plan.policy.drain.grace),
                           base::format_duration(plan.policy.drain.duration));
   if (!in_batches.empty())
-    text += fmt::format("; {} in batches, at the rate that the other servers can absorb",
+    text += fmt::format("; {} drained in batches, as fast as the other servers can accept clients",
                         base::join(in_batches, ", "));
   if (!by_lame_duck.empty())
-    text +=
-        fmt::format("; {} by lame duck mode, one client at a time", base::join(by_lame_duck, ", "));
+    text += fmt::format("; {} drained in lame duck mode, one client at a time",
+                        base::join(by_lame_duck, ", "));
   return text;
 }
 

@@ -23,7 +23,7 @@ std::string headline(const plan::Plan& plan, const Preview& preview);
 std::vector<Cells> step_table(const plan::Plan& plan, const Preview& preview);
 
 // Summarizes the forecast: the final client count per server and the number of reconnects. If the
-// temporary node is optional, covers both alternatives.
+// temporary node is optional, the summary shows the outcome both with and without that node.
 std::vector<std::string> forecast_summary(const plan::Plan& plan, const Preview& preview);
 
 // Formats a duration rounded to seconds, or to milliseconds if it is less than one second.

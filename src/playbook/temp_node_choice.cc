@@ -29,13 +29,14 @@ TempNodeChoice choose_by_cluster_size(const plan::Plan& plan) {
   const auto members = plan.nodes_of_cluster(plan.cluster_of(name));
   if (members.size() == 1) {
     return {true,
-            fmt::format(
-                "{} is used: it is the only server while {} is down", name, members.front()->name)};
+            fmt::format("{} is used: it will be the only server while {} is down",
+                        name,
+                        members.front()->name)};
   }
   if (members.size() < kMinNodesWithoutTempNode)
-    return {true, name + " is used: without it only one server is left while the other is down"};
+    return {true, name + " is used: otherwise a restart would leave only one server running"};
   return {false,
-          name + " is not used: the other servers can absorb the clients with less message loss"};
+          name + " is not used: moving clients to the existing servers loses fewer messages"};
 }
 
 }  // namespace

@@ -16,30 +16,31 @@ struct TempNodeChoice {
   std::string reason;
 };
 
-// Decides whether the temporary node serves clients, based on `temp_node.use`. With `auto`, it does
-// so only if at most one server would otherwise be up during a restart; in larger clusters it
-// increases message loss (docs/benchmarks.md). It is not used if the servers do not
-// advertise their peers, because clients would not discover it. A temporary node that is already
-// running is kept.
+// Decides whether the temporary node should serve clients, based on `temp_node.use`. With `auto`,
+// the node serves clients only if a restart would otherwise leave at most one server running; in
+// larger clusters, the extra node increases message loss (docs/benchmarks.md). The node is not used
+// if the servers do not advertise their peers, because clients would not discover it. A temporary
+// node that is already running is kept.
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether the plan has a temporary node that could give access to every account.
+// Returns whether natsctl can log in to every account in the cluster by defining its own users in
+// the temporary node's config.
 bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether the temporary node is used solely to give natsctl account access, which lets
-// natsctl move clients and leaders itself. With `auto`, this is the case when the access is useful
-// and the node is not going to serve clients. Not possible in operator mode, where users cannot be
-// added to a config file.
+// Returns whether the temporary node is started only so that natsctl can log in to the cluster's
+// accounts through it, in order to move clients and JetStream leaders. With `temp_node.use: auto`,
+// this is the case if natsctl has a use for those logins and the node will not serve clients. This
+// technique does not work in operator mode, where users cannot be added to a config file.
 bool only_gives_access(const plan::Plan& plan,
                        const plan::ClusterView& view,
                        bool may_take_clients);
 
-// Returns whether natsctl depends on a client-serving temporary node for the access it needs to
-// rebalance clients.
+// Returns whether natsctl must log in to the system account through the temporary node in order to
+// rebalance clients. Applies to a temporary node that also serves clients.
 bool is_needed_for_balance(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Like choose_temp_node(), for when no server needs an upgrade. The only remaining work is to
-// remove the temporary node if it is still running.
+// Decides what to do with the temporary node when no server needs an upgrade. The result has `use`
+// set only if the node is still running, so that the run removes it.
 TempNodeChoice choose_temp_node_without_upgrades(const plan::Plan& plan,
                                                  const plan::ClusterView& view);
 

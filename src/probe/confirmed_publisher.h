@@ -8,15 +8,16 @@
 
 namespace probe {
 
-// Publishes numbered messages and tracks which of them a server has confirmed; see traffic_probe.h.
-// A message is resent on the next connection only if its connection closed or failed to confirm it.
+// Publishes the traffic probe's numbered messages and tracks which of them a server has confirmed;
+// see traffic_probe.h. A message is resent on a new connection only if the original connection
+// closed or no confirmation arrived.
 //
-// At most kWindow messages are unconfirmed at a time, so that a resend fits within one confirmation
-// timeout.
+// At most kWindow messages are unconfirmed at a time, so that all of them can be resent within one
+// confirmation timeout.
 //
-// The publisher prefers its home server. A newly started server accepts messages before it has
-// learned the cluster's subscriptions, so the publisher switches back only after every handover
-// subscriber has received a test message (a greeting) through that server.
+// Each publisher has a preferred ("home") server. A newly started server accepts messages before it
+// has learned the cluster's subscriptions, so the publisher switches back only after every
+// HandoverSubscriber has received a test message through that server.
 //
 // Not thread-safe.
 class ConfirmedPublisher {
@@ -30,13 +31,14 @@ class ConfirmedPublisher {
 
   base::Result<void> start();
 
-  // Publishes a greeting: a message without a number, for MessageLedger::greeted().
+  // Publishes an unnumbered test message (a greeting) to check that the subscribers are reachable.
+  // They report its arrival through MessageLedger::greeted().
   base::Result<void> greet(const std::string& greeting);
 
-  // Publishes up to `messages` new messages, limited by the window, and waits for their
-  // confirmation. Leaves a server in lame duck mode first. Unsent and unconfirmed messages stay
-  // queued for the next call. After two servers in a row failed to confirm, the next attempt is
-  // delayed.
+  // Publishes up to `messages` new messages and waits for the server to confirm them, keeping at
+  // most kWindow unconfirmed. If the current server is in lame duck mode, switches to another
+  // server first. Unsent and unconfirmed messages stay queued for the next call. Backs off if two
+  // servers in a row fail to confirm.
   void send(int messages);
 
   bool all_confirmed() const { return unconfirmed_.empty(); }
@@ -51,7 +53,8 @@ class ConfirmedPublisher {
   base::Clock& clock_;
   ServerSelector selector_;
   std::optional<ProbeConnection> link_;
-  // Pending connection to the home server, held until all subscribers have received the greeting.
+  // A new connection to the publisher's preferred server. The publisher switches to this connection
+  // once a test message sent over it has reached every HandoverSubscriber.
   std::optional<ProbeConnection> home_;
   std::string greeting_;  // greeting sent over `home_`
   std::deque<std::int64_t> unconfirmed_;

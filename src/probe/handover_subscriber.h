@@ -8,8 +8,9 @@
 
 namespace probe {
 
-// Subscribes on two servers at once, including its home server when that is available; see
-// traffic_probe.h. maintain() must be called often.
+// A traffic probe subscriber that stays subscribed on two servers at once, so that it misses no
+// messages when one of them restarts. One of the two is its preferred ("home") server whenever that
+// server is available. The owner must call maintain() frequently.
 //
 // Not thread-safe.
 class HandoverSubscriber {
@@ -19,12 +20,13 @@ class HandoverSubscriber {
                      base::Clock& clock,
                      std::size_t home);
 
-  // Connects to one server, and to a second one if there is any. Returns the error of the last
-  // attempt if none is available.
+  // Subscribes on two servers, or on one if no second server is available. Returns the last
+  // connection error if no server is available.
   base::Result<void> start();
 
-  // Replaces at most one lost or lame duck connection per call, and reconnects to the home server
-  // when possible. A replaced connection stays open briefly to receive in-flight messages.
+  // Replaces a connection that was lost or whose server is in lame duck mode (at most one per
+  // call), and reconnects to the preferred server when possible. A replaced connection stays open
+  // briefly to receive in-flight messages.
   void maintain();
 
  private:
@@ -48,7 +50,7 @@ class HandoverSubscriber {
   int id_;
   int connections_ = 0;
   base::Time retry_at_ = {};         // earliest next attempt, after no server was available
-  std::vector<Listener> listeners_;  // two; three until a new one has received a message
+  std::vector<Listener> listeners_;  // normally two; three while switching servers
   std::vector<Listener> retired_;
 };
 

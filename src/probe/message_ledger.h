@@ -16,7 +16,7 @@
 // Performs no I/O: the probe and the tests report events to it.
 namespace probe {
 
-// Statistics of one group of subscribers.
+// Delivery statistics for all traffic probe subscribers of one kind.
 struct ReceptionStats {
   int subscribers = 0;
   std::int64_t received = 0;        // messages, counted once per subscriber
@@ -34,15 +34,16 @@ struct ProbeResult {
   std::int64_t sent = 0;       // number of messages sent, without resends
   std::int64_t confirmed = 0;  // number of messages confirmed by a server
   std::int64_t resent = 0;     // number of resends after a missing confirmation
-  // Handover subscribers connect to the next server before leaving the old one, so they must not
-  // lose messages.
+  // Statistics for the handover subscribers, which connect to the next server before leaving the
+  // old one and should therefore never lose a message.
   ReceptionStats handover;
   ReceptionStats plain;  // subscribers with library defaults, like ordinary clients
-  std::vector<std::int64_t> lost_numbers;  // lost by handover subscribers; the first hundred
+  std::vector<std::int64_t> lost_numbers;  // first 100 messages lost by handover subscribers
 
   std::int64_t unconfirmed() const { return sent - confirmed; }
 
-  // Merges the result of another probe. Its subscribers are numbered after the existing ones.
+  // Merges the result of another probe into this one. The other probe's subscribers are numbered
+  // after the existing ones.
   ProbeResult& operator+=(const ProbeResult& other);
 
   base::Json to_json() const;
@@ -50,13 +51,14 @@ struct ProbeResult {
   bool operator==(const ProbeResult&) const = default;
 };
 
-// The longest time between two messages at any subscriber, for each kind of subscriber.
+// The longest time that any subscriber waited between consecutive messages, by subscriber kind.
 struct Gaps {
   base::milliseconds handover{};
   base::milliseconds plain{};
 };
 
-// Thread-safe.
+// Records when each traffic probe message was sent, confirmed and received, and computes message
+// loss and delivery gaps. Thread-safe.
 class MessageLedger {
  public:
   enum class Kind { handover, plain };
@@ -72,11 +74,11 @@ class MessageLedger {
   void confirmed(std::int64_t number, base::Time now);
   void received(int subscriber, int connection, std::int64_t number, base::Time now);
 
-  // Records a message without a number, which proves that the subscriber is reachable from the
-  // server where it was published. Interest takes a moment to propagate through a cluster; messages
-  // sent before that do not count as lost.
+  // Records that a subscriber received an unnumbered test message (a greeting), which proves that
+  // it is reachable from the publisher's server. Subscriptions take a moment to propagate through a
+  // cluster, so a greeting that does not arrive is not counted as lost.
   void greeted(int subscriber, const std::string& greeting);
-  // Returns whether every subscriber of the kind has received the greeting.
+  // Returns whether every subscriber of the given kind has received the test message `greeting`.
   bool is_greeted_by_all(const std::string& greeting, Kind kind) const;
 
   // Records a period in which the probe may have been cut off from the servers. Messages sent
@@ -87,7 +89,8 @@ class MessageLedger {
   // Returns the statistics so far. If `final` is true, messages still in flight count as lost.
   ProbeResult result(base::Time now, bool final) const;
 
-  // Returns the longest gaps that have ended since the previous call.
+  // Returns the longest delivery gap that has ended since the previous call, for each kind of
+  // subscriber.
   Gaps take_gaps();
 
   // Returns whether every subscriber has received all confirmed messages.
@@ -102,8 +105,8 @@ class MessageLedger {
 
   struct Subscriber {
     Kind kind;
-    std::int64_t from = 0;       // first number that it is expected to receive
-    std::vector<bool> has = {};  // by number
+    std::int64_t from = 0;       // first message number that it should receive
+    std::vector<bool> has = {};  // whether received, by message number
     std::map<int, std::vector<bool>> by_connection = {};  // by connection and number
     std::int64_t received = 0;
     std::int64_t duplicated = 0;

@@ -8,8 +8,9 @@
 
 namespace probe {
 
-// Connects a subscriber with the library's defaults, like an ordinary application. It records what
-// it receives in the ledger. The ledger and the clock must outlive the connection.
+// Connects a traffic probe subscriber that uses the client library's default settings, like an
+// ordinary application. The subscriber reports each received message to `ledger`. `ledger` and
+// `clock` must outlive the connection.
 base::Result<std::unique_ptr<net::NatsConnection>> connect_plain_subscriber(
     const ServerList& servers, MessageLedger& ledger, base::Clock& clock);
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-// Server selection for the probe's handover clients, which connect to a new server before leaving
-// the old one. See traffic_probe.h.
+// Server selection for traffic probe clients that manage their own failover by connecting to a new
+// server before leaving the old one. See traffic_probe.h.
 namespace probe {
 
 // The servers that probe clients can use, with the credentials and the probe subject.
@@ -21,7 +21,7 @@ struct ServerList {
   std::string subject;
 };
 
-// Connection to one server, without reconnects.
+// A traffic probe client's connection to a single server. It never reconnects automatically.
 struct ProbeConnection {
   std::size_t server = 0;  // index into ServerList::urls
   // Set when the server enters lame duck mode or the connection is lost.
@@ -35,22 +35,23 @@ base::Result<ProbeConnection> open_probe_connection(const ServerList& servers,
                                                     std::size_t server,
                                                     const std::string& name);
 
-// Chooses the server that a probe client connects to. Each client has a home server and returns to
-// it whenever it is available, so that a restarted server soon carries probe traffic again.
+// Chooses the server that a traffic probe client connects to. Each client has a preferred ("home")
+// server and returns to it whenever it is available, so that a restarted server soon carries probe
+// traffic again.
 class ServerSelector {
  public:
-  // How often a client on another server checks whether its home server is available.
+  // How often a client that has failed over checks whether its preferred server is available again.
   static constexpr base::nanoseconds kHomeRetryInterval = std::chrono::seconds(1);
 
-  // The list and the clock must outlive the selector. `home` may be any number; it is taken modulo
-  // the size of the list.
+  // Creates a selector whose preferred server is the one at index `home`, modulo the number of
+  // servers. `servers` and `clock` must outlive the selector.
   ServerSelector(const ServerList& servers, base::Clock& clock, std::size_t home, std::string name);
 
   std::size_t home() const { return home_; }
 
-  // Connects to the first available server that `is_eligible`, round robin: the first call starts at
-  // the home server, later ones after the server connected last. Returns the error of the last
-  // attempt if none is available.
+  // Connects to the next available server for which `is_eligible` returns true, in round-robin
+  // order. The first call starts at the preferred server, and later calls continue after the most
+  // recently chosen one. Returns the last connection error if no server is available.
   template <class Predicate>
   base::Result<ProbeConnection> connect_next(const Predicate& is_eligible) {
     base::Error last(base::ErrorCode::not_found, "no other server available");
@@ -67,7 +68,8 @@ class ServerSelector {
     return last;
   }
 
-  // Connects to the home server if it is available and an attempt is due.
+  // Tries to connect to the preferred server, at most once per kHomeRetryInterval. Returns nullopt
+  // if it is too early to retry or the server is unavailable.
   std::optional<ProbeConnection> connect_home();
 
  private:

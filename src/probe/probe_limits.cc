@@ -21,14 +21,14 @@ std::optional<std::string> find_probe_violation(const ProbeResult& result,
     return fmt::format("{} of {} confirmed messages were lost", handover.lost, result.confirmed);
   }
   if (final && result.confirmed == 0) {
-    return fmt::format("none of {} messages was confirmed", result.sent);
+    return fmt::format("none of the {} messages sent was confirmed", result.sent);
   }
   if (final && handover.lost + result.unconfirmed() > limits.max_lost) {
     return fmt::format("{} of {} messages were never confirmed", result.unconfirmed(), result.sent);
   }
   if (handover.longest_gap > limits.max_gap) {
     return fmt::format(
-        "handover subscriber {} received nothing for {}, starting {} after the first message; "
+        "test subscriber {} received nothing for {}, starting {} after the first message; "
         "probe.max_gap allows {}",
         handover.gap_subscriber,
         format_milliseconds(handover.longest_gap),

@@ -9,38 +9,38 @@
 #include <string>
 #include <vector>
 
-// Synthetic traffic that measures loss and gaps during a change. Publishers send numbered messages
-// at a fixed rate and subscribers count them.
+// The traffic probe generates synthetic traffic to measure message loss and delivery gaps during a
+// run. Publishers send numbered messages at a fixed rate, and subscribers count them.
 //
-// A message is confirmed when the server has answered a PING sent after it. A publisher resends
-// unconfirmed messages on its next connection, sends no new ones while a full window is
-// unconfirmed, and leaves a server in lame duck mode.
+// A message is confirmed once the server has answered a PING sent after it. A publisher resends
+// unconfirmed messages on its next connection, pauses while too many are unconfirmed, and switches
+// servers when its server enters lame duck mode.
 //
-// A handover subscriber is subscribed on two servers at once and drops duplicates. When one of them
-// enters lame duck mode or is lost, it subscribes on a third one before it leaves: it must not lose
-// any message. A plain subscriber has one connection with the library's defaults, like an
-// ordinary application.
+// There are two kinds of subscribers. A handover subscriber listens on two servers at once and
+// drops duplicates. When one server enters lame duck mode or goes down, the subscriber connects to
+// a third before closing the old connection, so it should never lose a message. A plain subscriber
+// has one connection with the library's default settings, like an ordinary application.
 //
-// Every server of the plan is the home of a publisher and a handover subscriber, including the
-// temporary node once it listens. They connect there whenever it is available and return after a
-// restart.
+// Each server in the plan, including the temporary node, is the preferred ("home") server of one
+// publisher and one handover subscriber. These clients connect to it whenever it is available, and
+// return to it after a restart.
 //
-// Threads: one for each of these clients, in addition to libnats's. start(), result() and finish()
-// must be called from the owner's thread.
+// Each of these clients has its own thread, in addition to the threads that libnats starts. Call
+// start(), result() and finish() only from the thread that owns the probe.
 namespace probe {
 
 struct ProbeSettings {
   std::vector<plan::Address> servers;
   plan::Auth auth;
   int rate = 50;        // messages per second, total of all publishers
-  int subscribers = 0;  // number of clients of each kind; 0: one per server
-  std::string subject;  // empty: a unique subject
+  int subscribers = 0;  // clients of each kind; 0 means one per server
+  std::string subject;  // if empty, a unique subject is generated
 };
 
-// Returns the settings of one probe for each cluster that still has a server available during a
-// restart. Traffic between clusters is not probed: it depends on a single gateway or leaf node
-// connection that closes when either server restarts, so losses would say nothing about the
-// upgrade.
+// Returns the traffic probe settings for each cluster, skipping clusters in which a restart would
+// leave no server running. Traffic between clusters is not probed: it depends on a single gateway
+// or leaf node connection that closes when either server restarts, so some loss is expected even in
+// a healthy upgrade.
 std::vector<ProbeSettings> probe_settings(const plan::Plan& plan);
 ProbeSettings probe_settings(const plan::Plan& plan, const std::string& cluster);
 
@@ -54,10 +54,10 @@ class TrafficProbe {
 
   ProbeResult result() const;
 
-  Gaps take_gaps();  // see MessageLedger; any thread may call it
+  Gaps take_gaps();  // longest delivery gaps since the last call; thread-safe
 
-  // Stops the traffic, waits up to five seconds for confirmations and then two for arrivals, and
-  // returns the final result.
+  // Stops publishing and returns the final result. First waits up to five seconds for the servers
+  // to confirm outstanding messages, and up to two more for the subscribers to receive them.
   ProbeResult finish();
 
  private:

@@ -284,7 +284,7 @@ class RecordedServer final : public cluster::MonitoringClient {
       const bool closed = options["state"].integer() == cluster::kClosedConnections;
       if (known == endpoint && answer != node_.monitoring.end() && !closed) return answer->second;
     }
-    return Error(ErrorCode::protocol, "not recorded");
+    return Error(ErrorCode::protocol, "the snapshot has no response for this monitoring request");
   }
 
  private:

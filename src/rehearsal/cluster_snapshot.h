@@ -25,7 +25,8 @@ struct NodeSnapshot {
   std::map<std::string, std::string> certificates = {};
   // Monitoring responses, keyed by endpoint: "varz", "routez", "jsz".
   std::map<std::string, base::Json> monitoring = {};
-  // Platform and free disk space of the server's host; empty if unknown.
+  // The operating system, CPU architecture and free disk space of the server's host. Empty or zero
+  // if unknown.
   std::string os = {};
   std::string arch = {};
   std::uint64_t free_bytes = 0;
@@ -42,8 +43,8 @@ struct ClusterSnapshot {
   const NodeSnapshot* find(const std::string& node) const;
 };
 
-// Takes a snapshot of the running cluster. The result includes any secrets in the server configs.
-// Read-only.
+// Takes a snapshot of the running cluster without modifying it. The result includes any secrets in
+// the server configs; to_text() removes them.
 base::Result<ClusterSnapshot> read_cluster(const plan::Plan& plan,
                                            const cluster::Poller& poller,
                                            const cluster::Snapshot& now,
@@ -56,7 +57,8 @@ std::string to_text(const ClusterSnapshot& snapshot);
 // Reads a snapshot file. Fails if the file is invalid or was written by a newer natsctl.
 base::Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file);
 
-// Returns the monitoring data as if every server had just responded.
+// Converts the monitoring responses saved in `snapshot` into the form that polling a live cluster
+// returns.
 cluster::Snapshot monitoring_of(const ClusterSnapshot& snapshot);
 
 }  // namespace rehearsal

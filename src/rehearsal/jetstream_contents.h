@@ -10,11 +10,13 @@
 #include <string>
 #include <vector>
 
-// The streams and durable consumers of a cluster, without their messages.
+// Reads the configs and sizes of a cluster's streams, and the configs of its durable consumers.
+// Messages are never read.
 namespace rehearsal {
 
 struct StreamModel {
-  // The servers in the stream's JetStream domain. Streams in different domains can share a name.
+  // The servers in the stream's JetStream domain. They distinguish streams that have the same name
+  // in different domains.
   std::vector<std::string> nodes = {};
   std::string account = {};  // account name, or public key in operator mode
   base::Json config = {};    // as reported by the server
@@ -32,8 +34,8 @@ struct StreamModel {
   bool operator==(const StreamModel&) const = default;
 };
 
-// Reads the streams from the monitoring data of all nodes with JetStream. Ordered by domain,
-// account and name. Read-only.
+// Returns all streams reported by the monitoring endpoints of the JetStream servers, sorted by
+// domain, account and name. Does not modify the cluster.
 base::Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
                                                     const cluster::Snapshot& now);
 

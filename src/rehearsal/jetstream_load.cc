@@ -306,7 +306,7 @@ struct JetStreamLoad::State {
     const auto login = settings.credentials.find(stream.account);
     if (login == settings.credentials.end())
       return Error(ErrorCode::refused,
-                   "account " + stream.account + ": no credentials in the sandbox");
+                   "account " + stream.account + " has no credentials in the sandbox");
     net::ConnectSettings connect;
     for (const auto& node : stream.nodes)
       connect.servers.push_back(net::client_url(sandbox.find(node)->client));
@@ -465,7 +465,7 @@ struct JetStreamLoad::State {
       if (std::exchange(stored, now) != now) progress = steady_clock::now();
       if (steady_clock::now() - progress > kApiRetryTimeout) {
         return Error(ErrorCode::timeout,
-                     fmt::format("stream {}: not accepting messages in the sandbox: {}",
+                     fmt::format("stream {} is not accepting messages in the sandbox: {}",
                                  open->model.title(),
                                  open->rejected));
       }
@@ -573,7 +573,7 @@ struct JetStreamLoad::State {
         if (!message && content) wrong["confirmed messages are missing"].push_back(sequence);
         if (message && !content) wrong["expired messages were not removed"].push_back(sequence);
         if (message && content && stream.content_of(*message) != content)
-          wrong["confirmed messages have changed"].push_back(sequence);
+          wrong["confirmed messages were altered"].push_back(sequence);
       }
       if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
       const auto silence = steady_clock::now() - progress;
@@ -739,7 +739,7 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
     const bool may_keep_more = cluster::may_keep_removed_messages(groups, group, {});
     for (const auto& copy : group.replicas) {
       if (is_same(*copy.stream, *leader->stream, may_keep_more)) continue;
-      differences.push_back(fmt::format("{}: the leader {} has {}; {} has {}",
+      differences.push_back(fmt::format("{}: leader {} has {}, but replica {} has {}",
                                         group.name(),
                                         leader->node,
                                         state_text(leader->stream->state),
@@ -904,7 +904,7 @@ std::string DataReport::sentence() const {
                                  "nothing was lost or changed; leader elections caused redelivery "
                                  "of {}, which is normal before 2.10.16",
                                  base::count_of(early_repeats, "message"));
-  return fmt::format("{} and {}: {} messages and {} acknowledgments confirmed; {}",
+  return fmt::format("{} and {}: the servers confirmed {} messages and {} acks; {}",
                      base::count_of(streams, "stream"),
                      base::count_of(consumers, "consumer"),
                      messages,

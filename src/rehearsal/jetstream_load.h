@@ -18,7 +18,7 @@ namespace rehearsal {
 struct LoadSettings {
   std::vector<StreamModel> streams;               // must not be empty
   std::map<std::string, plan::Auth> credentials;  // by account
-  std::uint64_t max_bytes = 0;                    // total message size limit, before replication
+  std::uint64_t max_bytes = 0;  // limit on total message bytes, before replication
 };
 
 struct Period {
@@ -35,8 +35,8 @@ struct DataReport {
   std::uint64_t publishes = 0;          // publishes after the initial fill
   std::uint64_t failed_publishes = 0;   // publishes that were rejected or timed out
   std::uint64_t rejected_writes = 0;    // correctly rejected duplicates and conflicts
-  std::uint64_t excused_repeats = 0;    // see JetStreamLoad::finish()
-  std::uint64_t early_repeats = 0;      // see JetStreamLoad::finish()
+  std::uint64_t excused_repeats = 0;    // tolerated redeliveries: acked in an unreliable period
+  std::uint64_t early_repeats = 0;      // tolerated redeliveries: acked just before an election
   std::vector<std::string> violations;  // one sentence each; empty if the data is intact
 
   std::string sentence() const;
@@ -59,22 +59,25 @@ class JetStreamLoad {
   JetStreamLoad(const JetStreamLoad&) = delete;
   JetStreamLoad& operator=(const JetStreamLoad&) = delete;
 
-  // Stops sending duplicates and conflicting compare-and-set writes if the accepted `risks` require
-  // applications to avoid them. start() calls this with the risks accepted in the plan.
+  // Stops sending duplicate messages or conflicting compare-and-set writes if the servers are known
+  // to mishandle them during this upgrade and the operator has accepted that risk. start() calls
+  // this with the risks accepted in the plan.
   void avoid(const findings::Acceptances& risks);
 
-  // Tolerates extra replicas in finish(). Use this if the run stopped before restoring the replica
-  // counts.
+  // Makes finish() accept streams that have more replicas than they started with. Call this if the
+  // run scaled streams up and stopped before scaling them back down.
   void allow_additional_replicas();
 
-  // Starts the traffic again after finish(). The next report includes the earlier one.
+  // Restarts the traffic after finish(). The next finish() call reports on all traffic since
+  // start().
   void resume();
 
-  // Stops the traffic, waits until all replicas are current, and verifies that the servers still
-  // hold everything they confirmed. Redelivery of an acked message is a violation, with two
-  // exceptions that are only counted: acks confirmed during an `unreliable` period, and the last
-  // acks before an election on versions that confirm before replicating
-  // (rules::kAcknowledgmentIsReplicated).
+  // Stops the traffic, waits until all replicas are current, and verifies that no confirmed message
+  // or ack was lost. Redelivery of an acked message is reported as a violation, except in two
+  // cases, where it is only counted:
+  // - The ack was confirmed during one of the `unreliable` periods.
+  // - The ack was confirmed just before a leader election, by a server version that confirms acks
+  //   before replicating them (rules::kAcknowledgmentIsReplicated).
   base::Result<DataReport> finish(cluster::Poller& poller,
                                   const std::stop_token& stop,
                                   const std::vector<Period>& unreliable = {});

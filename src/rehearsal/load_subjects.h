@@ -8,11 +8,12 @@
 #include <string>
 #include <vector>
 
-// Configs and subjects for sandbox streams. No I/O.
+// Derives the configs of sandbox streams from the real ones, and generates subjects for test
+// messages. No I/O.
 namespace rehearsal {
 
-// Returns the config for recreating a stream or consumer in the sandbox. Drops settings that depend
-// on the original's messages or age, such as a start sequence.
+// Returns the config for recreating a stream or consumer in the sandbox. Drops settings, such as a
+// start sequence, that only make sense with the real stream's message history.
 base::Json stream_to_create(base::Json config);
 base::Json consumer_to_create(base::Json config);
 
@@ -31,8 +32,8 @@ class LoadSubjects {
   explicit LoadSubjects(const base::Json& stream_config,
                         const std::vector<std::string>& filters = {});
 
-  // Returns true if the load cannot publish to the stream, because it is a mirror, has no subjects,
-  // or does not ack messages.
+  // Returns true if there are no subjects to publish test messages to, because the stream is a
+  // mirror, has no subjects configured, or has publish acks disabled.
   bool empty() const { return patterns_.empty(); }
 
   std::string subject(std::uint64_t number) const;

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-// Generates writes that exercise every feature enabled in a stream's config. No I/O.
+// Generates test writes that exercise every feature enabled in a stream's config. No I/O.
 //
 // Messages carry a Nats-Msg-Id, and KV keys are created with compare-and-set. Every fourth write
-// uses a newer JetStream feature if the stream allows one. Some schedules fire right away; others
-// are due after the rehearsal and must still exist when it ends.
+// uses a TTL, a batch or a message schedule, if the stream allows one. Some scheduled messages are
+// due within seconds; others are due after the rehearsal and must still exist when it ends.
 // Source: ADR-43 (TTL), ADR-49 (counters), ADR-50 (batches), ADR-51 (schedules).
 namespace rehearsal {
 
@@ -46,16 +46,18 @@ class LoadWrites {
 
   const LoadSubjects& subjects() const { return subjects_; }
 
-  // Returns the write for message `number`, with `size` bytes per message. Batches and scheduled
-  // writes also use up `number + 1`.
+  // Generates the test write for message `number`, with a payload of `size` bytes per message.
+  // Batches and scheduled writes produce a second message, so the caller must skip `number + 1`
+  // after them.
   Write write(std::uint64_t number, std::size_t size, base::WallTime now) const;
 
-  // Like write(), but always returns a `message` or an `increment`.
+  // Generates a regular publish for message `number`, or an increment if the stream is a counter.
+  // Unlike write(), never uses TTLs, batches or schedules.
   Write plain_write(std::uint64_t number, std::size_t size) const;
 
-  // Return a write that the stream must reject right after storing plain_write(number): the same
-  // message again, or a second attempt to create the same key. The result is empty if the stream
-  // config does not guarantee a rejection.
+  // These methods generate a write that the stream must reject right after storing
+  // plain_write(number). duplicate() repeats the same message, and conflict() tries to create the
+  // same KV key again. The result is empty if the stream config does not guarantee a rejection.
   Write duplicate(std::uint64_t number, std::size_t size) const;
   Write conflict(std::uint64_t number, std::size_t size) const;
 

@@ -11,10 +11,12 @@
 #include <stop_token>
 #include <string>
 
-// `natsctl up` and `natsctl down`: run the plan's servers as processes on this host.
+// Implements `natsctl up` and `natsctl down`, which start and stop the plan's servers as processes
+// on this host.
 namespace rehearsal {
 
-// The input of up() and down(). Referenced objects must outlive the call.
+// A cluster of local processes for up() to start or down() to stop. The referenced objects must
+// outlive those calls.
 struct LocalCluster {
   const plan::Plan& plan;
   platform::Executors& executors;

@@ -9,8 +9,8 @@
 namespace rehearsal {
 
 // A range of consecutive ports reserved for one sandbox server, starting with the client port. No
-// other sandbox on this host can take them, even while the server is down. The destructor removes
-// the server's lease, in case a killed natsctl left it behind.
+// other sandbox on this host can take them, even while the server is down. natsctl keys its lease
+// files by client port, so the destructor also removes any that were left behind for this port.
 class PortBlock {
  public:
   static constexpr int kSize = 7;

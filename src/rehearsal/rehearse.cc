@@ -42,7 +42,7 @@ const findings::Kind kSandboxDataDamaged(
 const findings::Kind kPartNotRehearsed(
     {.id = "part-not-rehearsed",
      .severity = findings::Severity::note,
-     .why = "Problems in this area would not show up in the rehearsal.",
+     .why = "The rehearsal cannot detect problems with features that it does not test.",
      .explanation =
          "Only natsctl's own clients connect to the sandbox, and they only use the NATS protocol "
          "over TCP. The sandbox also omits anything that would reach beyond this host: hooks, leaf "
@@ -52,7 +52,8 @@ const findings::Kind kPartNotRehearsed(
 const findings::Kind kConfigNotRehearsed(
     {.id = "config-not-rehearsed",
      .severity = findings::Severity::error,
-     .why = "Applying the config change is the whole purpose of this playbook.",
+     .why = "This playbook only applies a config change, so a rehearsal without that change proves "
+            "nothing.",
      .explanation = "The sandbox servers start from the config files currently on disk, which "
                     "already contain the change. Reloading them therefore tests nothing."});
 
@@ -202,7 +203,7 @@ upgrade::RunSummary run_path(upgrade::Session& session,
     session.plan = upgrade::with_release(session.plan, release);
     const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
     if (run_options.is_quiet) {
-      output::print_error("rehearsal: upgrading the copy to " + release.version);
+      output::print_error("rehearsal: upgrading the sandbox cluster to " + release.version);
     } else if (session.settings.output == output::Output::text && session.settings.verbose) {
       output::print(playbook::to_text(session.plan, preview));
     }
@@ -392,10 +393,10 @@ std::string first_line_of(const std::string& text) {
 }
 
 upgrade::RehearsalResult not_rehearsed(const std::string& cause) {
-  return {.text = fmt::format(
-              "The rehearsal could not run, so the upgrade is untested.\nCause: {}\nRun `natsctl "
-              "rehearse` for details. It accepts --from-binary and needs a private TMPDIR.",
-              first_line_of(cause))};
+  return {.text = fmt::format("The rehearsal could not run, so the upgrade is untested.\nCause: "
+                              "{}\nRun `natsctl rehearse` for details. You may need to pass "
+                              "--from-binary\nor set TMPDIR to a private directory.",
+                              first_line_of(cause))};
 }
 
 upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review& review) {

@@ -13,12 +13,13 @@
 // 1. Check the plan against the running cluster or a snapshot file.
 // 2. Start a sandbox with the cluster's versions, configs and streams.
 // 3. Upgrade the sandbox to each version on the path, under core NATS and JetStream load.
-// 4. Verify that the streams hold every acked message, and list what was not tested (I22).
+// 4. Verify that the streams hold every acked message, and list what was not tested (invariant I22).
 //
 // A rehearsal fails on disruption or data loss, but not because the local host is slow.
 namespace rehearsal {
 
-// Command-line options. An empty string means that the option was not given.
+// The command-line options of `natsctl rehearse`. An empty string means that the option was not
+// given.
 struct Options {
   upgrade::PlanSource source;
   std::string from_binary;  // binary of the currently running version
@@ -37,8 +38,8 @@ struct Options {
 int rehearse(const upgrade::Settings& settings, const Options& options);
 
 // Runs the rehearsal offered at the `natsctl upgrade` prompt (see upgrade::Rehearse). The risks in
-// `review` count as accepted inside the sandbox, but the operator must still explicitly accept
-// running untrusted binaries on this host.
+// `review` are accepted automatically for the sandbox only. Running an untrusted binary on this
+// host still requires the operator's explicit acceptance.
 upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
                                          const playbook::Playbook& playbook,
                                          const upgrade::Review& review);

@@ -65,7 +65,7 @@ Result<void> check_architecture(const fs::path& binary) {
   const auto built_for = architecture_name(header.e_machine);
   if (built_for.empty() || own.starts_with(built_for)) return {};
   return Error(ErrorCode::invalid,
-               fmt::format("{}: built for {}, but this host is {}; use a binary for this host",
+               fmt::format("{} is built for {}, but this host is {}; use a binary for this host",
                            binary.string(),
                            built_for,
                            own));
@@ -143,11 +143,12 @@ Result<plan::Release> find_release(const plan::Plan& plan,
     auto& executor = *sources.executors.at(node->name);
     if (!plan.policy.accept.covers(kForeignBinary.id, node->name) &&
         !is_own_server(executor, *node)) {
-      ways.push_back(kForeignBinary.at(
-          node->name,
-          fmt::format("Downloading {} failed, so this server's binary would be run locally.",
-                      version),
-          "Pass a trusted binary with --from-binary, or set release.mirror."));
+      ways.push_back(
+          kForeignBinary.at(node->name,
+                            fmt::format("Downloading {} failed, so the rehearsal would have to "
+                                        "copy this server's binary and run it locally.",
+                                        version),
+                            "Pass a trusted binary with --from-binary, or set release.mirror."));
     } else if (auto release = use(copy_binary(executor, *node, sources.directory))) {
       if (const auto& report = sources.download.on_progress)
         report(fmt::format("the download failed, so the rehearsal is using the binary from {}",

@@ -20,9 +20,10 @@ struct Releases {
   findings::Findings risks = {};                // unaccepted risks that block the use of a binary
 };
 
-// Sources for the binary of a running version, in order of preference: the given file, the official
-// release, or a copy from a server. Using a copy is a risk that must be accepted, unless the server
-// is local and runs as the current user.
+// Specifies where to get a binary of the version that the cluster currently runs. In order of
+// preference, natsctl uses the `given` file, downloads the official release, or copies the binary
+// from a server. The operator must accept the risk of running a copied binary, unless that server
+// already runs on this host as the current user.
 struct BinarySources {
   std::filesystem::path given;           // used if its version matches
   const platform::Executors& executors;  // for copying binaries; empty without cluster access

@@ -16,8 +16,8 @@ namespace rehearsal {
 
 inline constexpr std::uint64_t kDefaultDataLimit = 200'000'000;
 
-// A started sandbox, initially running the old versions. The destructor stops the servers and
-// removes their files.
+// A running local copy of the cluster, which starts on the pre-upgrade versions. The destructor
+// stops the servers and removes their files.
 struct RunningSandbox {
   std::unique_ptr<SandboxDirectory> directory;
   Sandbox sandbox;

@@ -15,8 +15,9 @@ namespace rehearsal {
 // that user mapping still works, and are also valid for 127.0.0.1. The original private keys are
 // never read. Pinned certificates are removed.
 //
-// A certificate missing from SandboxServer::certificates is issued for the node name. Returns the
-// TLS options for additional clients, which are empty if clients do not use TLS.
+// If an original certificate is not in SandboxServer::certificates, its replacement is issued for
+// the node name. Returns the TLS options that other clients need to connect to the sandbox, or
+// empty options if clients do not use TLS.
 base::Result<plan::Auth> replace_certificates(std::vector<SandboxServer>& servers,
                                               plan::Plan& plan,
                                               const std::filesystem::path& directory);

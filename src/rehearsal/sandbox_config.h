@@ -23,26 +23,29 @@ namespace rehearsal {
 
 inline constexpr const char* kSandboxHost = "127.0.0.1";
 
-// A server in the sandbox.
+// Describes one server in the rehearsal sandbox, and the real server that it is copied from.
 struct SandboxServer {
-  // The server's name, cluster and sandbox addresses. `executor.dir` is its directory.
+  // The sandbox server's plan entry, with its name, cluster and local addresses.
+  // `node.executor.dir` is the directory for its files.
   plan::Node node = {};
   plan::Node original = {};  // the real node that this server mimics
-  std::string cluster = {};  // plan::Plan::cluster_of()
+  std::string cluster = {};  // name of the server's cluster
   config::ServerConfig original_config = {};
   std::map<std::string, std::string> certificates = {};  // original PEM certificates, by path
   // The real server's storage limits. Used if the config sets none, because the defaults depend on
   // the host.
   config::StorageLimits jetstream_limits = {};
-  // Ports for the listeners that a plan does not describe.
+  // Local ports for the gateway, leaf node, WebSocket and MQTT listeners, which plan::Node has no
+  // fields for.
   int gateway_port = 0;
   int leaf_port = 0;
   int websocket_port = 0;
   int mqtt_port = 0;
 };
 
-// Returns the config of each server, in the same order. `left_out` receives a sentence for each
-// link to a server outside the plan, and for each key that is not copied.
+// Returns a sandbox config for each of `servers`, in the same order. Appends a description of
+// everything omitted to `left_out`: connections to servers outside the plan, and config keys that
+// are not copied.
 std::vector<config::ServerConfig> make_sandbox_configs(const std::vector<SandboxServer>& servers,
                                                        std::vector<std::string>& left_out);
 

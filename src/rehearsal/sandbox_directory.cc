@@ -20,8 +20,9 @@ base::Result<std::unique_ptr<SandboxDirectory>> SandboxDirectory::create() {
                                    base::reason_of(failure.value())));
   }
   if (::mkdtemp(name.data()) == nullptr) {
-    return base::Error(base::ErrorCode::io,
-                       fmt::format("{}: cannot be created: {}", name, base::reason_of(errno)));
+    return base::Error(
+        base::ErrorCode::io,
+        fmt::format("cannot create the sandbox directory {}: {}", name, base::reason_of(errno)));
   }
   return std::make_unique<SandboxDirectory>(name);
 }

@@ -14,8 +14,9 @@
 
 namespace rehearsal {
 
-// A local copy of a cluster. Its servers use the real names and configs (see sandbox_config.h), but
-// listen on free local ports. Gate and soak times are shortened.
+// A local copy of a cluster for rehearsing an upgrade. Its servers use the real names and configs
+// (see sandbox_config.h), but listen on free local ports. The plan's waiting periods are shortened
+// to speed up the rehearsal.
 struct Sandbox {
   plan::Plan plan;                              // the plan to rehearse
   std::map<std::string, plan::Release> before;  // starting release, by node name
@@ -27,7 +28,7 @@ struct Sandbox {
   std::vector<std::string> left_out;
 };
 
-// Inputs for make_sandbox().
+// Describes the real cluster that make_sandbox() copies, and the releases that the copy runs.
 struct SandboxSource {
   const plan::Plan& plan;
   const ClusterSnapshot& cluster;

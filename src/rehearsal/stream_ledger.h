@@ -18,7 +18,8 @@ namespace rehearsal {
 // detected. `size` must be at least 32.
 std::string make_message(std::uint64_t number, std::size_t size);
 
-// Returns the number of a generated message, or nullopt if the payload is corrupted.
+// Returns the message number encoded in a payload from make_message(), or nullopt if the payload is
+// corrupted.
 std::optional<std::uint64_t> number_of(std::string_view message);
 
 // Formats the first few numbers, as in "17, 18, 20, …".
@@ -28,14 +29,16 @@ std::string numbers_text(const std::vector<std::uint64_t>& all);
 // I/O. Not thread-safe.
 class StreamLedger {
  public:
-  // `copied`: the filters of the streams that mirror or source this one.
+  // Creates an empty ledger for the stream with the given config. `copied` lists the subject
+  // filters of the streams that mirror or source this stream.
   explicit StreamLedger(base::Json config, std::vector<std::string> copied = {})
       : config_(std::move(config)), copied_(std::move(copied)) {}
 
-  // Records a publish ack.
+  // Records that the stream acked test message `number` and stored it at `sequence`.
   void stored(std::uint64_t sequence, std::uint64_t number, const std::string& subject);
 
-  // For a mirror: expects the same messages and sequence numbers as in `origin`.
+  // Replaces this ledger's messages with those of `origin`. Used for a mirror, which must hold the
+  // same messages at the same sequence numbers as its origin stream.
   void copy_messages(const StreamLedger& origin) { messages_ = origin.messages_; }
 
   // Registers a consumer. Call this before recording its deliveries or acks.
@@ -44,13 +47,14 @@ class StreamLedger {
   void acknowledged(const std::string& consumer, std::uint64_t sequence);  // the ack was sent
   void confirmed(const std::string& consumer, std::uint64_t sequence, base::WallTime time);
 
-  // Discards redeliveries of messages whose ack was confirmed in the given period, and returns how
-  // many were discarded.
+  // Removes redeliveries from the ledger if the message's ack was confirmed between `from` and
+  // `until`, so that they are not reported as violations. Returns the number removed.
   std::size_t forget_repeats(base::WallTime from, base::WallTime until);
 
-  // Discards each contiguous range of redeliveries whose acks were all confirmed within one second,
-  // and returns how many redeliveries were discarded. Such a range is expected when a leader
-  // confirms acks before replicating them.
+  // Removes the redeliveries that a leader change can explain, and returns the number removed.
+  // Older servers confirm acks before replicating them, so a new leader may redeliver the most
+  // recently acked messages. A contiguous range of redeliveries qualifies if all of its acks were
+  // confirmed within one second.
   std::size_t forget_last_acknowledgments();
 
   std::uint64_t stored_count() const { return messages_.size(); }

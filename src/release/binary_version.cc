@@ -17,10 +17,11 @@ Result<std::string> version_of(const std::filesystem::path& binary, const std::s
   if (!sha256.empty()) {
     const auto digest = TRY(base::sha256_of_file(binary));
     if (digest != sha256) {
-      return Error(
-          ErrorCode::refused,
-          fmt::format(
-              "{} has the SHA-256 {}, but release.sha256 is {}", binary.string(), digest, sha256));
+      return Error(ErrorCode::refused,
+                   fmt::format("the SHA-256 checksum of {} is {}, but release.sha256 is {}",
+                               binary.string(),
+                               digest,
+                               sha256));
     }
   }
   const auto outcome = TRY(base::run_command({{binary.string(), "-v"}, std::chrono::seconds(10)}));
@@ -28,11 +29,13 @@ Result<std::string> version_of(const std::filesystem::path& binary, const std::s
   const auto marker = text.rfind(": v");
   if (!outcome.ok() || marker == std::string_view::npos ||
       text.find('\n') != std::string_view::npos) {
-    return Error(ErrorCode::protocol,
-                 fmt::format("{} -v: exit status {}, output '{}'; expected 'nats-server: vX.Y.Z'",
-                             binary.string(),
-                             outcome.status,
-                             text.substr(0, 100)));
+    return Error(
+        ErrorCode::protocol,
+        fmt::format(
+            "`{} -v` exited with status {} and printed '{}'; expected 'nats-server: vX.Y.Z'",
+            binary.string(),
+            outcome.status,
+            text.substr(0, 100)));
   }
   return std::string(text.substr(marker + 3));
 }

@@ -13,7 +13,7 @@ namespace release {
 // Runs `binary -v` and returns the version, such as "2.10.27". Fails if the binary cannot run or
 // prints unexpected output. If `sha256` is set and does not match, fails with ErrorCode::refused
 // without running the binary. Never pass a file supplied by a remote host unless the operator has
-// accepted that risk (I30).
+// accepted that risk (invariant I30).
 base::Result<std::string> version_of(const std::filesystem::path& binary,
                                      const std::string& sha256 = {});
 

@@ -12,9 +12,9 @@ namespace release {
 extern const findings::Kind kReleaseUnavailable;
 extern const findings::Kind kMirrorUnencrypted;
 
-// Fetches the binary for `platform`, using the release's mirror and checksum, and returns `release`
-// with the binary filled in. Fails with ErrorCode::refused if the download requires accepting
-// kMirrorUnencrypted.
+// Downloads the binary for `platform`, using the release's mirror and checksum, and returns
+// `release` with the binary's path filled in. Fails with ErrorCode::refused if the download would
+// use unverified plain HTTP and the operator has not accepted that risk (kMirrorUnencrypted).
 base::Result<plan::Release> with_download(plan::Release release,
                                           const Platform& platform,
                                           const findings::Acceptances& accepted,
@@ -26,12 +26,14 @@ findings::Finding download_failure(const base::Error& error);
 enum class ReleaseFor { all, temp_node };
 
 // Resolves the binary, package or image for each node and stores it in Node::release:
-// - Without release.binary, uses the host's apt package if available, otherwise the official binary
-//   for the host's platform, downloading it if it is not cached.
-// - Without release.image, uses each container's or Pod's current image at the target version.
-// - A temporary process alongside containers uses a binary copied from a container on the same
-//   host. Binaries from remote hosts are never executed locally.
-// Skips nodes that already run the version, can borrow a neighbor's binary or are already resolved,
+// - If release.binary is unset, uses the host's apt package or else the official binary.
+// - If release.image is unset, uses the current image, with the target version in its tag.
+//
+// Official binaries are downloaded unless they are cached. If the servers run in containers but the
+// temporary node runs as a process, its binary is copied from a container on the same host.
+// Binaries from remote hosts are never executed locally.
+//
+// Skips nodes that already run the version, can use another node's binary or are already resolved,
 // so repeated calls are cheap. Does not change the cluster. Returns a finding for each required
 // binary or image that cannot be resolved. Unreachable hosts are left for other checks to report.
 findings::Findings complete_releases(plan::Plan& plan,
@@ -43,15 +45,16 @@ findings::Findings complete_releases(plan::Plan& plan,
 // Returns whether the release has the binary, the package or the image that the node needs.
 bool is_complete(const plan::Release& release, const plan::Node& node);
 
-// Stages a release on a node. A release without a binary, package or image must already be staged,
-// for example because the node is running it or because a run is being resumed offline.
+// Makes a release available on the node without activating it. If `release` specifies no binary,
+// package or image, that version must already be installed on the node. This is the case if the
+// node is running that version, or if an upgrade is being resumed offline.
 base::Result<void> stage(platform::Executor& executor,
                          const plan::Release& release,
                          const plan::Node& node);
 
-// Returns the path of the release's staged binary on the node. Returns nullopt if the version is
-// not staged or its content may differ from what the plan specifies; call stage() in that case.
-// Read-only.
+// Returns the path of the release's binary if it has already been placed on the node. Returns
+// nullopt if the binary is missing or may differ from the one that the plan specifies; call stage()
+// in that case. Read-only.
 std::optional<plan::fs::path> find_staged(platform::Executor& executor,
                                           const plan::Release& release,
                                           const plan::Node& node);

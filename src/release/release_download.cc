@@ -225,7 +225,7 @@ class Fetch {
     auto& response = *fetched;
     if (response.status == 404) {
       return download_error(ErrorCode::not_found,
-                            url(file) + " does not exist (404); correct the version");
+                            url(file) + " does not exist (404); check the version number");
     }
     if (response.status != 200) {
       return download_error(ErrorCode::io,
@@ -249,14 +249,13 @@ class Fetch {
     }
     const auto archive = TRY(get(files_.archive));
     if (const auto digest = base::sha256(archive); digest != expected) {
-      return download_error(
-          ErrorCode::invalid,
-          fmt::format(
-              "{} has the SHA-256 {}, but {} lists {}; the download was discarded; try again",
-              url(files_.archive),
-              digest,
-              kChecksums,
-              expected));
+      return download_error(ErrorCode::invalid,
+                            fmt::format("the SHA-256 checksum of {} is {}, but {} lists {}, so the "
+                                        "download was discarded; try again",
+                                        url(files_.archive),
+                                        digest,
+                                        kChecksums,
+                                        expected));
     }
     auto binary = TRY(unpack(archive));
     TRY(store(files_.directory / files_.archive, archive));
@@ -283,8 +282,8 @@ class Fetch {
     const auto digest = base::sha256(binary->text);
     if (!is_wanted(digest)) {
       return Error(ErrorCode::invalid,
-                   fmt::format("the binary in {} has the SHA-256 {}, not {}; it was discarded; "
-                               "check the mirror and release.sha256",
+                   fmt::format("the binary in {} was discarded because its SHA-256 checksum is {}, "
+                               "not {}; check the mirror and release.sha256",
                                url(files_.archive),
                                digest,
                                options_.sha256));
@@ -306,9 +305,10 @@ class Fetch {
     if (platform_ != this_platform()) return {};
     const auto result = TRY(base::run_command({{file.string(), "-v"}, std::chrono::seconds(10)}));
     if (platform::parse_version_output(result.output) == version_) return {};
-    return download_error(
-        ErrorCode::invalid,
-        fmt::format("{} -v reports '{}'", file.string(), base::trim(result.output).substr(0, 100)));
+    return download_error(ErrorCode::invalid,
+                          fmt::format("`{} -v` reports an unexpected version: '{}'",
+                                      file.string(),
+                                      base::trim(result.output).substr(0, 100)));
   }
 
   const std::string version_;

@@ -25,24 +25,25 @@ namespace release {
 constexpr const char* kOfficialReleases =
     "https://github.com/nats-io/nats-server/releases/download";
 
-// An operating system and architecture, spelled as in platform::Facts and release archive names.
+// An operating system and CPU architecture, spelled as in the names of nats-server release
+// archives.
 struct Platform {
-  std::string os = {};    // "linux"
-  std::string arch = {};  // "amd64", "arm64", "arm7"
+  std::string os = {};    // operating system, such as "linux"
+  std::string arch = {};  // CPU architecture, such as "amd64", "arm64" or "arm7"
 
   std::string text() const { return os + "-" + arch; }
 
   auto operator<=>(const Platform&) const = default;
 };
 
-// The platform of this host.
+// Returns the operating system and CPU architecture of the local host.
 Platform this_platform();
 
 struct DownloadOptions {
   // Base URL of a mirror with the same layout as kOfficialReleases. Defaults to
   // $NATSCTL_RELEASE_MIRROR, then to kOfficialReleases.
   std::string mirror = {};
-  // Receives a message before a download and every few seconds during it.
+  // Called with a progress message before a download starts and every few seconds while it runs.
   std::function<void(const std::string&)> on_progress = nullptr;
   std::string sha256 = {};         // expected checksum of the binary; empty: not pinned
   bool allows_plain_http = false;  // allow non-loopback HTTP without a pinned checksum
@@ -50,7 +51,7 @@ struct DownloadOptions {
 
 struct ReleaseBinary {
   std::filesystem::path file;  // absolute path of the executable; stays in the cache
-  std::string sha256;          // lower-case hex
+  std::string sha256;          // checksum of the executable, in lowercase hex
 };
 
 // Returns the nats-server binary for a version ("2.14.7") and platform, downloading it if the
@@ -73,9 +74,9 @@ base::Result<ReleaseBinary> fetch_release(const std::string& version,
 // otherwise.
 base::Result<std::vector<nats::Version>> list_releases(const DownloadOptions& options = {});
 
-// Resolves "latest" to the newest version, and a series such as "2.12" to its latest patch version.
-// A full version is returned as is, without network access. Fails with ErrorCode::invalid for any
-// other input, and with ErrorCode::not_found for a series that has no releases.
+// Resolves "latest" to the newest version, and a minor version such as "2.12" to its latest patch
+// release. A full version is returned as is, without network access. Fails with ErrorCode::invalid
+// for any other input, and with ErrorCode::not_found for a minor version that has no releases.
 base::Result<std::string> resolve_version(const std::string& name,
                                           const DownloadOptions& options = {});
 
@@ -83,9 +84,9 @@ base::Result<std::string> resolve_version(const std::string& name,
 base::Result<std::filesystem::path> cache_directory_of(const std::string& version,
                                                        const DownloadOptions& options);
 
-// Returns the cache path for the binary extracted from an image. Entries are kept per host, because
-// a container engine could report a false image ID. `host` is the ssh destination, or empty for the
-// local host.
+// Returns the cache path for the binary extracted from an image. Each host has its own cache
+// entries, so that a container runtime that reports a false image ID cannot affect other hosts.
+// `host` is the ssh destination, or empty for the local host.
 std::filesystem::path cached_binary_of_image(const std::string& host, const std::string& image_id);
 
 }  // namespace release

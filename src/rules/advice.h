@@ -10,20 +10,22 @@
 
 namespace rules {
 
-// The catalog's assessment of the version that a cluster is running.
+// An assessment of the version that a cluster is running, based on the release catalog
+// (rules.yaml): support status, known bugs, security advisories and the recommended upgrade.
 struct Advice {
   nats::Version running;
   const Series* series = nullptr;                // nullptr if not in the catalog
   std::string defects = {};                      // known bugs that affect this cluster, if any
   std::vector<const Advisory*> advisories = {};  // the most severe first
-  // The latest patch of the running series if it is still supported, otherwise of the oldest
-  // supported series. A version with a bug that affects this cluster is skipped if a later series
-  // is unaffected. nullopt if the catalog has no better version.
+  // The version to upgrade to, or nullopt if no better version is known. This is the latest patch
+  // release of the running minor version or, if that is no longer supported, of the oldest
+  // supported one. A release with a bug that affects this cluster is skipped if a later minor
+  // version is unaffected.
   std::optional<nats::Version> recommended = {};
 };
 
-// Assesses the oldest running version. Returns nullopt if no server is responding. The result
-// points into `rules`, which must outlive it.
+// Returns upgrade advice for the oldest version running in the cluster, or nullopt if no server is
+// responding. `rules` must outlive the result, which holds pointers to its entries.
 std::optional<Advice> advise(const Rules& rules, const Facts& facts);
 
 }  // namespace rules

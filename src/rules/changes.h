@@ -22,7 +22,9 @@ struct Change {
     return release >= nats::Version{major, minor, patch};
   }
 
-  // Both return false if `release` is not a valid version, as with an unresponsive server.
+  // is_in() returns whether version `release` includes this change, and is_missing_in() whether it
+  // predates the change. Both return false if `release` is not a valid version, for example because
+  // the server did not respond.
   bool is_in(std::string_view release) const {
     const auto version = nats::Version::parse(release);
     return version && is_in(*version);
@@ -36,11 +38,13 @@ struct Change {
 
 // ---- Clients
 
-// $SYS.REQ.SERVER.ID.KICK disconnects a single client. Source: server/events.go, kickClient.
+// From this version on, a $SYS.REQ.SERVER.ID.KICK request can disconnect a single client.
+// Source: server/events.go, kickClient.
 inline constexpr Change kKickRequest{2, 10, 0};
 
-// A server that defines only a system account no longer lets anonymous clients into the global
-// account if that account has users. Source: server/server.go, authBlockDefined; CVE-2023-47090.
+// From this version on, anonymous clients are rejected if the global account has users. Older
+// servers admit them when the system account is the only account in the config.
+// Source: server/server.go, authBlockDefined; CVE-2023-47090.
 inline constexpr Change kClosesGlobalAccount{2, 10, 2};
 
 // ---- Elections
@@ -51,12 +55,12 @@ inline constexpr Change kVotesWithTerm{2, 10, 10};
 // A Raft candidate ignores votes from a different term, so votes from servers that predate
 // kVotesWithTerm do not count. Source: server/raft.go, runAsCandidate.
 inline constexpr Change kIgnoresOldVotes{2, 10, 12};
-// A step-down request can specify a preferred leader.
+// From this version on, a leader step-down request can specify the preferred new leader.
 // Source: server/jetstream_api.go, getStepDownPreferredPlacement.
 inline constexpr Change kPreferredLeader{2, 11, 0};
 
-// Between these two versions, a server may start up unable to send Raft responses.
-// Source: server/sendq.go, internalLoop.
+// The versions that introduced and fixed a bug that can leave a newly started server unable to send
+// Raft responses. Source: server/sendq.go, internalLoop.
 inline constexpr Change kMayLoseRaftResponses{2, 10, 23};
 inline constexpr Change kKeepsRaftResponses{2, 11, 0};
 
@@ -69,7 +73,8 @@ inline constexpr Change kScaledConsumerReplicates{2, 9, 16};
 // A consumer confirms an ack only after replicating it. Older versions confirm immediately, so an
 // election can lose the most recent acks. Source: server/consumer.go, processAck.
 inline constexpr Change kAcknowledgmentIsReplicated{2, 10, 16};
-// A memory consumer's replica catches up after a restart. Source: seen with 2.9.10 and 2.10.27.
+// From this version on, a replica of an in-memory consumer catches up with its leader after a
+// restart. Source: seen with 2.9.10 and 2.10.27.
 inline constexpr Change kMemoryConsumerCatchesUp{2, 10, 0};
 // Stream snapshots use a binary format that older servers cannot read.
 // Source: server/events.go, BinaryStreamSnapshot.
@@ -77,15 +82,16 @@ inline constexpr Change kBinaryStreamSnapshots{2, 10, 0};
 // The leader of a work queue or interest stream replicates the removal of acked messages. In older
 // versions, each replica removes them independently. Source: server/stream.go, ackMsg.
 inline constexpr Change kLeaderOrdersRemovals{2, 11, 0};
-// The leader validates compare-and-set writes before replicating them. As of the second version, it
-// validates every write, and replicas apply the Raft log without rechecking.
+// From 2.11, a stream leader validates compare-and-set writes before replicating them. From 2.12,
+// it validates every write, and replicas apply the Raft log without rechecking.
 // Source: server/jetstream_cluster.go, processClusteredInboundMsg; server/stream.go,
 // canConsistencyCheck.
 inline constexpr Change kLeaderDecidesCompareAndSet{2, 11, 0};
 inline constexpr Change kLeaderDecidesEveryWrite{2, 12, 0};
-// A server snapshots the meta group whenever a stream is updated. Without that snapshot, a server
-// that crashes within two minutes replays the old replica count first. 2.11 and 2.12 each dropped
-// the snapshot one patch before recovery was changed to apply only the final count.
+// In some versions, a server that crashes within two minutes of a stream being scaled reapplies the
+// old replica count during recovery. 2.10.8 prevented this by taking a meta group snapshot after
+// every stream update. 2.11.10 and 2.12.1 removed that snapshot, which reintroduced the bug.
+// 2.11.11 and 2.12.2 fixed it by applying only the final replica count.
 // Source: server/jetstream_cluster.go, applyMetaEntries and applyMetaSnapshot; seen with 2.9.10 and
 // 2.10.27.
 inline constexpr Change kSnapshotAfterUpdate{2, 10, 8};
@@ -93,34 +99,37 @@ inline constexpr Change kNoSnapshotAfterUpdate211{2, 11, 10};
 inline constexpr Change kRecoversFinalCount211{2, 11, 11};
 inline constexpr Change kNoSnapshotAfterUpdate212{2, 12, 1};
 inline constexpr Change kRecoversFinalCount212{2, 12, 2};
-// Meta group snapshots are written in the background and omit the consumers of updated streams. The
-// second version fixes the omission. Source: PR 7939.
+// From 2.12.5, meta group snapshots are written in the background. A bug in that version omits the
+// consumers of updated streams from the snapshots; 2.12.6 fixes it. Source: PR 7939.
 inline constexpr Change kAsyncMetaSnapshots{2, 12, 5};
 inline constexpr Change kSnapshotsKeepConsumers{2, 12, 6};
-// The first version can read delete ranges in a Raft log; the second writes them by default.
-// Source: PR 8045, PR 8520.
+// Servers can read delete-range entries in a Raft log from 2.14, and write them by default from
+// 2.15. Source: PR 8045, PR 8520.
 inline constexpr Change kReadsDeleteRanges{2, 14, 0};
 inline constexpr Change kWritesDeleteRanges{2, 15, 0};
-// The first version understands desired-state scaling; the second uses it.
+// From 2.15, servers move and scale streams with the "desired state" protocol. Servers from 2.14.7
+// understand that protocol but do not initiate it.
 // Source: ADR-62; NATS documentation, upgrade to 2.15.
 inline constexpr Change kReadsDesiredState{2, 14, 7};
 inline constexpr Change kScalesByDesiredState{2, 15, 0};
 
 // ---- The store
 
-// Streams are recovered even if they reserve more than the limit.
-// Source: server/stream.go, checkAllLimits.
+// From this version on, a server loads its streams at startup even if their max_bytes reservations
+// exceed its storage limit. Source: server/stream.go, checkAllLimits.
 inline constexpr Change kRecoversBeyondLimit{2, 12, 5};
 // Messages that have reached max_deliver survive a restart, except in clustered interest streams.
 // In older versions, they survive only in work queues on a standalone server.
 // Source: server/stream.go, ackMsg; PR 7845; seen with 2.9.25 to 2.15.1.
 inline constexpr Change kKeepsDeadLetters{2, 12, 5};
-// The default storage limit counts the space that JetStream itself uses as free.
+// From this version on, the default storage limit is based on the free disk space plus the space
+// that JetStream already uses.
 // Source: server/jetstream.go, dynJetStreamConfig; PR 8503.
 inline constexpr Change kOwnStorageIsFree{2, 14, 6};
-// Memory streams can be backed up. Source: seen with 2.10.27 and 2.15.1.
+// From this version on, memory streams can be backed up. Source: seen with 2.10.27 and 2.15.1.
 inline constexpr Change kMemorySnapshots{2, 15, 0};
-// Shutdown time grows with the number of consumers. Source: seen with 2.15.1.
+// From this version on, a server takes longer to shut down the more consumers it has.
+// Source: seen with 2.15.1.
 inline constexpr Change kSlowShutdown{2, 15, 0};
 
 }  // namespace rules

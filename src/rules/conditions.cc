@@ -201,7 +201,7 @@ Matches is_prerelease(const ConditionInput& input) {
 const std::vector<Condition>& conditions() {
   static const std::vector<Condition> table = {
       {"jetstream",
-       "on: a server has JetStream; clustered: at least two servers have it",
+       "on: JetStream is enabled on at least one server; clustered: on at least two servers",
        jetstream},
       {"pool_size", "differs: the servers have different route pool sizes", pool_sizes_differ},
       {"names",
@@ -209,24 +209,32 @@ const std::vector<Condition>& conditions() {
        names_with_blanks},
       {"leaf_nodes", "connected: a server has a leaf node connection", leaf_nodes},
       {"conf", "a server's config has this key, or matches this pattern", config_matches},
-      {"conf_test", "refused: the release's own -t rejects a server's config", config_test},
-      {"api_level", "too-new: an asset requires more than the release offers", requires_newer_api},
+      {"conf_test",
+       "refused: a server's config fails `nats-server -t` with the target version",
+       config_test},
+      {"api_level",
+       "too-new: a stream or consumer requires a higher API level than the release supports",
+       requires_newer_api},
       {"stream", "a stream has this setting, or matches this pattern", stream_matches},
       {"no_stream",
        "all streams are known, and none matches this setting or pattern",
        no_stream_matches},
       {"consumer",
-       "a consumer matches this setting or pattern; the key `stream` matches its stream",
+       "a consumer matches this setting or pattern; use the `stream` key to match on the "
+       "consumer's stream",
        consumer_matches},
       {"store_index",
-       "newer: the store's index has a later version; older: an earlier one",
+       "newer or older: how the index format of the existing JetStream store compares with the "
+       "target version's format",
        store_index},
       {"series",
-       "skipped: another series lies between the versions; unknown: the target series is not in "
-       "the catalog",
+       "skipped: the version change skips a minor version; unknown: the target minor version is "
+       "not in the release catalog",
        series},
-      {"releases", "three: there are more than two versions, counting the target", three_releases},
-      {"suffix", "prerelease: the release is a prerelease", is_prerelease},
+      {"releases",
+       "three: at least three versions are involved, including the target version",
+       three_releases},
+      {"suffix", "prerelease: the target version is a prerelease", is_prerelease},
   };
   return table;
 }

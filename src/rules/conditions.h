@@ -11,8 +11,8 @@
 
 namespace rules {
 
-// Whether a condition holds, and the servers or assets that satisfy it: "A: cluster.compression",
-// "APP/ORDERS".
+// The result of evaluating a rule condition: whether it holds, and which servers, streams or
+// consumers satisfy it (for example "A: cluster.compression" or "APP/ORDERS").
 struct Matches {
   enum class Status { no, yes, unknown };
 

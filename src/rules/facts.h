@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-// The input to the compatibility rules. Unknown facts are left unset. A condition that depends on
-// an unknown fact is assumed to hold (and the finding mentions this), unless
-// Incompatibility::only_if_seen is set.
+// The cluster state that the compatibility rules are evaluated against. Unknown values are left
+// unset. To be safe, a rule condition that depends on an unknown value is assumed to hold (and the
+// finding mentions this), unless Incompatibility::only_if_seen is set.
 namespace rules {
 
 struct ServerFacts {
@@ -26,7 +26,7 @@ struct ServerFacts {
   std::map<std::string, std::string> config_errors = {};
 };
 
-// A stream or a consumer.
+// The properties of a stream or consumer that the compatibility rules can test.
 struct AssetFacts {
   std::string name;  // "ACCOUNT/STREAM/CONSUMER"
   int level = 0;     // the required JetStream API level, from the _nats.req.level metadata
@@ -36,7 +36,7 @@ struct AssetFacts {
   std::string stream = {};  // for a consumer, its stream's `name`; empty for a stream
 };
 
-// When the servers might be rolled back to their current versions.
+// When the servers may be rolled back to their pre-upgrade versions.
 enum class Rollback {
   on_request,
   on_failure,  // automatically, as configured in the plan
@@ -47,7 +47,8 @@ struct Facts {
   std::string target;  // the version to install on every server
   std::vector<ServerFacts> servers = {};
   std::optional<std::vector<AssetFacts>> assets = {};
-  // The partial list from the servers that responded. Used only if `assets` is unset.
+  // The streams and consumers reported by the servers that responded. Used only if the complete
+  // list, `assets`, is unavailable.
   std::vector<AssetFacts> seen_assets = {};
   Rollback rollback = Rollback::on_request;
   bool restarts = true;  // false: every server keeps running, as in a reload

@@ -11,10 +11,11 @@
 
 // Chooses the intermediate versions (hops) of an upgrade. No I/O.
 //
-// A mixed-version cluster is first brought to its newest running version (I15). With clustered
-// JetStream, the path then visits the latest patch of the running series and of every later series
-// below the target. These are the version pairs verified in docs/reference/compatibility.md. A hop is never
-// skipped just because no rule forbids skipping it.
+// A mixed-version cluster is first upgraded to its newest running version (invariant I15). With clustered
+// JetStream, it is then upgraded to the latest patch release of each minor version, from the
+// current one up to but excluding the target's. These are the upgrades verified in
+// docs/reference/compatibility.md, so each hop is included even if there is no known problem with
+// skipping it.
 namespace rules {
 
 // The intermediate versions of an upgrade, oldest first. Empty for a direct upgrade.
@@ -25,28 +26,33 @@ bool has_clustered_jetstream(const Facts& facts);
 // Returns whether `release` has a known bug that affects this cluster.
 bool is_exposed(const Rules& rules, const Facts& facts, const nats::Version& release);
 
-// Chooses the hops from `available`. Versions listed as defective are never chosen. A version with
-// a bug that affects this cluster is chosen only if its series offers no alternative.
+// Chooses an upgrade's intermediate versions from `available`. Releases that `rules` lists as
+// defective are never chosen. A release with a bug that affects this cluster is chosen only if
+// there is no alternative within the same minor version.
 Hops hops_among(const Rules& rules,
                 const Facts& facts,
                 const std::vector<nats::Version>& available);
 
-// Chooses the hops from the latest patch of each series in the catalog.
+// Returns the recommended intermediate versions for an upgrade, chosen from the latest known patch
+// release of each minor version.
 Hops recommended_hops(const Rules& rules, const Facts& facts);
 
-// Returns how long a JetStream cluster must run version `hop`, after upgrading from `previous`,
-// before the next hop can start.
+// Returns how long a JetStream cluster must stay on the intermediate version `hop`, after upgrading
+// from `previous`, before it can be upgraded again.
 //
 // A stream's Raft log may still contain writes that an old leader replicated and then rejected. A
-// version two series newer would store them on replay. A server compacts its logs within three
-// minutes of startup, whereas compaction at shutdown can fail.
+// server two minor versions newer would store them when replaying the log. Waiting prevents this,
+// because a server compacts its logs within three minutes of startup. Compaction at shutdown is not
+// reliable.
 // Source: nats-server server/jetstream_cluster.go, monitorStream; seen from 2.10.18 to 2.12.15.
 std::chrono::seconds time_to_settle(const std::string& previous, const std::string& hop);
 
-// Returns the facts for an upgrade to `target` after every server has reached `running`.
+// Returns a copy of `facts` that describes one step of a multi-version upgrade: every server runs
+// version `running` and is about to be upgraded to `target`.
 Facts facts_of_hop(Facts facts, const std::string& running, const std::string& target);
 
-// Returns the findings of evaluate_rules(), with the recommended path in their remedies.
+// Evaluates the compatibility rules for an upgrade with evaluate_rules(), and inserts the
+// recommended upgrade path into the remedies of the resulting findings.
 findings::Findings evaluate_upgrade(const Rules& rules, const Facts& facts);
 
 }  // namespace rules

@@ -8,7 +8,7 @@
 
 namespace rules {
 
-// How a key differs from the running config.
+// The ways in which a key in a new config can differ from the running config.
 enum class Edit { added, removed, increased, changed };
 
 struct ChangedKey {
@@ -16,8 +16,8 @@ struct ChangedKey {
   Edit edit = Edit::changed;
 };
 
-// Describes a pending reload on one server. Catalog patterns can match each change's `key` and
-// `edit`, as well as `has_jetstream`, `conf`, `file` and `clients`.
+// Describes a pending config reload on one server. The reload rules in rules.yaml can match on each
+// change's `key` and `edit`, as well as on `has_jetstream`, `conf`, `file` and `clients`.
 struct ReloadFacts {
   nats::Version version;
   std::vector<ChangedKey> changes = {};
@@ -32,7 +32,8 @@ struct ReloadPrediction {
   std::vector<std::string> caveats;          // limitations and side effects of the reload
 };
 
-// Uses the catalog to predict whether the server can apply these changes without a restart.
+// Predicts from `rules` whether the server can apply the config changes in `facts` without a
+// restart.
 ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts);
 
 }  // namespace rules

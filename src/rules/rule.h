@@ -63,7 +63,7 @@ struct Rule {
   std::string remedy;  // if empty, Incompatibility::remedy is used
 };
 
-// A kind of finding, and the rules that raise it.
+// A known compatibility problem, and the rules that detect it.
 struct Incompatibility {
   findings::Description description;
   std::string remedy;
@@ -71,12 +71,14 @@ struct Incompatibility {
   // True if an upgraded server cannot rejoin its Raft groups until its peers are upgraded too. If
   // the risk is accepted, the run continues without waiting for that server (run/impact.h).
   bool ends_with_upgrade = false;
-  // True if the rules apply only to streams known to match. Used for rare conditions, so that an
-  // unresponsive server's streams are not assumed to match.
+  // If true, the rules apply only to streams that are known to match. By default, if a server's
+  // streams cannot be listed, natsctl assumes that they match, which is too pessimistic for rare
+  // problems.
   bool only_if_seen = false;
 };
 
-// The store format and API level used from version `since` until the next milestone.
+// The JetStream store format and API level that nats-server uses from version `since` onward, until
+// a later Milestone supersedes them.
 struct Milestone {
   nats::Version since;
   int index = 0;      // version of index.db, the store's index; 0: none
@@ -95,7 +97,8 @@ struct Advisory {
   std::string what;  // a short description of the vulnerability
 };
 
-// Describes how a reload handles particular keys or configs. See reload_prediction.h.
+// A rule that states whether a change to particular config keys can be applied by a reload or
+// requires a restart. Evaluated by predict_reload().
 struct ReloadRule {
   enum class Effect { reload, restart };
 
@@ -124,12 +127,12 @@ struct Rules {
 
 inline constexpr std::string_view kDefectiveRelease = "defective-release";
 
-// Returns {2, 12} for 2.12.3.
+// Returns the major and minor numbers of `version`, for example {2, 12} for 2.12.3.
 inline std::pair<int, int> series_number(const nats::Version& version) {
   return {version.major, version.minor};
 }
 
-// Returns "2.12" for 2.12.3.
+// Returns the minor version as text, for example "2.12" for 2.12.3.
 std::string series_name(const nats::Version& version);
 
 }  // namespace rules

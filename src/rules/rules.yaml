@@ -207,7 +207,7 @@ incompatibilities:
 
   - id: raft-delete-range
     severity: error
-    why: Servers before 2.14 panic on these entries, and crash again on every restart.
+    why: Servers before 2.14 panic on delete-range entries in a Raft log, and crash again on every restart.
     remedy: "Follow the path {path}."
     explanation: >-
       A replicated mirror of a stream with gaps writes delete ranges to its Raft log. 2.15 does so by
@@ -313,7 +313,7 @@ incompatibilities:
         from: "<2.12"
         to: ">=2.14"
         when: { jetstream: clustered, stream: [near_max_msgs, near_max_bytes, discard_new_per_subject] }
-        what: "{from} and {to} disagree on what a full stream stores: {matches}."
+        what: "{from} and {to} handle writes to a full stream differently: {matches}."
       - kind: mixed-mesh
         from: "<2.10.5"
         to: ">=2.10.5"
@@ -343,7 +343,7 @@ incompatibilities:
   - id: memory-stream-catch-up
     severity: note
     why: The run pauses if a replica does not catch up.
-    remedy: If that happens, scale the stream to one replica and back, then resume the run.
+    remedy: If a replica stays behind, scale the stream to one replica and back, then resume the run.
     explanation: >-
       An upgraded replica of a memory stream that has reached max_msgs may log "last sequence mismatch"
       for as long as its leader runs 2.9. `nats stream edit --replicas` changes the number of replicas.
@@ -407,7 +407,7 @@ incompatibilities:
         from: "<2.9.12"
         to: ">=2.9.12"
         when: { consumer: { other_replica_count: true, stream: { retention: [interest, workqueue] } } }
-        what: "{to} does not allow the replica count of these consumers: {matches}."
+        what: "{to} rejects the replica count configured for these consumers: {matches}."
 
   - id: insecure-cipher-suites
     severity: note
@@ -422,7 +422,7 @@ incompatibilities:
         from: "<2.12"
         to: ">=2.12"
         when: { conf: [tls.cipher_suites, cluster.tls.cipher_suites, leafnodes.tls.cipher_suites, gateway.tls.cipher_suites, websocket.tls.cipher_suites] }
-        what: "{to} rejects insecure cipher suites. These configs list suites: {matches}."
+        what: "{to} rejects insecure cipher suites. Check the cipher suites in these configs: {matches}."
 
   - id: rejected-settings
     severity: risk
@@ -871,10 +871,10 @@ incompatibilities:
     rules:
       - kind: downgrade
         when: { store_index: newer, stream: { storage: file, max_msgs_per_subject: ">0", allow_msg_ttl: true } }
-        what: "{to} can revive the expired and purged keys of {matches}."
+        what: "{to} can make expired and purged keys reappear in {matches}."
       - kind: chosen-downgrade
         when: { store_index: newer, stream: &keys-on-disk { storage: file, max_msgs_per_subject: ">0", allow_msg_ttl: "!true" } }
-        what: "{to} can revive the purged keys of {matches}."
+        what: "{to} can make purged keys reappear in {matches}."
 
   - id: keys-after-rollback
     severity: note
@@ -887,7 +887,7 @@ incompatibilities:
     rules:
       - kind: upgrade
         when: { store_index: older, stream: *keys-on-disk }
-        what: "In a rollback, {from} can revive the purged keys of {matches}."
+        what: "In a rollback, {from} can make purged keys reappear in {matches}."
 
   - id: store-index
     severity: note

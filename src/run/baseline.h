@@ -6,7 +6,7 @@
 
 namespace run {
 
-// Serializes a baseline for the journal event `baseline`. Streams and consumers are arrays of
+// Serializes the pre-change cluster state for the journal. Streams and consumers are arrays of
 // numbers, because there may be thousands of them:
 //
 //   {"A": {"server_id": "NA…", "version": "2.10.27", "clients": 3, …, "has_jetstream": true},

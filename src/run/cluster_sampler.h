@@ -19,7 +19,9 @@ namespace run {
 // samples to about 3 MB per hour.
 class ClusterSampler {
  public:
-  // The referenced objects must outlive the sampler. The callbacks must not send network requests.
+  // Starts sampling. `latest` returns the most recent cluster snapshot, and `take_gaps` returns the
+  // delivery gaps that the traffic probe measured since the previous call. Neither callback may
+  // send network requests. The referenced objects must outlive the sampler.
   ClusterSampler(Journal& journal,
                  base::Clock& clock,
                  cluster::FlowWatch& flows,

@@ -103,20 +103,22 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
   const auto lost = watch_.lost_pulls();
   const auto stalled = inboxes_.identify(lost);
   if (!lost.empty())
-    base::log::debug("{} lost pull requests, including one for {}; identified {} clients",
-                     lost.size(),
-                     lost.front().consumer,
-                     stalled.size());
+    base::log::debug(
+        "{} pull requests were lost, including one for consumer {}; identified {} affected clients",
+        lost.size(),
+        lost.front().consumer,
+        stalled.size());
   for (const auto& client : stalled) {
     if (!system || !may_act_()) return;
     if (!is_due(client)) continue;
     const auto kicked = system->request_server(
         now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
-    base::log::debug("{} lost its pull request; disconnecting {} from {}: {}",
-                     client.consumer,
-                     client.name,
-                     client.node,
-                     kicked ? "done" : kicked.error().what);
+    base::log::debug(
+        "a pull request for consumer {} was lost; disconnecting client {} from server {}: {}",
+        client.consumer,
+        client.name,
+        client.node,
+        kicked ? "done" : kicked.error().what);
     const std::lock_guard lock(mutex_);
     // A repeated request cannot hit the client's next connection, which has another ID.
     if (!kicked && kicked.error().code == base::ErrorCode::timeout) return;

@@ -16,7 +16,7 @@
 
 namespace run {
 
-// Clears consumer stalls on a best-effort basis (I29) by disconnecting clients whose pull request
+// Clears consumer stalls on a best-effort basis (invariant I29) by disconnecting clients whose pull request
 // was lost. Client libraries resend the request when they reconnect. Runs on its own thread,
 // because steps may block.
 //
@@ -28,7 +28,8 @@ namespace run {
 // Thread-safe.
 class ConsumerRecovery {
  public:
-  // The referenced objects must outlive this object. `may_act` is called on the background thread.
+  // Starts watching for stalled consumers. Clients are disconnected only while `may_act` returns
+  // true; it is called on the background thread. The referenced objects must outlive this object.
   ConsumerRecovery(const plan::Plan& plan,
                    cluster::Poller& poller,
                    base::Clock& clock,
@@ -36,8 +37,8 @@ class ConsumerRecovery {
 
   void begin_step();
 
-  // Polls the cluster. Returns false during the few seconds in which a consumer may still turn out
-  // to be stalled.
+  // Polls the cluster and returns whether the consumers have settled. Returns false for a few
+  // seconds after a disruption, while it is too early to tell whether a consumer has stalled.
   bool is_settled();
 
   ConsumerReport report() const;
@@ -58,7 +59,7 @@ class ConsumerRecovery {
   mutable std::mutex mutex_;
   base::Time step_began_;
   std::map<std::string, base::Time> disconnected_at_;  // last disconnect, by client inbox
-  std::vector<std::string> disconnected_;              // as in ConsumerReport
+  std::vector<std::string> disconnected_;              // clients disconnected to clear a stall
   base::Thread thread_;                                // declared last, so it stops first
 };
 

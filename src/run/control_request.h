@@ -9,19 +9,20 @@
 #include <string>
 #include <string_view>
 
-// Control requests: pause, abort, rollback and approve, from a terminal or the web page.
+// Validates and delivers the requests that an operator sends to a run from a terminal or the web
+// page: pause, abort, rollback and approve.
 namespace run {
 
-// Returns "pause", "abort", "rollback" or "approve".
+// Returns the name of the request: "pause", "abort", "rollback" or "approve".
 std::string name_of(ControlRequest request);
 std::optional<ControlRequest> parse_control_request(std::string_view name);
 
-// Returns "never", "first-node" or "each-node".
+// Returns the value as spelled for --approve: "never", "first-node" or "each-node".
 std::string name_of(Approve approve);
 std::optional<Approve> parse_approve(std::string_view name);
 
-// Returns why the request does not apply to a run in this state, with a hint, or nullopt if it does
-// apply. `is_active` is true if a natsctl process is executing the run.
+// Returns a user-facing explanation of why a run in this state cannot accept the request, or
+// nullopt if it can. `is_active` is true if a natsctl process is executing the run.
 std::optional<std::string> rejection_reason(ControlRequest request,
                                             const RunState& state,
                                             bool is_active);

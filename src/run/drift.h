@@ -11,8 +11,8 @@
 namespace run {
 
 // Describes the first node that was changed outside the run, or returns nullopt if there is none. A
-// node has drifted if it identifies as a different server or cluster, runs an unexpected version,
-// or is no longer upgraded. Unresponsive nodes are ignored, because the health gates cover them.
+// node has drifted if it reports a different server or cluster name, runs an unexpected version,
+// or has been reverted. Unresponsive nodes are ignored, because the health gates cover them.
 std::optional<std::string> find_drift(const plan::Plan& plan,
                                       const RunState& state,
                                       const cluster::Snapshot& now);

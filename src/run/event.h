@@ -31,22 +31,23 @@ namespace run {
 // When a run waits for operator approval: never, after the first node, or after each node.
 enum class Approve { never, first_node, each_node };
 
-// The approval, hold and notification settings of a run. They stay in effect until `natsctl resume`
-// overrides them.
+// The settings that let an operator supervise a run: approvals, --hold-while and webhook
+// notifications. They stay in effect until `natsctl resume` overrides them.
 struct Oversight {
   Approve approve = Approve::never;
   std::string hold_while = {};      // a shell command; empty: none
   std::string hold_directory = {};  // working directory of hold_while
   std::string notify_file = {};     // absolute path of the webhook URL file, if any
-  // In a multi-hop upgrade, the last node that the previous run changed.
+  // The last node that the previous run upgraded. Used when an upgrade passes through intermediate
+  // versions, each of which has its own run.
   std::string previous_node = {};
 };
 
-// The first event of every run.
+// The first event of every run. Records who started the run, its target and its steps.
 struct RunStarted {
   static constexpr std::string_view kName = "run_started";
   std::string natsctl = {};  // natsctl version
-  std::string command = {};  // "upgrade"
+  std::string command = {};  // subcommand, such as "upgrade"
   // The natsctl arguments without --state-dir, used to repeat the command. They never contain
   // secrets.
   std::vector<std::string> arguments = {};
@@ -69,8 +70,8 @@ struct RunStarted {
   std::optional<RunRecord> paused_run = {};   // run that stays paused during this run
 };
 
-// The run record was written to the cluster, or is about to be removed. If the record goes missing
-// between these two events, another run has taken over.
+// Logged after natsctl writes the run record (run_record.h) to the cluster, and again before
+// natsctl removes it. If the record disappears between the two events, another run has taken over.
 struct RecordChanged {
   static constexpr std::string_view kName = "record_changed";
   bool exists = false;
@@ -88,7 +89,7 @@ struct RisksAccepted {
   std::vector<std::string> entries = {};  // added to the previously accepted risks
 };
 
-// The state of nodes before they are changed.
+// Records the state of nodes before they are changed, for health gates to compare against.
 struct BaselineRecorded {
   static constexpr std::string_view kName = "baseline_recorded";
   cluster::Baseline baseline = {};
@@ -123,12 +124,13 @@ struct StepStarted {
   bool changes = false;
 };
 
-// The step's change was already applied. Its health gate still has to pass.
+// Records that a step was skipped because its change was already in place. The step's health checks
+// must still pass.
 struct StepSkipped {
   static constexpr std::string_view kName = "step_skipped";
 };
 
-// One condition of a gate, for one node or for the cluster.
+// The result of evaluating one health gate condition, for one node or for the whole cluster.
 struct GateCondition {
   std::string condition = {};
   std::string node = {};
@@ -165,7 +167,7 @@ struct RecoveryFinished {
 // Requests that an operator can send to an existing run.
 enum class ControlRequest { pause, abort, rollback, approve };
 
-// An abort or a rollback begins, or the run is about to pause on request.
+// Records that the run has started to act on an operator's pause, abort or rollback request.
 struct RequestReceived {
   static constexpr std::string_view kName = "request_received";
   ControlRequest request = ControlRequest::abort;
@@ -180,14 +182,15 @@ struct ApprovalRequested {
   static constexpr std::string_view kName = "approval_requested";
 };
 
-// The operator approved the run. Event::node matches the ApprovalRequested event.
+// Records that the operator allowed the run to continue. Event::node is the node that was just
+// completed, as in the preceding ApprovalRequested event.
 struct ApprovalGiven {
   static constexpr std::string_view kName = "approval_given";
   std::string by = {};
 };
 
-// The --hold-while command put the run on hold before Event::node. Event::text gives the reason,
-// and the event is repeated whenever the reason changes.
+// Records that the run is waiting to start on Event::node because of the operator's --hold-while
+// command. Event::text gives the reason, and the event is repeated whenever the reason changes.
 struct HoldStarted {
   static constexpr std::string_view kName = "hold_started";
 };
@@ -212,15 +215,15 @@ struct ConsumerReport {
   std::vector<std::string> stalled = {};       // active consumers with a backlog and no progress
 };
 
-// Why a natsctl process stopped executing the run, and what it had measured by then.
+// The reason that a run paused or finished, and the statistics collected up to that point.
 struct Ending {
   Reason reason = Reason::internal_error;
   std::optional<probe::ProbeResult> traffic = {};
   cluster::Baseline jetstream = {};  // only cluster::kWholeCluster; empty without JetStream
   ApplicationCount applications = {};
-  std::vector<std::string> risks = {};   // accepting these entries lets the run continue
+  std::vector<std::string> risks = {};   // risks that must be accepted to continue
   std::vector<std::string> left = {};    // manual follow-up tasks, one sentence each
-  std::vector<std::string> impact = {};  // see describe_impact()
+  std::vector<std::string> impact = {};  // describes the impact on applications
   ConsumerReport readers = {};
   bool is_rollback_blocked = false;
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
@@ -295,7 +298,7 @@ struct Event {
   std::string_view name() const;  // "step_started"
 };
 
-// The one mapping between events and JSON, for the journal and for `--output jsonl`:
+// Converts events to and from the JSON format used by the journal and by `--output jsonl`:
 //
 //   {"seq":17,"time":"2026-11-23T08:22:24.8Z","run":"20261123-082216-demo-5c0f1e","event":"step_started",
 //    "step":"B/move-clients","node":"B","text":"B/move-clients  move-clients B","data":{"changes":true}}

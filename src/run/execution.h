@@ -17,8 +17,8 @@
 
 namespace run {
 
-// The only command whose result applies to the whole cluster. Other commands execute individual
-// steps.
+// The name of the `upgrade` command. Unlike other commands, `upgrade` records its run in the
+// cluster and checks for outdated servers before finishing.
 inline constexpr std::string_view kUpgrade = "upgrade";
 
 // Describes why a run finished or paused. Recorded in the run's last event.
@@ -26,8 +26,8 @@ struct Outcome {
   Reason reason = Reason::succeeded;
   std::string text;                     // message for the user
   bool is_final = false;                // false: the run can be resumed
-  bool is_recorded = true;              // false if an earlier result stands
-  std::vector<std::string> risks = {};  // see Ending
+  bool is_recorded = true;              // false: the run keeps its previous result
+  std::vector<std::string> risks = {};  // risks that must be accepted to continue
 
   static Outcome paused(Reason why, std::string message) {
     return {why, std::move(message), false};
@@ -49,7 +49,8 @@ using EarlyOutcome = std::optional<Outcome>;
 // State and operations shared by the runner's components: the journal, the leases and step
 // execution.
 struct Execution {
-  // All arguments must outlive this object.
+  // Sets up execution of the run stored in `journal`. `context` and `journal` must outlive this
+  // object.
   Execution(RunnerContext& context, RunnerOptions options, Journal& journal);
 
   const RunState& state() const { return recorder.state(); }
@@ -67,24 +68,26 @@ struct Execution {
                                       const std::stop_token& stop,
                                       const Work& work);
 
-  // Executes the step, with the retries described above.
+  // Executes the step, retrying it after disruptions such as a network outage (see
+  // run_with_retries()).
   base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
 
   // Waits a few seconds for consumers disrupted by recent steps to resume.
   base::Result<void> wait_for_consumers(const playbook::Step& step, const std::stop_token& stop);
 
-  // Acquires or renews the lease, and updates the run record in the cluster. See Leases::hold() for
-  // errors.
+  // Acquires or renews the run's lock on the cluster (its lease), and updates the record of the run
+  // that is stored on the nodes. See Leases::hold() for errors.
   base::Result<void> hold_lease();
 
-  // Notifies the platforms that the run is stopping, and releases the lease. If `is_over`, the run
-  // record is kept only if changes remain to be undone. Returns the nodes whose copy of the record
-  // could not be updated.
+  // Tells the deployment platforms that the run is stopping, and releases the run's lock on the
+  // cluster. If the run has finished (`is_over`) and no changes remain to be undone, also deletes
+  // the record of the run that is stored on the nodes. Returns the nodes on which that record could
+  // not be updated.
   base::Result<std::vector<std::string>> release_lease(bool is_over);
 
   base::Result<void> record_failure(const playbook::Step& step, const base::Error& failure);
 
-  // Journals the plan's accepted risks that are not yet in the journal.
+  // Writes the risks that the operator has accepted to the journal, skipping any already recorded.
   base::Result<void> record_acceptances();
 
   base::Result<void> record_approval(const std::string& node, const std::string& by);
@@ -92,8 +95,8 @@ struct Execution {
   // Returns whether the run should stop because of a signal, the deadline or a control request.
   bool is_stop_requested() const;
 
-  // Returns whether a version or storage incompatibility rules out a rollback, based on the latest
-  // poll.
+  // Returns whether a version or storage incompatibility prevents a rollback, based on the most
+  // recently polled cluster state.
   bool is_rollback_blocked() const;
   // Runs the rollback checks on the hosts, and returns the findings that would block `natsctl
   // rollback`. Returns no findings while a cluster member is unresponsive.
@@ -101,7 +104,8 @@ struct Execution {
 
   std::vector<std::string> unresponsive_members() const;  // as of the latest poll
 
-  // Fails unless the snapshot shows every stream and consumer with its leader.
+  // Verifies that the snapshot reports a leader for every stream and consumer, and returns an error
+  // otherwise.
   base::Result<void> check_complete(const cluster::Snapshot& snapshot) const;
   base::Result<cluster::Snapshot> wait_for_complete_snapshot(const playbook::Step& step,
                                                              const std::stop_token& stop);
@@ -112,8 +116,8 @@ struct Execution {
                                      const std::vector<std::string>& nodes,
                                      const std::string& version = {});
 
-  // Returns the outcome of a run whose steps are done: `reason` and `text`, or
-  // Reason::clients_missing if a disconnected application has not reconnected.
+  // Builds the outcome of a completed run from `reason` and `text`. If a disconnected application
+  // has not reconnected, uses Reason::clients_missing instead of `reason`.
   base::Result<Outcome> finish_unless_clients_missing(Reason reason, const std::string& text);
 
   // Removes the temporary node's files, unless the node is still running or does not belong to this

@@ -20,7 +20,7 @@ inline constexpr int kFailed = 5;
 inline constexpr int kImpactOrUnverified = 6;
 inline constexpr int kManualIntervention = 7;
 
-// Indexed by exit code.
+// A one-sentence explanation of each exit code, indexed by the code.
 inline constexpr std::array<std::string_view, 8> kExitCodeMeanings = {
     "The command succeeded.",
     "natsctl itself failed.",
@@ -28,7 +28,7 @@ inline constexpr std::array<std::string_view, 8> kExitCodeMeanings = {
     "natsctl refused to start, or stopped before restarting any server.",
     "The run is paused and can be resumed.",
     "The run failed, but the cluster is still serving clients.",
-    "The run affected clients or data, or its result is unverified.",
+    "The run disrupted clients or data, or its result could not be verified.",
     "Manual intervention is required."};
 
 enum class Reason {
@@ -69,7 +69,7 @@ struct ReasonDescription {
   std::string_view meaning;
 };
 
-// In the order of the enumerators.
+// The ID, exit code and explanation of every Reason, in enumerator order.
 inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::succeeded, "succeeded", kSuccess, "The command completed successfully."},
     {Reason::aborted,
@@ -93,8 +93,11 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
      "not-ready",
      kRefused,
      "A step failed before any server was changed, or the --rehearse sandbox did not start."},
-    {Reason::locked, "locked", kRefused, "Another run holds the state lock or a node's lease."},
-    {Reason::declined, "declined", kRefused, "The operator did not confirm."},
+    {Reason::locked,
+     "locked",
+     kRefused,
+     "Another run has locked the state directory or one of the servers."},
+    {Reason::declined, "declined", kRefused, "The operator declined at the confirmation prompt."},
     {Reason::rehearsal_failed,
      "rehearsal-failed",
      kRefused,
@@ -121,11 +124,11 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::aborted_elsewhere,
      "aborted-elsewhere",
      kFailed,
-     "An operator aborted the run while it was running."},
+     "An operator aborted the run while it was in progress."},
     {Reason::rolled_back_elsewhere,
      "rolled-back-elsewhere",
      kFailed,
-     "An operator rolled the run back while it was running."},
+     "An operator rolled back the run while it was in progress."},
     {Reason::superseded,
      "superseded",
      kFailed,
@@ -134,16 +137,19 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::lease_lost,
      "lease-lost",
      kFailed,
-     "Another process took the lease after the run had started making changes."},
+     "Another process took over the cluster lock after the run had started making changes."},
     {Reason::outdated_servers,
      "outdated-servers",
      kFailed,
      "All steps are done, but a server in the cluster is still running a different version."},
-    {Reason::drill_failed, "drill-failed", kFailed, "An application did not pass the drill."},
+    {Reason::drill_failed,
+     "drill-failed",
+     kFailed,
+     "An application failed the reconnect test (natsctl drill)."},
     {Reason::messages_lost,
      "messages-lost",
      kImpactOrUnverified,
-     "Messages were lost, late or never confirmed."},
+     "Messages were lost, arrived late, or were never confirmed."},
     {Reason::clients_missing,
      "clients-missing",
      kImpactOrUnverified,

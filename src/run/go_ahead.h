@@ -12,11 +12,11 @@ enum class GoAhead {
 };
 
 // Waits for operator approval (--approve), and then for any hold to be released (--hold-while).
-// Waits only before a member's first change, so that no server is kept down (I7), and is never
+// Waits only before a member's first change, so that no server is kept down (invariant I7), and is never
 // called during recovery or rollback. Leases are renewed while waiting. A signal, the deadline or a
 // control request ends the wait.
 //
-// After a wait, the member's steps start over, so its health gates are evaluated again (I1). Fails
+// After a wait, the member's steps start over, so its health gates are evaluated again (invariant I1). Fails
 // only if the journal cannot be written.
 base::Result<GoAhead> wait_for_go_ahead(Execution& run, const playbook::Step& next);
 

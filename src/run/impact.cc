@@ -24,10 +24,10 @@ const findings::Kind kReplicasSplit(
      .severity = findings::Severity::note,
      .why = "The stream will be offline while the next server hosting it restarts.",
      .explanation =
-         "Replicas on the new version cannot reach replicas on the old version. You accepted a "
-         "risk that describes this split, which resolves once the upgrade is complete. natsctl "
-         "therefore continues without quorum for this stream, and verifies the stream after the "
-         "last restart. It never does this for a memory stream, which would lose its messages."});
+         "Replicas on the new version cannot reach replicas on the old version. You accepted this "
+         "risk, and the replicas will reconnect once the upgrade is complete. natsctl therefore "
+         "continues without quorum for this stream, and verifies the stream after the last "
+         "restart. It never does this for a memory stream, which would lose its messages."});
 
 using Lines = std::vector<std::string>;
 
@@ -78,8 +78,8 @@ std::string stall_advice(const RunState& state, const ImpactEvidence& evidence) 
                        state.release,
                        rollback_advice(evidence));
   return fmt::format(
-      "Rolling back won't fix this: the stall began with {}, which does not change the version. {} "
-      "may help.",
+      "Rolling back won't fix this: the stall began with step {}, which does not change the server "
+      "version. {} may help.",
       stall.step,
       evidence.reason == Reason::succeeded ? "A leader change" : "Resuming");
 }
@@ -111,7 +111,7 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
           ? "Check the recent config changes."
           : rollback_advice(evidence);
   if (const auto subjects = subjects_of(evidence, canary::kRegression); !subjects.empty())
-    return {"These worked before, but fail on the changed servers: " + subjects + ".", remedy};
+    return {"These worked before, but now fail on the changed servers: " + subjects + ".", remedy};
   if (const auto nodes = subjects_of(evidence, canary::kLoginRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
             remedy + " Resuming would lock them out of every server."};
@@ -173,11 +173,12 @@ findings::Findings note_split(const RunState& state, const gates::Lag& lag) {
   const auto rule = find_accepted_split(state);
   if (rule.empty() || !has_member_to_restart(state)) return notes;
   for (const auto& stream : lag.streams)
-    notes.push_back(kReplicasSplit.at(
-        stream,
-        fmt::format("The replica on {} is cut off. The run continues because {} was accepted.",
-                    lag.node,
-                    rule)));
+    notes.push_back(
+        kReplicasSplit.at(stream,
+                          fmt::format("The replica on {} cannot reach the other replicas. The run "
+                                      "continues because you accepted this risk ({}).",
+                                      lag.node,
+                                      rule)));
   return notes;
 }
 

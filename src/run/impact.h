@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
-// Describes the impact on applications when a run stops, and how to resolve it (I32). No I/O.
+// Describes the impact on applications when a run stops, and how to resolve it (invariant I32). No I/O.
 namespace run {
 
 struct ImpactEvidence {
   Reason reason = Reason::internal_error;
-  std::vector<std::string> risks = {};  // see Ending
+  std::vector<std::string> risks = {};  // risks that must be accepted to continue
   std::vector<cluster::Stall> stalls = {};
   gates::Lag lag = {};  // replica lag at the last health gate
   std::vector<std::string> unresponsive_members = {};
@@ -26,15 +26,15 @@ struct ImpactEvidence {
 // other runs.
 std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence);
 
-// Returns a note for each stream whose replicas are split between versions. Once the notes are
-// recorded, the run continues without quorum for those streams. Returns no notes unless the
-// operator accepted a compatibility risk stating that the split resolves when the other servers are
-// upgraded.
+// Returns an informational finding for each stream whose upgraded replicas cannot reach its
+// replicas on the old version. Recording these findings lets the run continue even though those
+// streams lose quorum. The result is empty unless the operator accepted a known incompatibility
+// that causes this problem only until all servers are upgraded.
 findings::Findings note_split(const RunState& state, const gates::Lag& lag);
 
-// Returns the risks that health gates should ignore while the run continues through a replica
-// split. Returns none once the last member begins its restart, so that the final gates verify every
-// stream.
+// Returns the risks that health gates should ignore while a stream's replicas on the old and new
+// versions cannot reach each other (see note_split()). Returns an empty list once the last server
+// begins its restart, so that the final gates verify every stream.
 std::vector<std::string> risks_of_split(const RunState& state);
 
 }  // namespace run

@@ -37,8 +37,9 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
       tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(state) &&
       !step.type().maintains_host) {
-    return Outcome::paused(Reason::connection_lost,
-                           fmt::format("the tunnel broke during {}: {}", step.id, tunnels.failure));
+    return Outcome::paused(
+        Reason::connection_lost,
+        fmt::format("the tunnel was lost during step {}: {}", step.id, tunnels.failure));
   }
   TRY(run_.record_failure(step, failure));
   const auto& type = step.type();
@@ -239,7 +240,7 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
   }
   return run_.finish_unless_clients_missing(
       is_from_elsewhere ? Reason::rolled_back_elsewhere : Reason::rolled_back,
-      "the run was rolled back");
+      "the servers are on their original versions");
 }
 
 // Leftovers are harmless, so the run ends even if an undo step fails. The summary lists them.

@@ -16,7 +16,7 @@ class IncidentHandler {
 
   // Records the failure, recovers the node if changes to it have started, and then pauses the run
   // or rolls back all nodes. Rolls back if the plan requires it, or if the only upgraded server
-  // shows a regression (I32). If a tunnel is down, only pauses the run.
+  // shows a regression (invariant I32). If a tunnel is down, only pauses the run.
   base::Result<Outcome> handle_failure(const playbook::Step& step, const base::Error& failure);
 
   // Stops the run in response to a signal, the deadline or a control request.

@@ -14,19 +14,19 @@
 #include <string_view>
 #include <vector>
 
-// Write-ahead log of a run: an append-only file with one event per line (event.h). Every line also
-// contains the hash of the previous line (`prev_hash`) and its own (`hash`), which is the first 16
-// hex digits of a SHA-256 over the line without its `hash`.
+// The journal is a run's write-ahead log: an append-only file with one event per line (event.h).
+// Each line also contains the previous line's hash (`prev_hash`) and its own (`hash`), which is the
+// first 16 hex digits of the SHA-256 of the line without its `hash` field.
 //
-// append() returns after the line is on disk, so every later effect has a durable intent. Samples
-// of the cluster are not synced, because nothing depends on them.
+// append() returns only after the line is on disk, so every change is durably logged before it is
+// made. Cluster samples are not synced, because nothing depends on them.
 //
-// A crash can truncate the last line, and a power failure can leave holes in the samples at the
-// end. Readers drop such an end. Any other damage makes the whole journal invalid, and the error
-// names the line: a damaged journal must not control a cluster.
+// A crash can truncate the last line, and a power failure can leave holes in the trailing samples.
+// Readers discard such a tail. Any other corruption invalidates the whole journal, because it can
+// no longer be trusted to drive changes to a cluster.
 //
-// Errors: io if the disk is full or unavailable (no partial line remains), invalid if the file is
-// damaged.
+// Functions fail with ErrorCode::io if the disk is full or unavailable (no partial line is left
+// behind), and with ErrorCode::invalid and the line number if the file is corrupt.
 namespace run {
 
 namespace fs = std::filesystem;
@@ -70,13 +70,14 @@ class Journal {
   // Opens an existing journal, reads its events, and truncates any incomplete tail.
   static base::Result<Journal> reopen(const fs::path& file, const base::Clock& clock);
 
-  // Assigns the sequence number, time and run ID, writes the event, and returns it as written.
-  // Rejects StepWaiting events if only the reserved disk space is left.
+  // Assigns the sequence number, time and run ID, writes the event, and returns it as written. If
+  // the disk is full except for the space set aside by reserve(), StepWaiting events are rejected
+  // to leave room for essential events.
   base::Result<Event> append(Event event);
 
-  // Writes a cluster sample, and returns whether it was written. Samples are accepted from this
-  // process's first event until the event that stops the run, and never use the reserved disk
-  // space.
+  // Writes a cluster sample, and returns whether it was written. The sample is dropped if this
+  // process has not written an event yet, if the run has stopped, or if it would use the disk space
+  // set aside by reserve().
   bool append_sample(ClusterSampled sample, std::string text = {});
 
   // Reserves enough disk space to journal one node's change, in case the disk fills up.

@@ -112,8 +112,9 @@ std::string Leases::find_obstacle(const Copy& copy) const {
   const auto& lease = (*copy.document)["lease"];
   const auto expires = base::parse_time(lease["expires"].text());
   if (!expires || *expires <= clock_.wall() || is_lease_of(options_.self, lease)) return {};
-  auto text = fmt::format(
-      "run {} by {} is changing these servers", lease["run"].text(), lease["user"].text());
+  auto text = fmt::format("another run ({}, started by {}) is changing these servers",
+                          lease["run"].text(),
+                          lease["user"].text());
   if (lease["host"].text() == options_.self.host)
     return options_.is_alive(lease["process"].text()) ? text : "";
   if (takes_over) return {};
@@ -129,7 +130,7 @@ std::optional<Conflict> Leases::find_conflict(const Status& status) const {
   if (is_foreign && found && found->keeps_paused(claim_.record->run)) {
     return Conflict{Reason::locked,
                     fmt::format("the {} started by {} must finish first (run {}); if it has "
-                                "stopped, repeat its command",
+                                "stopped, rerun the original command",
                                 found->playbook,
                                 found->user,
                                 found->run)};
@@ -143,7 +144,7 @@ std::optional<Conflict> Leases::find_conflict(const Status& status) const {
     return Conflict{renewed_ ? Reason::lease_lost : Reason::locked, status.obstacle};
   if (!is_foreign || !found || json_of(found) == json_of(claim_.predecessor)) return std::nullopt;
   return Conflict{Reason::locked,
-                  describe_run(*found) + " has changed these servers in the meantime"};
+                  describe_run(*found) + " has changed these servers since the preflight checks"};
 }
 
 // Returns false if another process has written a copy since it was read.
@@ -173,10 +174,11 @@ Result<void> Leases::renew() {
     const auto status = read_unknown_copies();
     if (!status) return Error(ErrorCode::timeout, status.error().what);
     if (attempt == 1 && (!renewed_ || !claim_.record)) found_ = status->record;
-    conflict_ = attempt > kMaxSwapAttempts
-                    ? Conflict{Reason::locked,
-                               "another natsctl process is also trying to acquire the leases"}
-                    : find_conflict(*status);
+    conflict_ =
+        attempt > kMaxSwapAttempts
+            ? Conflict{Reason::locked,
+                       "another natsctl process is trying to lock the cluster at the same time"}
+            : find_conflict(*status);
     const auto now = clock_.wall();
     auto lease = Json::object({{"run", self.run},
                                {"user", self.user},

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-// Ensures that only one natsctl process changes a cluster at a time (I18), and lets any process
-// finish another's run (I28). Each member's RecordStore holds a copy of this document:
+// Ensures that only one natsctl process changes a cluster at a time (invariant I18), and lets any process
+// finish another's run (invariant I28). Each member's RecordStore holds a copy of this document:
 //
 //   {"format": 1, "generation": 7, "lease": {...}, "record": {...}}
 //
@@ -38,14 +38,15 @@ struct LeaseOptions {
   bool take_over = false;  // the operator confirmed that the lease holder is dead
 };
 
-// The run record that a run wants to store in the cluster, and the record it expects to find there.
+// A compare-and-swap update of the run record stored in the cluster: the record to write, and the
+// record expected to be there already.
 struct Claim {
   std::optional<RunRecord> record = {};       // nullopt leaves the stored record unchanged
   bool is_recorded = false;                   // the run has written its record before
   std::optional<RunRecord> predecessor = {};  // the record found during preflight
 };
 
-// Why this process must not change the cluster.
+// Describes a conflict with another run that prevents this process from changing the cluster.
 struct Conflict {
   Reason reason = Reason::locked;  // or lease_lost, or superseded
   std::string text = {};
@@ -58,7 +59,8 @@ class Leases {
   static constexpr auto kRenewInterval = std::chrono::seconds(30);
   static constexpr auto kMaxAgeAtChange = std::chrono::seconds(5);  // since the last renewal
 
-  // The plan, its executors and the clock must outlive this object.
+  // Creates a lease manager without acquiring the lease. The plan, the executors and the clock must
+  // outlive this object.
   Leases(const plan::Plan& plan,
          platform::Executors& executors,
          base::Clock& clock,
@@ -69,7 +71,7 @@ class Leases {
     std::string obstacle = {};  // why the lease is unavailable; empty if it is available
   };
 
-  // Reads the lease and the run record without modifying them. Fails if no store is readable.
+  // Reads the lease and the run record without modifying them. Fails if no node's copy can be read.
   base::Result<Status> read();
 
   // Acquires or renews the lease, and writes the run record. Errors:
@@ -81,9 +83,9 @@ class Leases {
   // Renews the lease if renewal is due, and keeps the temporary node alive. Called during waits.
   void keep();
 
-  // Releases the lease and leaves `record` in the cluster, even after cancellation. Returns the
-  // nodes whose copy could not be written. On those nodes the lease will expire, but the old record
-  // remains.
+  // Releases the lease and stores `record` as the cluster's run record. Works even if the run was
+  // canceled. Returns the nodes that could not be updated; their lease will expire on its own, but
+  // they keep the old run record.
   std::vector<std::string> release(const std::optional<RunRecord>& record);
 
   bool is_held() const;

@@ -34,15 +34,16 @@ enum class Move {
   roll_back,   // restores the previous version with the same precautions as an upgrade
 };
 
-// Returns what to do with a node. A server on the new version is reverted only if it just failed
-// its health gate or the intent is Intent::roll_back.
+// Chooses the recovery action for a node. A server on the new version is reverted only if it just
+// failed its health gate or `intent` is Intent::roll_back.
 Move next_move(NodePhase phase, const Observation& seen, Intent intent);
 
-// Returns the steps that carry out `move`. For Move::skip_ahead, returns the steps to skip.
+// Returns the steps that perform the recovery action `move` on `node`. For Move::skip_ahead,
+// returns the steps to skip instead.
 std::vector<playbook::Step> steps_of(Move move, const RunState& state, const std::string& node);
 
-// Returns the steps that verify stream data after the node's restart, and the best-effort steps
-// they depend on, for use in a rollback.
+// Returns the steps that a rollback runs to verify stream data after restarting the node, including
+// the best-effort steps that the verification depends on.
 std::vector<playbook::Step> verifying_steps(const RunState& state, const std::string& node);
 
 // Returns the steps that undo cluster-wide changes, most recent first. The steps have no health
@@ -53,22 +54,23 @@ std::vector<playbook::Step> undo_steps(const RunState& state);
 // since another restart would not help.
 bool keeps_release(const playbook::Steps& steps);
 
-// Returns whether the member is running the new version ahead of its turn. This happens when an
-// evicted Pod is recreated from the updated template, or a systemd unit restarts with a shared
-// binary.
+// Returns whether the node is already running the new version although the run has not upgraded it
+// yet. This happens when an evicted Pod is recreated from the StatefulSet's updated Pod template,
+// or when systemd restarts a server that shares its binary with an upgraded server.
 bool is_ahead(const RunState& state, const std::string& node, const cluster::Snapshot& now);
 
 // Returns the members to roll back, most recently changed first.
 std::vector<std::string> nodes_to_roll_back(const RunState& state,
                                             const cluster::Snapshot& now = {});
 
-// Sorts partly changed or stopped nodes first, and the JetStream meta leader last (I9).
+// Sorts `nodes` into rollback order: partly changed or stopped nodes first, and the JetStream meta
+// leader last (invariant I9).
 void sort_for_rollback(std::vector<std::string>& nodes,
                        const RunState& state,
                        const cluster::Snapshot& now);
 
-// Returns whether any change made by the run or its predecessor remains in the cluster or on a
-// node.
+// Returns whether the cluster still has changes made by this run, or by an unfinished run that this
+// run took over.
 bool changed_the_cluster(const RunState& state);
 
 }  // namespace run

@@ -20,7 +20,7 @@ class Recorder {
     return {};
   }
 
-  // See Journal::reserve().
+  // Reserves enough disk space to journal one node's change, in case the disk fills up.
   base::Result<void> reserve() { return journal_.reserve(); }
 
   const RunState& state() const { return state_; }

@@ -7,10 +7,10 @@
 
 namespace run {
 
-// Inspects a member and carries out the decision of next_move(). If the new version is tried and
-// fails its health gate, the node is recovered. If recovery fails, the server is started with the
-// active version, because any version is better than a stopped server. `cause` is written to the
-// journal.
+// Brings a node to a consistent state by completing or reverting its change, as next_move()
+// decides. If the new version fails its health gate, the previous version is restored. If that
+// fails too, the server is started with whichever version is installed, because any version is
+// better than a stopped server. `cause` is written to the journal.
 //
 // Returns nullopt on success, or the outcome that stops the run. Fails only with journal errors or
 // ErrorCode::canceled.
@@ -19,8 +19,9 @@ base::Result<EarlyOutcome> settle_node(Execution& run,
                                        Intent intent,
                                        const std::string& cause);
 
-// Undoes a simultaneous reload of several members, again simultaneously, and then verifies or
-// recovers each member. The return value is the same as for settle_node().
+// Reverts a failed config reload that was applied to several servers at once. All of them are
+// reverted together, and then each is verified or recovered. Returns nullopt on success, or the
+// outcome that stops the run.
 base::Result<EarlyOutcome> recover_together(Execution& run,
                                             const playbook::Step& failed,
                                             const std::string& cause);

@@ -157,7 +157,7 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
   }
   const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
   if (is_locked && can_continue)
-    add("If the other run is dead", with(continue_args, {"--take-over"}));
+    add("If the other run has died", with(continue_args, {"--take-over"}));
   if (is_locked) return ways;
   if (!is_finished && state.request != ControlRequest::abort)
     add("To abort the run", {"abort", state.run});
@@ -193,7 +193,7 @@ std::string describe_servers(const RunState& state) {
   if (const auto* command = state.find_action(playbook::kMaintainHost);
       command != nullptr && state.ever_touched.contains(command->id) &&
       !has_ever(state, changes_member))
-    return "Your command was started only for " + command->node + ". No other server was touched.";
+    return "Host maintenance started only on " + command->node + ". No other server was touched.";
   if (!has_ever(state, changes_member))
     return describe_unchanged_servers(state) + describe_moves(state);
   std::map<std::string, std::vector<std::string>> nodes_by_state;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-// Describes the operator's recovery options after a run has stopped (I25), and the state in which
+// Describes the operator's recovery options after a run has stopped (invariant I25), and the state in which
 // the run left the servers. No I/O.
 namespace run {
 

@@ -22,7 +22,8 @@ findings::Findings check_node_rollback(const plan::Plan& plan,
                                        const std::string& node,
                                        const checks::LiveCluster& live);
 
-// Returns what the member is currently running. Fails if its host is unreachable.
+// Inspects the node to determine what its server is running and whether anything blocks a rollback.
+// Fails if the host is unreachable.
 base::Result<Observation> observe_node(const plan::Plan& plan,
                                        const RunState& state,
                                        const std::string& node,

@@ -69,7 +69,9 @@ base::Result<RunRecord> record_from_json(const Json& json) {
       continue;
     return base::Error(
         base::ErrorCode::invalid,
-        fmt::format("the record specifies {} replicas of {}", original.replicas, key));
+        fmt::format("the record has an invalid replica count change for {1} (original count: {0})",
+                    original.replicas,
+                    key));
   }
   if (const auto& paused = json["paused_run"]; !paused.is_null()) {
     if (!paused["paused_run"].is_null())
@@ -81,7 +83,7 @@ base::Result<RunRecord> record_from_json(const Json& json) {
 
 std::string describe_run(const RunRecord& record) {
   const auto time = base::format_time(record.started);
-  return fmt::format("run {} by {} (to {}, since {} {} UTC)",
+  return fmt::format("run {} (user {}, target {}, started {} {} UTC)",
                      record.run,
                      record.user,
                      record.release,

@@ -11,7 +11,7 @@
 #include <vector>
 
 // The record of an unfinished run, stored in the cluster so that the same command can finish the
-// run from any machine (I28). It contains only what cannot be read from the servers, and never
+// run from any machine (invariant I28). It contains only what cannot be read from the servers, and never
 // commands, paths or secrets.
 //
 // The record is untrusted, because anyone who controls a server can write it. At most, it can make
@@ -29,11 +29,11 @@ struct RunRecord {
   std::map<std::string, std::string> server_ids = {};
   std::string node_in_progress = {};
   std::string failed_step = {};        // keeps a new run from treating a failure as normal
-  std::vector<std::string> undo = {};  // as in RunState
+  std::vector<std::string> undo = {};  // actions that undo cluster-wide changes
   actions::ScaledGroups scaled = {};
   std::size_t unlisted_groups = 0;  // scaled groups that do not fit into the record
-  // A run that stays paused during this run, and whose record is restored afterwards. Cannot be
-  // nested.
+  // The record of another run that stays paused while this run executes. It is written back to the
+  // cluster afterwards, and cannot itself contain a paused run.
   std::shared_ptr<const RunRecord> paused_run = {};
 
   bool keeps_paused(const std::string& other) const {
@@ -47,16 +47,16 @@ struct RunRecord {
   }
 };
 
-// Serializes the record. Scaled groups are limited to 180 kB, and streams take priority over
-// consumers.
+// Serializes the record. The list of temporarily scaled streams and consumers is truncated to 180
+// kB, dropping consumers first.
 base::Json to_json(const RunRecord& record);
 
-// Parses a record. Fails with ErrorCode::invalid if it requests an undo that natsctl would never
-// write.
+// Parses a run record. Because the input is untrusted, fails with ErrorCode::invalid if it asks for
+// cleanup that natsctl would never have recorded, such as an unexpected replica count.
 base::Result<RunRecord> record_from_json(const base::Json& json);
 
-// Returns "run 20261123-082216-demo-5c0f1e by alice@laptop (to 2.10.27, since 2026-11-23 08:22
-// UTC)".
+// Describes a run in one line, for example "run 20261123-082216-demo-5c0f1e (user alice@laptop,
+// target 2.10.27, started 2026-11-23 08:22 UTC)".
 std::string describe_run(const RunRecord& record);
 
 }  // namespace run

@@ -28,7 +28,7 @@ enum class NodePhase {
   preparing,   // hooks are running and clients are moving; the server is still unchanged
   activated,   // the next start will use the new version or config
   restarting,  // a restart may have been requested, and its health gate has not passed yet
-  verifying,   // checks and hooks remain; only a rollback stops the server again (I23)
+  verifying,   // checks and hooks remain; only a rollback stops the server again (invariant I23)
   done,
   recovering,    // the node failed and is being restored to its previous version
   rolling_back,  // the node is serving clients and is being rolled back
@@ -43,7 +43,7 @@ constexpr bool is_returning(NodePhase phase) {
   return phase == NodePhase::recovering || phase == NodePhase::rolling_back;
 }
 
-// A pending approval request; see ApprovalRequested.
+// An approval request that the operator has not answered yet.
 struct Question {
   std::uint64_t seq = 0;  // sequence number of the event
   std::string node = {};
@@ -56,9 +56,9 @@ struct RunState {
   std::string playbook;
   std::string release;
   std::string verified;   // result text when all steps are done: "every member runs 2.10.29"
-  std::string command;    // "upgrade"
+  std::string command;    // subcommand, such as "upgrade"
   std::string plan_file;  // path as specified; the text is stored next to the journal
-  std::vector<std::string> arguments;  // see RunStarted
+  std::vector<std::string> arguments;  // command line, without --state-dir
   std::vector<std::string> changes;
   std::string state_dir;
   std::string user;  // who started the run
@@ -69,7 +69,7 @@ struct RunState {
   Phase phase = Phase::running;
   std::optional<Reason> reason;         // why the run last stopped; nullopt if running or killed
   std::string message;                  // describes the last stop or a later failure
-  std::vector<std::string> open_risks;  // see Ending::risks
+  std::vector<std::string> open_risks;  // risks that must be accepted to continue
   bool is_rollback_blocked = false;     // as of the last stop
   std::vector<std::string> rollback_risks;
   std::vector<std::string> left;
@@ -81,30 +81,31 @@ struct RunState {
   std::optional<std::string> current;      // the step in progress
   std::optional<std::string> failed;       // the last failed step, unless it has succeeded since
   std::set<std::string> ever_touched;      // mutating steps that started, even if later undone
-  std::map<std::string, NodePhase> nodes;  // see phase_of()
+  std::map<std::string, NodePhase> nodes;  // progress by node name
   // The undo action (ActionType::undo) for each cluster-wide change that may still be in effect.
   std::vector<std::string> undo;
-  std::optional<RunRecord> predecessor;    // see RunStarted
-  std::optional<RunRecord> paused_run;     // see RunStarted
-  bool is_recorded = false;                // see RecordChanged
+  std::optional<RunRecord> predecessor;    // unfinished run that this run took over
+  std::optional<RunRecord> paused_run;     // run that stays paused during this run
+  bool is_recorded = false;                // the run record is stored in the cluster
   bool has_recovered_node = false;         // since the run was started or resumed
   std::optional<ControlRequest> request;   // pending abort or rollback
-  bool request_is_from_elsewhere = false;  // see RequestReceived
+  bool request_is_from_elsewhere = false;  // `request` came from another terminal
   actions::ScaledGroups scaled;            // groups whose replica count must be restored
   std::string balance;            // result of the last client rebalance: "Clients: A 5, B 6"
   std::size_t failed_drills = 0;  // applications that failed the drill
-  // Probe messages that handover subscribers lost before the run was last paused or killed.
-  // Excludes periods that ended in a failure, because a failed server always loses its in-flight
-  // messages (I12).
+  // The number of test messages lost before the run was last paused or killed. Counts only
+  // subscribers that connect to another server before leaving the current one, and so should lose
+  // nothing. Losses during a failed attempt are excluded, because a failed server always loses its
+  // in-flight messages (invariant I12).
   std::int64_t lost_messages = 0;
   std::int64_t newly_lost_messages = 0;  // since the run was started or resumed
 
   std::optional<Question> question;  // the pending approval request
   std::optional<std::string> hold;   // why --hold-while is holding the run
   std::set<std::string> approved;    // the nodes whose upgrade is approved
-  // The node that was awaiting approval when the run paused, if any. The summary told the operator
-  // that `resume` approves it. No summary is printed after kill -9, so in that case the run asks
-  // again.
+  // The node that was awaiting approval when the run paused, if any. Resuming the run counts as
+  // approval, and natsctl says so when it pauses. If natsctl was killed, the operator never saw
+  // that notice, so this field is empty and the run asks again.
   std::string unanswered;
 
   base::WallTime started;
@@ -116,7 +117,7 @@ struct RunState {
   const playbook::Step* find(const std::string& step) const;
   const playbook::Step* find_action(const std::string& action) const;  // first match
   std::vector<const playbook::Step*> remaining_steps() const;          // in order
-  // Returns the IDs of the same node's consecutive steps, up to and including `step`.
+  // Returns the IDs of the consecutive steps for one node, up to and including `step`.
   std::vector<std::string> turn_until(const std::string& step) const;
   // Returns the node whose changes have started but not completed, or an empty string. The run
   // cannot pause while there is such a node.

@@ -116,8 +116,10 @@ Result<std::string> RunStore::find(const std::string& id) const {
   if (matches.empty())
     return Error(ErrorCode::not_found,
                  fmt::format("run '{}' not found; list all runs with: natsctl runs", id));
-  return Error(ErrorCode::invalid,
-               fmt::format("ambiguous run '{}': matches {} and {}", id, matches[0], matches[1]));
+  return Error(
+      ErrorCode::invalid,
+      fmt::format(
+          "the run ID '{}' is ambiguous: it matches both {} and {}", id, matches[0], matches[1]));
 }
 
 Result<base::FileLock> RunStore::lock(const Holder& holder) const {
@@ -128,7 +130,8 @@ Result<base::FileLock> RunStore::lock(const Holder& holder) const {
         lock.error().code == ErrorCode::refused ? read_holder(directory_) : Holder{};
     return Error(
         lock.error().code,
-        fmt::format("{}: held by {}",
+        fmt::format("{} is held by {}; this lock covers the whole state directory, so to work on "
+                    "another cluster at the same time, pass a different --state-dir",
                     (directory_ / "lock").string(),
                     held_by.description.empty() ? "another natsctl process" : held_by.description));
   }

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-// State directory of natsctl: one directory per run, and the state lock, which permits one run at a
+// Manages the state directory: a directory per run, and the state lock, which allows one run at a
 // time.
 //
 //   STATE/lock             held by the natsctl process that changes the cluster; released when the
@@ -20,10 +20,10 @@
 //   STATE/runs/20261123-071530-demo-5c0f1e/
 //           journal.jsonl
 //           plan.yaml      the plan at the start of the run
-//           next-plan.yaml the plan that follows, if the run is a hop on a path between releases
+//           next-plan.yaml the next run's plan, if this run installs an intermediate version
 //           report.html    written at the end
-//           request        pending request of `natsctl pause`, `abort` or `rollback`
-//           approval       answer to the question of --approve
+//           request        pending request from `natsctl pause`, `abort` or `rollback`
+//           approval       the operator's answer to an --approve prompt
 namespace run {
 
 namespace fs = std::filesystem;
@@ -32,12 +32,13 @@ class RunStore {
  public:
   explicit RunStore(fs::path directory) : directory_(std::move(directory)) {}
 
-  // Returns $XDG_STATE_HOME/natsctl, else ~/.local/state/natsctl.
+  // Returns the default state directory: $XDG_STATE_HOME/natsctl, or ~/.local/state/natsctl if that
+  // variable is not set.
   static fs::path default_directory();
 
-  // Creates the directory of a new run and returns the run's ID. The ID contains the time and the
-  // cluster name, sorts after all earlier ones in this store (a second run within the same second
-  // gets the next second) and is unique across stores. Only this user can read the directory.
+  // Creates a directory for a new run, readable only by the current user, and returns the run ID.
+  // IDs contain the time and the cluster name, and are unique across state directories. They sort
+  // in creation order: if two runs start within one second, the later timestamp is advanced.
   base::Result<std::string> add(const std::string& cluster, base::WallTime now);
 
   std::vector<std::string> runs() const;  // oldest first
@@ -78,9 +79,10 @@ class RunStore {
   // Returns whether a natsctl process is executing the run.
   bool is_active(const std::string& run) const;
 
-  // File-based mailbox for an active run; see send_request(). A new request replaces the previous
-  // request. Approvals use a separate file, so they cannot overwrite a request to stop. `question`
-  // is the sequence number of the ApprovalRequested event.
+  // These methods pass control requests and approvals to an active run through files in its
+  // directory. A new request replaces the previous one. Approvals use a separate file, so they
+  // cannot overwrite a request to stop. `question` is the sequence number of the ApprovalRequested
+  // event.
   base::Result<void> write_request(const std::string& run,
                                    ControlRequest request,
                                    const std::string& by) const;

@@ -150,8 +150,10 @@ Result<Outcome> Runner::execute_steps() {
       const auto now = run_.context.poller.latest();
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
       if (is_ahead(state(), step.node, now) || has_current_template(step.node, now)) {
-        if (auto early = TRY(settle_node(
-                run_, step.node, Intent::resume, step.node + " was updated ahead of its turn")))
+        if (auto early = TRY(settle_node(run_,
+                                         step.node,
+                                         Intent::resume,
+                                         step.node + " was updated before the run reached it")))
           return *std::move(early);
         if (state().done.contains(step.id)) continue;
       }
@@ -282,11 +284,12 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
   // The later steps wait for the successor of an evicted Pod.
   if (facts.is_restarting && platform::traits_of(member.executor).starts_from_template) return {};
   if (!platform::refuses_clients(member, sample->varz->port, facts)) return {};
-  return Error(ErrorCode::refused,
-               fmt::format("{}: the server is not accepting clients: it is starting, or in lame "
-                           "duck mode, which this run did not request; another operator or tool "
-                           "may be restarting it; resume the run when it accepts clients again",
-                           node));
+  return Error(
+      ErrorCode::refused,
+      fmt::format("{}: the server is not accepting clients because it is starting or in lame duck "
+                  "mode, which this run did not request. Another operator or tool may be "
+                  "restarting it. Resume the run once the server accepts clients again",
+                  node));
 }
 
 // The run may have been paused for days since the preflight.
@@ -375,7 +378,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   if (!outcome.is_final) {
     if (!state().scaled.empty())
       left.emplace_back(
-          has_shrunk ? "A stream will have only one replica until the run is resumed or ended."
+          has_shrunk ? "A stream will have only one replica until the run is resumed or aborted."
                      : "Streams keep their additional replicas until the run ends.");
     return left;
   }

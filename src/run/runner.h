@@ -10,27 +10,28 @@
 
 namespace run {
 
-// Executes the steps of a run: order, journal, failure policy and cancellation.
+// Executes and journals the steps of a run, and handles failures and cancellation.
 //
-//   - Steps run in the order of the list; completed steps are not repeated. The node order is
-//     recomputed before each node, and a change of it is journaled.
-//   - Before a node's first change, all other nodes are healthy (I1). After a failed gate no
-//     further node is changed (I8).
-//   - Between two nodes, the run waits for an approval or a hold (go_ahead.h).
+//   - Steps run in list order; completed steps are not repeated. The node order is
+//     recomputed before each node, and any new order is journaled.
+//   - Before a node's first change, all other nodes are healthy (invariant I1). After a failed gate no
+//     further node is changed (invariant I8).
+//   - Between two nodes, the run waits for any required approval or hold release (go_ahead.h).
 //   - If a step fails after its node's changes have started, the node is recovered. Then the run
 //     pauses, or rolls back all nodes if the plan requires it (policy.on_failure).
-//   - A run that was taken over changes nothing (leases.h).
-//   - If a check or a hook fails after all changes of its node are done, the node stays as it is.
-//   - The files of the temporary node are removed when the run has finished.
+//   - A run that another run has taken over makes no further changes (leases.h).
+//   - If a check or a hook fails after its node has been fully changed, the node is not reverted.
+//   - The temporary node's files are removed when the run has finished.
 //   - The run pauses only between nodes, when the cluster is healthy. An immediate stop takes
 //     effect at once.
 //   - After kill -9 at any point, resume() with the same journal leads to the same result.
 //
-// Errors are those of the journal: if an event cannot be written, its effect is not executed.
+// Methods fail only with journal errors; a change that cannot be journaled is not made.
 // Runs in the caller's thread. It prints nothing: all outputs read the journal.
 class Runner {
  public:
-  // All arguments must outlive the runner.
+  // Creates a runner for the run stored in `journal`. `context` and `journal` must outlive the
+  // runner.
   Runner(RunnerContext& context, RunnerOptions options, Journal& journal)
       : run_(context, std::move(options), journal) {}
 
@@ -71,7 +72,8 @@ class Runner {
 
   Execution run_;
   IncidentHandler incidents_{run_};
-  // Steps that this process executed, and whose health gates it therefore observed directly.
+  // The steps executed by this process, as opposed to an earlier process that worked on the same
+  // run.
   std::set<std::string> executed_;
 };
 

@@ -36,7 +36,8 @@ struct RunnerContext {
   base::Clock& clock;
   // Blocks until a health gate passes. Normally wraps GateWaiter::wait().
   WaitAtGate wait_at_gate;
-  // Returns what a node is currently running. Normally wraps observe_node() in rollback_checks.h.
+  // Inspects a node to determine what its server is running. Normally wraps observe_node() in
+  // rollback_checks.h.
   std::function<base::Result<Observation>(const RunState&, const std::string& node)> observe;
   // Detects stalled streams and consumers. Fed by a ClusterSampler.
   std::shared_ptr<cluster::FlowWatch> flows = std::make_shared<cluster::FlowWatch>();
@@ -48,7 +49,7 @@ struct RunnerContext {
 // after the probe traffic has stopped.
 enum class Count { so_far, final };
 
-// Options of the runner.
+// Settings and callbacks that control how a run is stopped, supervised and verified.
 struct RunnerOptions {
   std::stop_token graceful;   // pause at the next safe point
   std::stop_token immediate;  // stop immediately
@@ -62,10 +63,11 @@ struct RunnerOptions {
   std::function<std::string()> find_outdated_servers;
   std::function<probe::ProbeResult()> traffic;  // current results of the traffic probe
   std::stop_token signal;  // triggered by the first signal, not by deadlines or requests
-  // Returns the pending control request from another terminal.
+  // Returns the pending pause, abort or rollback request from another process, if any.
   std::function<std::optional<RequestReceived>()> pending_request;
   Oversight oversight = {};  // approval, hold and notification settings
-  // Returns the approval for the given Question::seq, if it has arrived.
+  // Returns the operator's approval of the request with this sequence number (Question::seq), or
+  // nullopt if it has not arrived.
   std::function<std::optional<ApprovalGiven>(std::uint64_t question)> pending_approval;
   // Runs the --hold-while command.
   std::function<base::Result<base::CommandResult>(const base::Command&)> run_command =

@@ -10,8 +10,9 @@
 // No I/O.
 namespace run {
 
-// `waiting` means waiting for approval. `killed` means that the run has no final event and no
-// process is executing it.
+// The status of a run as shown to users. `waiting` means waiting for approval, and `held` means
+// blocked by --hold-while. `killed` means that the run has no final event and no process is
+// executing it.
 enum class Status {
   running,
   waiting,

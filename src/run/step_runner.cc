@@ -32,10 +32,11 @@ const findings::Kind kLeaderReturned(
     {.id = "leader-returned",
      .severity = findings::Severity::note,
      .why = "The consumer stopped delivering after natsctl moved its leader.",
-     .explanation = "A previously active consumer has delivered nothing for 15 seconds, although "
-                    "it has pending messages and waiting clients. natsctl moves leadership back to "
-                    "the previous leader, at most once per step. If that clears the stall, the "
-                    "other server has a fault that a restart may fix."});
+     .explanation =
+         "A previously active consumer has delivered nothing for 15 seconds, although it has "
+         "pending messages and waiting clients. natsctl moves leadership back to the previous "
+         "leader, at most once per step. If delivery then resumes, the server on which the "
+         "consumer stalled is at fault, and restarting that server may help."});
 
 // Limits `step_waiting` events: at most one per second, and one that differs from an earlier one
 // only in its numbers at most every ten seconds. Faster changes are visible in the live view only.

@@ -42,24 +42,24 @@ class StepRunner {
   // how to proceed. Canceled by `stop`. Also fails if the journal cannot be written.
   base::Result<void> execute(const playbook::Step& step, const std::stop_token& stop);
 
-  // Waits until the platform routes clients to the other servers, so that the step's server is safe
-  // to stop.
+  // Waits until the platform (such as Kubernetes) reports that the other servers are ready for
+  // client traffic, so that the server targeted by `step` can be stopped safely.
   base::Result<void> wait_for_ready_peers(const playbook::Step& step, const std::stop_token& stop);
 
   // Waits until fresh samples show that all other nodes have been healthy for `stable_for`. Called
-  // before a node is stopped (I1).
+  // before a node is stopped (invariant I1).
   base::Result<void> wait_for_other_nodes(const playbook::Step& step,
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
   // Moves the leadership of consumers that stalled after a leader change back to their previous
-  // leaders. Best effort (I29). `step` is the upcoming step.
+  // leaders. Best effort (invariant I29). `step` is the upcoming step.
   base::Result<void> return_leaders(const playbook::Step& step,
                                     const std::vector<cluster::Stall>& stalls,
                                     const std::stop_token& stop);
 
-  // Moves the leaders of mirrors and sourcing streams that have lost their consumer. Best effort
-  // (I29).
+  // Restarts replication for mirrors and sourcing streams that have lost their internal consumer,
+  // by moving their stream leaders. Best effort (invariant I29).
   base::Result<void> resume_copies(const playbook::Step& step,
                                    const actions::GroupKeys& streams,
                                    const std::stop_token& stop);
@@ -68,7 +68,7 @@ class StepRunner {
   // ended.
   const gates::Lag& lag() const { return lag_; }
 
-  // Journals what the step is waiting for. Rate-limited.
+  // Writes what the step is waiting for to the journal. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
  private:
@@ -79,7 +79,7 @@ class StepRunner {
   struct Attempt {
     std::vector<std::string> notes;
     std::optional<actions::ReconnectVerdict> verdict;
-    std::optional<base::ProcessId> started;  // as in actions::Context
+    std::optional<base::ProcessId> started;  // the server process that the step started
     bool start_failed = false;               // the server could not be run, or has exited
     Event last_wait = {};                    // last gate results; no text if all were met
   };
@@ -103,11 +103,12 @@ class StepRunner {
   const Guard guard_;
   Attempt attempt_;
   gates::Lag lag_;
-  std::optional<base::Time> last_change_;  // see gates::GateRequest
+  std::optional<base::Time> last_change_;  // when natsctl last changed the cluster
   std::mutex progress_mutex_;              // parallel steps report progress from several threads
   std::string last_progress_;
   std::optional<base::Time> last_progress_at_;
-  // Time of the last progress event, keyed by its text with the numbers masked.
+  // When each progress message was last journaled, for rate limiting. Messages that differ only in
+  // their numbers share an entry.
   std::map<std::string, base::Time> similar_progress_at_;
 };
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-// The catalog of finding IDs, and validation of the risks that the operator accepts.
+// Lists and explains finding IDs, and validates the IDs of the risks that the operator accepts.
 namespace upgrade {
 
 // Returns every kind of finding, including those of the compatibility rules, sorted by ID.
@@ -19,12 +19,13 @@ std::vector<findings::Description> finding_catalog();
 // `origin` identifies the source of the entries in the error message.
 bool has_known_ids(const findings::Acceptances& accepted, const std::string& origin);
 
-// Adds the risks accepted in the current plan file to `plan`. A run otherwise keeps its original
-// plan, so any other edit only prints a warning. Returns false if an accepted risk has an unknown
-// ID.
+// Rereads the run's plan file, and adds the risks listed under policy.accept to `plan`. Any other
+// edit to the file is ignored with a warning, because a run keeps the plan that it started with.
+// Returns false if an accepted risk has an unknown ID.
 bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const run::RunState& run);
 
-// Implements `natsctl explain`. Lists all IDs if `id` is empty. Returns the exit code.
+// Implements `natsctl explain`: prints the explanation of a finding or exit reason, or lists all
+// finding IDs if `id` is empty. Returns the exit code.
 int explain_finding(const Settings& settings, const std::string& id);
 
 }  // namespace upgrade

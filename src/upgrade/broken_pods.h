@@ -5,10 +5,10 @@
 
 namespace upgrade {
 
-// Replaces Pods that cannot become ready because of an outdated template, provided the current
-// template passes its checks. This lets a restart heal the cluster after a bad template is
-// reverted. It happens before the run, because such Pods serve no clients and would block every
-// health gate. Returns 0 to continue, or an exit code.
+// Replaces unready Pods that were created from an outdated Pod template, provided the current
+// template passes its checks. This recovers the cluster after a bad template is reverted. Call this
+// before the run, because such Pods serve no clients and would block every health gate. Returns 0
+// on success, or the exit code to fail with.
 int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bool yes);
 
 }  // namespace upgrade

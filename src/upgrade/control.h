@@ -6,7 +6,8 @@
 
 #include <string>
 
-// Controls an existing run. The functions print their errors and return the exit code.
+// Commands that pause, resume, abort or roll back an existing run. Each function prints its own
+// errors and returns the exit code.
 namespace upgrade {
 
 struct ControlOptions {
@@ -20,8 +21,9 @@ struct ControlOptions {
 // for approval, approves it.
 int resume_run(const Settings& settings, const ControlOptions& options);
 
-// Sends the request to the natsctl process that is executing the run, or executes the request
-// directly if there is no such process. A rollback is checked and confirmed first.
+// Pauses, aborts or rolls back a run. If another natsctl process is executing the run, forwards
+// `request` to that process; otherwise carries it out directly. A rollback first requires safety
+// checks and the operator's confirmation.
 int send_or_execute(const Settings& settings,
                     const ControlOptions& options,
                     run::ControlRequest request);

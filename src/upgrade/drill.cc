@@ -39,7 +39,7 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
       obstacles.push_back(fmt::format("{}: {}", name, node.unreachable_reason));
     } else if (!playbook::can_disconnect_clients(node.version)) {
       obstacles.push_back(
-          fmt::format("{}: {} cannot disconnect individual clients; requires 2.10 or later",
+          fmt::format("{} runs {}; disconnecting individual clients requires 2.10 or later",
                       name,
                       node.version));
     }
@@ -48,8 +48,8 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
     if (const auto access = system->verify(); !access) obstacles.push_back(access.error().what);
   } else if (!playbook::can_give_access(session.plan, view)) {
     obstacles.emplace_back(
-        "no access to the system account: add `system_auth` to the plan or, except in operator "
-        "mode (JWT), a `temp_node` that is not in use");
+        "no access to the system account: add `system_auth` to the plan. Unless the cluster uses "
+        "operator mode (JWT), you can instead define a `temp_node` that is not already in use");
   }
   return obstacles;
 }
@@ -67,7 +67,9 @@ base::Result<void> exclude_applications(clients::Applications& applications,
     if (std::none_of(all.begin(), all.end(), matches)) {
       return base::Error(
           base::ErrorCode::not_found,
-          fmt::format("--exclude: no application matches '{}'; --dry-run lists them", pattern));
+          fmt::format(
+              "--exclude: no application matches '{}'; use --dry-run to list the applications",
+              pattern));
     }
     std::erase_if(applications, matches);
   }

@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-// Finds the applications that would not survive the restart of their server.
+// Implements `natsctl drill`, which finds applications that would fail to reconnect after a server
+// restart.
 namespace upgrade {
 
 struct DrillOptions {

@@ -7,9 +7,10 @@
 
 namespace upgrade {
 
-// `natsctl reload --edit`: copies the configs and their includes into a draft (config/draft.h), opens them
-// in the operator's editor, and calls `apply` with the draft as the session's file source. Returns the
-// exit code. An edit that was not applied is kept, and the same command opens it again.
+// Implements `natsctl reload --edit`. Makes local copies of the server configs and their includes
+// (config/draft.h), opens them in the operator's editor, and calls `apply` with
+// `session.source.files` pointing to the edited copies. Returns the exit code. If the edits are not
+// applied, they are kept, and rerunning the command reopens them.
 int with_edited_configs(Session& session, const std::function<int()>& apply);
 
 }  // namespace upgrade

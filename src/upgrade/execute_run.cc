@@ -319,8 +319,8 @@ Result<StartedProbe> start_probe(Session& session,
   if (is_needed && node.empty()) return Error(ErrorCode::io, failure);
   output::print_error(failure);
   if (is_needed)
-    output::print_error(
-        fmt::format("completing {} without the traffic probe, then pausing the run", node));
+    output::print_error(fmt::format(
+        "finishing the steps for {} without the traffic probe, then pausing the run", node));
   return StartedProbe{.traffic = std::make_unique<Traffic>(), .is_missing = is_needed};
 }
 

@@ -22,12 +22,12 @@ struct NewRun {
   playbook::Steps steps;
   playbook::Forecast forecast;
   std::string playbook;
-  std::string command;                    // "upgrade"; for messages and the state lock
+  std::string command;                    // command name, for messages and the state lock
   std::string verified;                   // success message: "every node runs 2.10.29"
-  std::vector<std::string> changes = {};  // see run::RunStarted
-  std::string repeats = {};          // ID of a failed run whose missing clients are still expected
-  findings::Findings findings = {};  // preflight findings, for the journal and reports
-  std::optional<plan::Release> target = {};        // final release, if this run is only one hop
+  std::vector<std::string> changes = {};  // config changes, with secrets redacted
+  std::string repeats = {};               // ID of a failed run whose clients must still reconnect
+  findings::Findings findings = {};       // preflight findings, for the journal and reports
+  std::optional<plan::Release> target = {};        // final release, if more runs follow this one
   std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
   std::optional<run::RunRecord> paused_run = {};   // run that stays paused during this run
 };
@@ -40,8 +40,8 @@ struct RunOptions {
   bool keeps_run = true;    // keep the run in the state directory after natsctl exits
   bool is_quiet = false;    // for rehearsals: print only brief progress, on stderr
   std::string html;         // optional path for an extra copy of the HTML report
-  // See run::Oversight. An empty value keeps the default, or the current setting of an existing
-  // run.
+  // The values of --approve, --hold-while and --notify-file. If a value is empty, a new run uses
+  // the default, and a resumed run keeps its current setting.
   std::string approve;
   std::string hold_while;
   std::string notify_file;
@@ -58,15 +58,15 @@ struct RunOptions {
 struct RunSummary {
   run::Reason reason = run::Reason::internal_error;
   std::string run = {};                 // run ID; empty if the run did not start
-  std::vector<run::Event> events = {};  // the run's events, without samples
-  bool is_asked_to_stop = false;        // even if the request came too late for this run
-  std::optional<base::nanoseconds> time_left = {};  // until the deadline
+  std::vector<run::Event> events = {};  // journal events, excluding monitoring samples
+  bool is_asked_to_stop = false;        // a stop was requested, even if too late to take effect
+  std::optional<base::nanoseconds> time_left = {};  // time remaining until the deadline
 
   int exit_code() const { return exit_code_of(reason); }
 };
 
-// Start or resume a run. Both journal any entries of `session.plan.policy.accept` that the run has
-// not yet accepted.
+// execute_run() starts a new run, and resume() continues an existing one. Both block until the run
+// stops, and write any newly accepted risks in the session's plan to the journal.
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options);
 RunSummary resume(Session& session, const std::string& run, const RunOptions& options);
 
@@ -76,8 +76,8 @@ RunSummary handle_idle_run(Session& session,
                            run::ControlRequest request,
                            RunOptions options);
 
-// Returns the plan as it was when the run started, with all risks that the run has accepted since.
-// Prints errors.
+// Loads the plan that the run started with, and adds the risks that have been accepted since. On
+// failure, prints the errors and returns nullopt.
 std::optional<plan::Plan> load_plan_of_run(const run::RunStore& store, const run::RunState& state);
 
 // Parses a duration option. If it is invalid, prints an error such as "--deadline: ..." and returns

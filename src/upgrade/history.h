@@ -6,7 +6,8 @@
 
 #include <string>
 
-// Shows the runs in the state directory. The functions print their errors and return the exit code.
+// Commands that list the runs in the state directory, and show their reports and journals. Each
+// function prints its own errors and returns the exit code.
 namespace upgrade {
 
 struct ReportOptions {

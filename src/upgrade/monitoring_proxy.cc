@@ -52,8 +52,9 @@ base::Result<void> start_monitoring_proxy(Session& session) {
   };
   TRY(base::wait_until({"waiting for the temporary node's routes", kRouteTimeout}, sees_all));
   if (seen > 0) return {};
-  return base::Error(base::ErrorCode::refused,
-                     "the servers are not accepting its routes; check their logs");
+  return base::Error(
+      base::ErrorCode::refused,
+      "the servers are not accepting routes from the temporary node; check the server logs");
 }
 
 }  // namespace

@@ -13,20 +13,21 @@ namespace upgrade {
 // Does nothing if the plan does not need a proxy.
 class MonitoringProxy {
  public:
-  // The session must outlive this object.
+  // Creates the object without starting the proxy. `session` must outlive this object.
   explicit MonitoringProxy(Session& session) : session_(session) {}
 
-  // Removes the node if open() started it and no run needs it, or if the run has finished.
+  // Removes the temporary node if the run has finished, or if open() started the node and no run
+  // began. The node is kept while an unfinished run still needs it.
   ~MonitoringProxy();
   MonitoringProxy(const MonitoringProxy&) = delete;
   MonitoringProxy& operator=(const MonitoringProxy&) = delete;
 
-  // Starts the node if it is not already running. Prompts first, unless `is_confirmed`. Returns 0
-  // to continue, or an exit code.
+  // Starts the temporary node if a proxy is needed and is not already running. Asks the operator
+  // first, unless `is_confirmed` is true. Returns 0 on success, or the exit code to fail with.
   int open(bool is_confirmed);
 
-  // Decides from the run's outcome whether the destructor removes the node. Returns `run`
-  // unchanged.
+  // Notes the outcome of a run, so that the destructor removes the temporary node only if the run
+  // has finished. Returns `run` unchanged, for chaining.
   RunSummary after(RunSummary run);
 
  private:
@@ -37,7 +38,8 @@ class MonitoringProxy {
 // Returns whether some members can be monitored only through a proxy that is not running yet.
 bool needs_monitoring_proxy(Session& session);
 
-// Lists the members without a monitoring port, followed by the matching verb: "A, B have".
+// Returns the start of a sentence about the servers that have no monitoring port, such as "n1 has"
+// or "n1, n2 have". The caller appends the rest.
 std::string name_unmonitored_members(const plan::Plan& plan);
 
 }  // namespace upgrade

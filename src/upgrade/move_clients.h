@@ -6,7 +6,8 @@
 
 #include <string>
 
-// Moves clients without stopping a server. The functions print their errors and return the exit code.
+// Commands that move client connections between servers without stopping any server. Each function
+// prints its own errors and returns the exit code.
 namespace upgrade {
 
 struct MoveOptions {

@@ -7,29 +7,34 @@
 #include <memory>
 #include <string>
 
-// Configures a run's approvals, holds and notifications from the command line, the environment and
-// the plan.
+// Configures how a run is supervised: when it asks for approval, when it waits (--hold-while), and
+// where it posts notifications. The settings come from the command line, the environment and the
+// plan.
 namespace upgrade {
 
-// Returns `earlier`, overridden by any settings given in `options`.
+// Returns the approval, hold and notification settings for a run. Values given in `options`
+// override those in `earlier`.
 run::Oversight oversight_of(const RunOptions& options, run::Oversight earlier);
 
-// Returns the settings that the next hop of a multi-hop upgrade inherits from this run.
+// Returns the approval, hold and notification settings to pass on to the next run. Used when an
+// upgrade takes several runs, one per version.
 run::Oversight oversight_after(const run::RunState& state);
 
 // Returns the webhook URL from --notify-file, NATSCTL_NOTIFY or the plan, in that order of
 // precedence. Returns an empty string if none is set. Errors mention the source, but never the URL
-// (I21).
+// (invariant I21).
 base::Result<std::string> webhook_url(const run::Oversight& oversight, const plan::Plan& plan);
 
-// Starts posting notifications, or returns null if there is no webhook. An unreadable URL only
-// prints a warning, because the run may still need to start a server.
+// Starts posting the run's progress to the webhook. Returns null if no webhook is configured. If
+// the URL cannot be read, prints a warning and returns null instead of failing, so that the run can
+// still bring a stopped server back up.
 std::unique_ptr<output::Notifier> start_notifier(const run::Oversight& oversight,
                                                  const plan::Plan& plan,
                                                  const run::fs::path& journal);
 
-// Waits briefly for pending notifications, and reports any that were not delivered. Only a second
-// Ctrl-C cancels the wait, so that the pause caused by the first Ctrl-C is still posted.
+// Waits briefly for pending notifications, and reports any that were not delivered. The first
+// Ctrl-C does not cancel this wait, so that the notification about the resulting pause is still
+// sent. A second Ctrl-C does.
 void wait_for_last_posts(output::Notifier& notifier, const Settings& settings);
 
 }  // namespace upgrade

@@ -209,8 +209,8 @@ int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
     members.push_back(node.name);
   for (const auto& name : only) {
     if (plan.is_member(name)) continue;
-    const auto what =
-        fmt::format("--only: no server {}; the servers are {}", name, base::join(members, ", "));
+    const auto what = fmt::format(
+        "--only: unknown server {}; the servers are {}", name, base::join(members, ", "));
     return output::fail(mistake(what), run::kUsageError);
   }
   plan.only = only;

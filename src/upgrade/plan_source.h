@@ -35,12 +35,12 @@ struct PlanSource {
   std::string save = {};      // new file to save the plan to
   std::string playbook = {};  // built-in playbook or file; overrides the plan's playbook
 
-  playbook::RepairOptions repair = {};     // the peers to remove are dropped from the plan
-  playbook::Replacement replacement = {};  // the departing server is excluded from the plan
+  playbook::RepairOptions repair = {};     // options of `natsctl repair`
+  playbook::Replacement replacement = {};  // the server to remove, and its replacement
   playbook::MaintenanceOptions maintenance = {};
   playbook::FileSource files = {};     // config files for a reload
-  std::vector<std::string> only = {};  // see Plan::only
-  bool only_outdated = false;          // see platform::Facts::is_outdated
+  std::vector<std::string> only = {};  // restart only these servers; empty means all
+  bool only_outdated = false;          // restart only Pods with an outdated template
 
   // The following fields are set internally, not from the command line.
   discover::Purpose purpose = discover::Purpose::change;
@@ -56,25 +56,28 @@ struct LoadedPlan {
   std::optional<plan::Plan> plan = {};  // absent after an error, which has been printed
   int exit_code = run::kSuccess;
   std::map<std::string, std::string> comments = {};  // discovery comments, for write_plan()
-  std::vector<std::string> down = {};  // servers found down; may be missing from a draft plan
+  std::vector<std::string> down = {};  // servers that were down; the plan may omit them
 };
 
 // Whether the files referenced by a plan must exist on this host.
 enum class NamedFiles { checked, unchecked };
 
-// Reads or discovers a valid plan, and saves it if `source.save` is set. An unsaved discovered plan
-// is assigned a path in the state directory, where execute_run() later writes it. If no release is
-// given, a discovered plan restarts the servers on their current version.
+// Reads the plan file or discovers a plan from the running cluster, validates the plan, and saves
+// it if `source.save` is set. A discovered plan that is not saved is assigned a path in the state
+// directory, where execute_run() later writes it. If no target release is given, a discovered plan
+// restarts the servers on their current version.
 LoadedPlan load_plan(const Settings& settings,
                      const PlanSource& source,
                      NamedFiles files = NamedFiles::checked);
 
-// Discovers a plan and sets its path to `file`, without writing it. The plan may be incomplete.
+// Builds a plan by inspecting the running cluster. Sets the plan's path to `file`, but does not
+// write the file. The plan may be incomplete.
 LoadedPlan discover_plan(const Settings& settings,
                          const PlanSource& source,
                          const plan::fs::path& file);
 
-// Writes the plan to its path, unless that file exists. Prints errors and returns the exit code.
+// Writes the plan to its file, and refuses to overwrite an existing file. Prints any error and
+// returns the exit code.
 int save_plan(const LoadedPlan& loaded);
 
 void print_problems(const base::Problems& problems);

@@ -11,11 +11,12 @@
 // CI job, does not turn an earlier failure into a success.
 namespace upgrade {
 
-// Returns whether the run has changed the cluster, or has succeeded without a change.
+// Returns whether the run changed the cluster, or succeeded without needing to change anything.
 bool has_taken_effect(const run::RunState& state);
 
-// Returns the last upgrade of these servers that took effect. Returns nullopt while another natsctl
-// process is executing a run; the state lock reports that case.
+// Returns the most recent upgrade run that succeeded or changed any of the plan's servers, or
+// nullopt if there is none. Also returns nullopt while another natsctl process is executing a run;
+// the caller detects that case when it tries to lock the state directory.
 std::optional<run::RunState> find_previous_run(const run::RunStore& store, const plan::Plan& plan);
 
 // Marks a run as finished and taken over by `successor`, so that `natsctl runs` shows the takeover.

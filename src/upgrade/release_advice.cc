@@ -16,7 +16,7 @@ namespace {
 std::string describe_support(const rules::Advice& advice) {
   const auto name = rules::series_name(advice.running);
   if (advice.series == nullptr)
-    return "This version of natsctl has no information about release series " + name + ".";
+    return "This version of natsctl has no information about nats-server " + name + ".";
   if (advice.series->is_supported) return name + " still receives fixes.";
   std::vector<std::string> supported;
   for (const auto& series : rules::built_in_rules().series) {

@@ -76,11 +76,11 @@ rules::Hops computed_hops(const plan::Release& target,
   const auto recommended = rules::recommended_hops(catalog, facts);
   if (recommended.empty()) return {};
   const auto listed = candidates_for(target);
-  auto cause = listed ? "not on the mirror" : listed.error().what;
+  auto cause = listed ? "not on the download mirror" : listed.error().what;
   auto hops = listed ? rules::hops_among(catalog, facts, *listed) : rules::Hops();
   std::erase_if(hops, [&](const nats::Version& hop) {
     const bool fails = has_error(check(release_of_hop(hop, target)));
-    if (fails) cause = fmt::format("--via {} shows why", hop.text());
+    if (fails) cause = fmt::format("pass --via {} to see why", hop.text());
     return fails;
   });
   std::vector<std::string> omitted;

@@ -9,24 +9,29 @@
 #include <string>
 #include <vector>
 
-// The sequence of releases that an upgrade goes through. Each hop is a separate run.
+// Chooses the sequence of releases that an upgrade goes through. The upgrade from one release to
+// the next is called a hop, and each hop is a separate run.
 namespace upgrade {
 
 struct ReleasePath {
   std::vector<plan::Release> releases = {};  // never empty; ends with the plan's target
-  // Findings for the hops after the first, and errors in release.via.
+  // Problems with the intermediate versions listed in release.via, or with any stage of the upgrade
+  // after the first.
   findings::Findings findings = {};
-  // Describes which recommended hops the path skips, and why. Empty if none are skipped.
+  // A message that explains which recommended intermediate versions are skipped, and why. Empty if
+  // none are skipped.
   std::string omissions = {};
-  base::nanoseconds pauses{};  // the sum of rules::time_to_settle()
+  base::nanoseconds pauses{};  // total wait for Raft log compaction between releases
 };
 
-// Returns the findings that would prevent the nodes from obtaining or starting a release.
+// A callback that checks whether the servers can obtain and start a release, and returns any
+// problems.
 using CheckRelease = std::function<findings::Findings(const plan::Release&)>;
 
-// Chooses the upgrade path. Uses the plan's release.via if set, minus versions that the servers are
-// already past. Otherwise computes the path from the mirror's releases (rules/release_path.h),
-// skipping unavailable hops, or all hops if the plan specifies a binary or an image.
+// Chooses the releases to upgrade through. If the plan sets release.via, uses those versions,
+// except any that the servers are already past. Otherwise picks the recommended intermediate
+// versions (rules/release_path.h) that are on the download mirror and pass `check`. None are picked
+// automatically if the plan specifies a binary or an image.
 ReleasePath choose_path(const plan::Plan& plan,
                         const rules::Facts& facts,
                         const CheckRelease& check);

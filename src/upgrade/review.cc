@@ -42,11 +42,12 @@ namespace upgrade {
 const findings::Kind kNoTempNode(
     {.id = "no-temp-node",
      .severity = findings::Severity::note,
-     .why = "The run continues without the temporary node, subject to the risks shown.",
-     .explanation =
-         "The temporary node gives natsctl access to all accounts, and takes over clients in a "
-         "small cluster. If the node cannot run, natsctl continues without it, unless the plan "
-         "sets `temp_node: { use: always }` or the servers are monitored through it."});
+     .why = "The run continues without the temporary node, and any resulting risks are reported "
+            "separately.",
+     .explanation = "natsctl uses the temporary node to access all accounts and, in a small "
+                    "cluster, to serve clients while a server restarts. If the node cannot be "
+                    "started, natsctl continues without it, unless the plan sets `temp_node: { "
+                    "use: always }` or the node is needed to monitor the servers."});
 
 namespace {
 
@@ -151,9 +152,11 @@ cluster::Snapshot poll_between_elections(const Session& session) {
   };
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   // However the wait ends, the checks report what the last poll shows.
-  static_cast<void>(base::wait_until(
-      {"waiting for a leader election or a busy server", kMaxElectionTime, kTimeBetweenSamples},
-      is_calm));
+  static_cast<void>(
+      base::wait_until({"waiting for a leader to be elected or a busy server to respond",
+                        kMaxElectionTime,
+                        kTimeBetweenSamples},
+                       is_calm));
   return now;
 }
 
@@ -277,7 +280,7 @@ void omit_temp_node_that_cannot_run(Review& review,
   if (errors.empty() || has_new_error) return;
   session.poller->remove(temp->node.name);
   review = std::move(without);
-  review.preview.steps.temp_node = temp->node.name + " is not used: it cannot run";
+  review.preview.steps.temp_node = temp->node.name + " is not used because it cannot be started";
   for (const auto& error : errors)
     review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
 }

@@ -13,8 +13,9 @@
 #include <optional>
 #include <string>
 
-// The review that precedes a run: the planned steps and the findings of all preflight checks.
-// `check`, `upgrade` and `rehearse` share it, so they cannot disagree.
+// Plans the steps of a run and performs its preflight checks; the combined result is called a
+// review. The `check`, `upgrade` and `rehearse` commands share this code, so they report the same
+// findings.
 namespace upgrade {
 
 extern const findings::Kind kNoTempNode;
@@ -28,14 +29,14 @@ struct ConfigChange {
 };
 
 struct Review {
-  // The plan for the first hop, with each node's binary or image resolved. The temporary node is
-  // disabled if it cannot run.
+  // The plan for upgrading to the first release in `path`, with each node's binary or image
+  // resolved. The temporary node is disabled in this plan if it cannot run.
   plan::Plan plan;
   std::string playbook;  // playbook name
   cluster::Snapshot now;
   ReleasePath path;
-  playbook::Preview preview = {};                           // steps of the first hop
-  findings::Findings findings = {};                         // findings for all hops
+  playbook::Preview preview = {};                           // steps to reach the first release
+  findings::Findings findings = {};                         // findings for the whole upgrade
   std::optional<run::RunRecord> predecessor = {};           // unfinished run to take over
   std::optional<run::RunRecord> paused_run = {};            // run to leave paused
   std::map<std::string, ConfigChange> config_changes = {};  // by node
@@ -51,8 +52,8 @@ Review review_cluster(const Session& session,
                       const playbook::Playbook& playbook,
                       const run::Leases::Status& unfinished = {});
 
-// Returns 0 if everything that the options refer to exists in the cluster. Otherwise prints an
-// error and returns the exit code.
+// Checks that everything named in the command-line options, such as a server to remove, exists in
+// the cluster. Returns 0 if so; otherwise prints an error and returns the exit code.
 int verify_names(const Session& session, const Review& review);
 
 // Prints the findings and a verdict, as text or as JSON. Returns the exit code: success unless
@@ -70,28 +71,30 @@ struct RehearsalResult {
   std::string text;  // three lines: the verdict, the evidence or cause, and the consequence
 };
 
-// Input for confirm(), which prints `overview` and the findings, and prompts the operator unless
-// `is_confirmed`. The prompt starts with `action`, such as "Upgrade". Confirming accepts the
-// displayed risks in the session's plan. confirm() returns 0 to continue, or an exit code.
+// The contents and options of the confirmation prompt that precedes a run.
 struct Confirmation {
   std::string overview;
   findings::Findings findings;
   std::string action;
   bool is_confirmed = false;  // set by --yes, which does not accept any risks
   std::function<RehearsalResult()> rehearse = nullptr;
-  // If set, the prompt offers an optional rehearsal of this duration. Otherwise `rehearse` runs
-  // before the prompt and must pass.
+  // The estimated duration of a rehearsal. If set, the confirmation prompt offers to rehearse
+  // first. Otherwise, any `rehearse` callback runs before the prompt and must succeed.
   std::optional<base::nanoseconds> time_of_rehearsal = {};
 };
 
+// Prints the overview and the findings, then asks the operator to confirm the action, such as
+// "Upgrade", unless `is_confirmed` is set. If the operator agrees, the displayed risks are marked
+// as accepted in `session.plan`. Returns 0 to proceed, or the exit code to stop with.
 int confirm(Session& session, const Confirmation& confirmation);
 
-// Implements `natsctl check`. Without a target version, also advises whether to upgrade. Returns
-// the exit code.
+// Implements `natsctl check`: runs the preflight checks and prints the findings. If no target
+// version is given, also advises whether to upgrade. Returns the exit code.
 int check_plan(const Settings& settings, const PlanSource& source);
 
-// Implements `natsctl upgrade --dry-run`, which is like `check` but includes the steps in JSON
-// output. Returns the exit code, which is nonzero for errors but not for risks.
+// Implements `natsctl upgrade --dry-run`: prints the planned upgrade and the preflight findings
+// without changing the cluster. Returns the exit code, which is nonzero if the checks found errors,
+// but zero if they found only risks.
 int show_plan(const Settings& settings, const PlanSource& source);
 
 // Tells an interactive user that natsctl is checking the cluster, which may take a while.

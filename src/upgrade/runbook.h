@@ -5,20 +5,21 @@
 
 namespace upgrade {
 
-// `natsctl runbook`: prints the steps with the commands that an operator would type. Returns the
-// exit code.
+// Implements `natsctl runbook`: prints each upgrade step with the commands for performing it by
+// hand. Returns the exit code.
 int show_runbook(const Settings& settings, const PlanSource& source);
 
-// Input for `natsctl request --plan`, which runbook commands call. send_stream_request() sends a
-// JetStream API request about a stream or consumer, using the same tunnels and credentials as an
-// upgrade, and prints the response. It returns a nonzero exit code for an error response.
+// The arguments of `natsctl request --plan`, which generated runbooks use to call the JetStream API
+// for a stream or consumer.
 struct StreamRequest {
   std::string plan;  // path of the plan file
   std::string account;
-  std::string subject;  // "$JS.API.STREAM.INFO.ORDERS"
-  std::string data;     // JSON, or empty
+  std::string subject;  // API subject, such as "$JS.API.STREAM.INFO.ORDERS"
+  std::string data;     // JSON request body; may be empty
 };
 
+// Sends a JetStream API request using the plan's connection settings and credentials, and prints
+// the response. Returns the exit code, which is nonzero if the server responds with an error.
 int send_stream_request(const Settings& settings, const StreamRequest& request);
 
 }  // namespace upgrade

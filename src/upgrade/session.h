@@ -22,7 +22,8 @@ namespace upgrade {
 // Returns download options that print progress to stderr.
 release::DownloadOptions download_options();
 
-// The context of every cluster command: a plan, its executors, and a monitoring poller.
+// Holds what a command needs to work with a cluster: the plan, an executor that controls each
+// server, and a poller for the monitoring endpoints.
 class Session {
   std::shared_ptr<platform::Executors> shared_executors_ = std::make_shared<platform::Executors>();
 
@@ -34,19 +35,20 @@ class Session {
   std::shared_ptr<cluster::Poller> poller;              // polls all nodes
   PlanSource source;                    // command-line options; empty for an existing run
   bool has_plan_file = true;            // false for a discovered plan that was not saved
-  std::vector<std::string> found_down;  // see LoadedPlan::down
+  std::vector<std::string> found_down;  // servers that were down during discovery
 
   Session(const Settings& options, plan::Plan initial_plan);
 
-  // Returns a session for a variant of the plan, such as a single hop. Both sessions share their
-  // connections.
+  // Returns a copy of this session that uses `variant` as its plan, for example to target an
+  // intermediate version. Both sessions share the same connections.
   Session with(plan::Plan variant) const;
 
   // Returns the current state of the cluster.
   plan::ClusterView view();
 
-  // Resolves the release details that the plan does not specify, and downloads the release if
-  // necessary; see release/complete_releases.h. Prints any errors, and returns true on success.
+  // Determines the binary or image for each node if the plan does not specify one, downloading the
+  // release if necessary (release/complete_releases.h). Prints any errors, and returns true on
+  // success.
   bool complete_releases();
 
   // Returns the names of the members in plan order, then the temporary node.
@@ -58,8 +60,8 @@ struct OpenedSession {
   int exit_code = run::kSuccess;
 };
 
-// The kind of cluster access that a command needs. Executors may require ssh or kubectl on this
-// host.
+// The kind of cluster access that a command needs: control over the servers (`executors`), which
+// may require ssh or kubectl on this host, or only `monitoring`.
 enum class Needs { executors, monitoring };
 
 OpenedSession open_session(const Settings& settings,
@@ -69,7 +71,7 @@ OpenedSession open_session(const Settings& settings,
 // Returns whether ssh and kubectl are installed, if the plan needs them. Prints an error if not.
 bool has_required_tools(const plan::Plan& plan);
 
-// Loads the plan's playbook. Prints all errors.
+// Loads the plan's playbook. On failure, prints the errors and returns nullopt.
 std::optional<playbook::Playbook> load_playbook(const plan::Plan& plan);
 // Loads the session's playbook, and applies the command-line options to it.
 std::optional<playbook::Playbook> load_playbook(const Session& session);

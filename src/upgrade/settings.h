@@ -14,15 +14,15 @@
 
 namespace upgrade {
 
-// Input of every command: the global options and the signal state.
+// Settings shared by all commands: the global command-line options, and access to Ctrl-C handling.
 struct Settings {
   output::Output output = output::Output::text;
   output::UseColor color = output::UseColor::automatic;
   bool verbose = false;
   std::vector<std::string> arguments;  // command-line arguments, without --state-dir
   run::fs::path state_dir;             // never empty
-  plan::Auth auth;                     // from the command line; overrides the plan
-  plan::Auth system;                   // like `auth`, for the system account
+  plan::Auth auth;                     // command-line credentials; these override the plan's
+  plan::Auth system;                   // command-line credentials for the system account
   findings::Acceptances accept;        // from --accept and NATSCTL_ACCEPT
   const base::Interrupt* interrupt = nullptr;
 
@@ -34,8 +34,8 @@ struct Settings {
     return result;
   }
 
-  // Returns the --state-dir value for follow-up commands, or an empty string for the default
-  // directory.
+  // Returns the --state-dir value to include in commands that natsctl suggests to the operator, or
+  // an empty string if the default directory is in use.
   std::string state_dir_option() const {
     return state_dir == run::RunStore::default_directory() ? "" : state_dir.string();
   }

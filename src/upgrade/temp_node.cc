@@ -65,8 +65,8 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   if (!plan.temp_node) {
     output::print_error(options.source.is_file()
                             ? options.source.locations.front() + ": no `temp_node` in the plan"
-                            : "found nowhere to run a temporary node for this cluster; add "
-                              "`temp_node` to a plan file");
+                            : "cannot determine where to run a temporary node for this cluster; "
+                              "add `temp_node` to a plan file");
     return run::kUsageError;
   }
   if (add && !session->complete_releases()) return run::kRefused;

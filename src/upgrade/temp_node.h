@@ -21,8 +21,9 @@ struct TempNodeOptions {
 // Adds or removes the temporary node in a separate run. Returns the exit code.
 int change_temp_node(const Settings& settings, const TempNodeOptions& options, bool add);
 
-// Wraps `steps` in steps that add and remove a temporary node, which gives natsctl access to the
-// system account. The plan must define a temporary node.
+// Returns `steps`, preceded by a step that adds a temporary node and followed by a step that
+// removes it. The node gives natsctl access to the system account. The plan must define a temporary
+// node.
 playbook::Steps with_access_node(const plan::Plan& plan, const std::vector<playbook::Step>& steps);
 
 }  // namespace upgrade

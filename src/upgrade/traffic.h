@@ -11,12 +11,13 @@
 
 namespace upgrade {
 
-// The traffic probes that are active during a run, one per cluster.
+// Owns the traffic probes of a run, one per cluster. A probe sends test messages through the
+// cluster to measure message loss and delivery gaps.
 class Traffic {
  public:
-  // Connects the probe clients, and fails if they cannot connect. Generates no traffic unless the
-  // plan has `probe:`. The probes also use the temporary node if the steps add one that accepts
-  // clients.
+  // Connects the probe clients and starts sending test messages. Fails if the clients cannot
+  // connect. If the plan has no `probe:` section, returns an object that sends nothing. If `steps`
+  // adds a temporary node that accepts clients, the probes connect to that node too.
   static base::Result<std::unique_ptr<Traffic>> start(Session& session,
                                                       const playbook::Steps& steps);
 
@@ -28,8 +29,9 @@ class Traffic {
   // Thread-safe.
   std::optional<probe::Gaps> take_gaps();
 
-  // Returns why the probe results fail the run, if they do: message loss above the plan's limit,
-  // excessive delivery gaps, or unconfirmed messages in the final result.
+  // Checks the probe results against the plan's limits. Returns a description of the violation
+  // (lost or unconfirmed messages, or a long delivery gap), or nullopt if there is none. If `count`
+  // is Count::final, stops the probes first.
   std::optional<std::string> loss(run::Count count);
 
   // Stops the probes and returns their final results.

@@ -29,7 +29,8 @@ constexpr auto kTimeToBecomeHealthy = std::chrono::minutes(1);
 const findings::Kind kUnfinishedRun(
     {.id = "unfinished-run",
      .severity = findings::Severity::risk,
-     .why = "A new run would treat the cluster's current state as normal.",
+     .why = "A new run would use the cluster's current state as its baseline, hiding any damage "
+            "from the earlier run.",
      .explanation = "The servers hold the record of an unfinished run. Normally, repeating the "
                     "same command from any machine finishes that run. This is risky if the run "
                     "failed a check, because a new run cannot compare against the original state. "
@@ -51,10 +52,10 @@ const findings::Kind kOtherRunFirst(
     {.id = "other-run-first",
      .severity = findings::Severity::error,
      .why = "This command would take over the other run without finishing it.",
-     .explanation = "A reload or a replacement cannot start while another change is partly done. "
-                    "Finish or abort the other run first. Servers that are already on the new "
-                    "version stay on it.\n\nA repair can run while another run is paused. If the "
-                    "repair stops partway, repeat it before doing anything else."});
+     .explanation = "A config reload or server replacement cannot start while another run is "
+                    "unfinished. Finish or abort the other run first. Servers that are already on "
+                    "the new version stay on it.\n\nA repair can run while another run is paused. "
+                    "If the repair stops partway, repeat it before doing anything else."});
 
 // PIDs are reused, so the start time is part of it: "4711.123456".
 std::string name_of_process(std::int64_t pid) {
@@ -132,7 +133,8 @@ int complete_last_restart(Session& session,
                           const RunOptions& options) {
   if (wait_for_last_restart(session, record)) return run::kSuccess;
   const auto& node = record.node_in_progress;
-  output::print_error(fmt::format("{} is down after {}", node, describe_run(record)));
+  output::print_error(
+      fmt::format("{} is down; it was being restarted in {}", node, describe_run(record)));
   if (const int exit_code = yes ? run::kSuccess : output::ask_to_confirm("Start " + node + "?"))
     return exit_code;
   NewRun start;
@@ -196,7 +198,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
   if (record && !record->failed_step.empty()) {
     return {kUnfinishedRun.at(
         record->run,
-        fmt::format("An earlier run failed at {}.", record->failed_step),
+        fmt::format("An earlier run failed at step {}.", record->failed_step),
         fmt::format("See the run's report for the cause. {} can continue it with natsctl resume.",
                     record->user))};
   }
@@ -223,7 +225,7 @@ std::string describe_unfinished_run(const run::Leases::Status& status) {
   } else if (!record.node_in_progress.empty()) {
     text += " It stopped at " + record.node_in_progress + ".";
   }
-  text += record.failed_step.empty() ? " To finish it, repeat its command from any machine."
+  text += record.failed_step.empty() ? " To finish it, rerun the original command from any machine."
                                      : " " + record.user + " can continue it with natsctl resume.";
   const auto undo = output::describe_undo(record);
   return undo.empty() ? text : text + " Then " + undo + ".";

@@ -6,20 +6,22 @@
 
 #include <string>
 
-// Handles an unfinished run that is recorded in the cluster (run/run_record.h). A new run takes it
-// over, skips the completed work, and cleans up what it left behind.
+// Support for taking over a run that was left unfinished. A new run reads the progress that the old
+// run stored in the cluster (run/run_record.h), skips the completed work, and cleans up after the
+// old run.
 namespace upgrade {
 
 // Returns lease options that identify this process as the owner.
 run::LeaseOptions lease_options(const std::string& run, bool take_over);
 
-// Reads the lease and the run record from the cluster. Ignores unreachable hosts, which the
-// preflight checks report.
+// Reads from the cluster who holds the lease (the cluster-wide lock) and the saved progress of any
+// unfinished run. Unreachable hosts are ignored here, because the preflight checks report them.
 run::Leases::Status read_unfinished_run(Session& session, bool take_over = false);
 
-// Brings up the server that the unfinished run was restarting, because the preflight checks need
-// all members. First waits for the platform, which usually completes the restart on its own.
-// Returns 0 to continue, or an exit code.
+// Ensures that the server an unfinished run was restarting is up again, because the preflight
+// checks need every server. Waits for any restart in progress, then starts the server if it is
+// still down, prompting first unless `yes` is true. Returns 0 on success, or the exit code to fail
+// with.
 int complete_last_restart(Session& session,
                           const run::RunRecord& record,
                           bool yes,
@@ -30,17 +32,19 @@ struct Succession {
   std::optional<run::RunRecord> left_paused = {};
 };
 
-// Decides whether a new run of `playbook` takes over the recorded run or leaves it paused. No I/O.
+// Decides whether a new run of `playbook` takes over the unfinished run described by `record`, or
+// leaves that run paused. No I/O.
 Succession succession_of(const std::optional<run::RunRecord>& record,
                          const playbook::Playbook& playbook);
 
-// Returns what the recorded run left behind: restarted nodes, the node in progress, and added
-// replicas. No I/O.
+// Returns how far the unfinished run in `record` got: which servers it restarted, which server it
+// was working on, and whether it added stream replicas. No I/O.
 plan::LeftOver left_over_of(const run::RunRecord& record,
                             const playbook::Playbook& playbook,
                             const plan::ClusterView& view);
 
-// Returns the risks and errors of taking over the recorded run with this plan. No I/O.
+// Checks whether a new run with this plan can safely take over the unfinished run in `status`, and
+// returns any risks and errors. No I/O.
 findings::Findings check_take_over(const run::Leases::Status& status,
                                    const plan::Plan& plan,
                                    const playbook::Playbook& playbook);
@@ -49,8 +53,8 @@ findings::Findings check_take_over(const run::Leases::Status& status,
 // No I/O.
 std::string describe_unfinished_run(const run::Leases::Status& status);
 
-// Waits up to a minute for the server to become healthy. The preflight checks report any remaining
-// problem.
+// Waits up to a minute for the server to become healthy. A timeout is not an error, because the
+// preflight checks that follow report an unhealthy server.
 void wait_until_healthy(const Session& session, const std::string& node);
 
 }  // namespace upgrade

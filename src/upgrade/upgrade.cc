@@ -35,9 +35,10 @@ const findings::Kind kShortDeadline(
     {.id = "short-deadline",
      .severity = findings::Severity::risk,
      .why = "The cluster would be left on an intermediate version.",
-     .explanation = "A multi-hop upgrade waits three minutes on 2.11 and again on 2.12, so that "
-                    "the servers can compact their Raft logs. At the deadline, the upgrade pauses "
-                    "at a safe point, and `natsctl resume` continues it."});
+     .explanation =
+         "An upgrade through intermediate versions waits three minutes after reaching 2.11, and "
+         "again after reaching 2.12, so that the servers can compact their Raft logs. At the "
+         "deadline, the upgrade pauses at a safe point, and `natsctl resume` continues it."});
 
 const findings::Kind kEditBlocksRoutes(
     {.id = "edited-config-cannot-join",
@@ -109,10 +110,10 @@ findings::Findings suspect_edited_config(const Review& review) {
                          (playbook::operation_of(steps).applies_config_edits &&
                           playbook::file_source_of(steps).empty());
   if (!is_edited) return {};
-  return {
-      kEditBlocksRoutes.at({},
-                           "The temporary node failed to join with the edited config.",
-                           "Compare the cluster block and its certificates with those in use.")};
+  return {kEditBlocksRoutes.at(
+      {},
+      "The temporary node failed to join with the edited config.",
+      "Compare the edited cluster block and its certificates with those of the running servers.")};
 }
 
 // A run, or the exit code if it was not started.
@@ -129,10 +130,12 @@ int verify_start(const Session& session, const RunOptions& options) {
   return output::fail(
       settings.output,
       run::Reason::locked,
-      fmt::format("{}: held by {}; watch it with: {}",
-                  (settings.state_dir / "lock").string(),
-                  holder->description,
-                  run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
+      fmt::format(
+          "{} is held by {}; this lock covers the whole state directory, so to work on another "
+          "cluster at the same time, pass a different --state-dir; watch the active run with: {}",
+          (settings.state_dir / "lock").string(),
+          holder->description,
+          run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
 }
 
 // Returns the exit code if the review leaves nothing to ask.
@@ -291,7 +294,7 @@ int pause_between_hops(const Settings& settings,
                        const plan::Plan& next) {
   return output::fail(settings.output,
                       reason,
-                      fmt::format("paused on the way to {}; continue with: {}",
+                      fmt::format("the upgrade to {} is paused; continue with: {}",
                                   next.release.version,
                                   run::command_line(state.state_dir, {"resume", state.run})));
 }

@@ -8,12 +8,13 @@
 #include <optional>
 #include <string>
 
-// Implements the --web option. The functions print their errors.
+// Implements the --web option, which serves a live progress page for a run. Each function prints
+// its own errors.
 namespace upgrade {
 
 // Starts the web server if --web was given, and returns `options` with the server attached, or
 // nullopt if it cannot start. All of the command's runs share the server. Call this before the
-// confirmation prompt (I24).
+// confirmation prompt (invariant I24).
 std::optional<RunOptions> with_site(const Settings& settings, RunOptions options);
 
 // Switches the web page to the given run, and prints the page's URL.

@@ -117,15 +117,15 @@ base::Result<Access> Access::from(const Options& options) {
   Access access{.address = *address, .has_tls = !options.key.empty()};
   if (!is_loopback(access.address) && !access.has_tls && !options.is_insecure) {
     return invalid_option(fmt::format(
-        "--web {}: others on the network could read the token, which can abort a run; pass "
-        "--web-cert and --web-key, or --web-insecure on a trusted network",
+        "--web {}: without TLS, others on the network could read the token and use it to abort a "
+        "run; pass --web-cert and --web-key, or --web-insecure on a trusted network",
         options.address));
   }
   access.token = TRY(token_in(kTokenVariable));
   access.read_token = TRY(token_in(kReadTokenVariable));
   if (access.token.value == access.read_token.value) {
     return invalid_option(fmt::format(
-        "{}: equals {}, so read-only viewers could abort a run; use two different tokens",
+        "{} and {} are identical, so read-only viewers could abort a run; use two different tokens",
         kReadTokenVariable,
         kTokenVariable));
   }

@@ -51,9 +51,11 @@ struct Access {
   // Returns the role of an authorized request.
   Role role_of(const HttpRequest& request) const;
 
-  // Returns the URL to open in a browser. A token from the environment is shown as its variable
-  // name. If only the control token comes from the environment, the output is probably being
-  // logged, so the viewer URL is empty.
+  // Returns the URL to open in a browser, including the token for `role`. A token read from an
+  // environment variable is replaced by the variable's name.
+  // Returns an empty string for Role::viewer if the environment supplies the control token but not
+  // the read-only token. In that setup the output is probably logged, which would leak the
+  // generated read-only token.
   std::string url(Role role = Role::controller) const;
 };
 

@@ -47,7 +47,7 @@ std::string describe_current_step(const PageState& page) {
   const auto* step = page.current_step();
   if (step == nullptr) return {};
   if (!step->node.empty()) return fmt::format("{} is {}.", step->node, activity_of(*step));
-  return fmt::format("The step {} is in progress.", step->action);
+  return fmt::format("The {} step is in progress.", step->action);
 }
 
 std::string describe_failure(const PageState& page) {
@@ -62,7 +62,7 @@ std::string describe_failure(const PageState& page) {
                                            : "";
   return fmt::format("{} did not {}{}.",
                      step->node,
-                     is_start ? "become healthy after starting" : "pass the step " + step->action,
+                     is_start ? "become healthy after starting" : "complete step " + step->action,
                      consequence);
 }
 

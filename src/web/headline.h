@@ -15,7 +15,8 @@ namespace web {
 
 using run::Status;
 
-// Indexed by Status. Prometheus rules depend on these names.
+// The name of each Status in metrics and page data, in enumerator order. Users' Prometheus rules
+// depend on these names.
 inline constexpr std::array<std::string_view, 9> kStatusNames = {"running",
                                                                  "waiting",
                                                                  "held",
@@ -39,7 +40,7 @@ Headline headline_of(const PageState& page);
 // Returns a phrase for what the server is doing during the step, such as "draining".
 std::string activity_of(const output::StepResult& step);
 
-// Returns the number of completed servers and the total number of servers that the run changes.
+// Returns how many servers the run has finished changing, and how many it will change in total.
 std::pair<std::size_t, std::size_t> count_changed_members(const run::RunState& state);
 
 }  // namespace web

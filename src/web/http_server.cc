@@ -195,7 +195,7 @@ base::Result<TlsContext> tls_context(const HttpServer::Settings& settings) {
     return failure(settings.certificate, "a certificate in PEM format");
   if (SSL_CTX_use_PrivateKey_file(context.get(), settings.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(context.get()) != 1)
-    return failure(settings.key, "the unencrypted key of " + settings.certificate);
+    return failure(settings.key, "the unencrypted private key for " + settings.certificate);
   return context;
 }
 

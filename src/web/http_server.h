@@ -20,7 +20,7 @@ struct HttpRequest {
   std::string peer = {};                            // the IP address of the client
   std::string body = {};
 
-  // Both return "" if the name is not present.
+  // These return the value of a query parameter or a header, or an empty string if it is absent.
   std::string parameter(const std::string& name) const;
   std::string header(const std::string& name) const;
 };

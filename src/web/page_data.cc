@@ -257,10 +257,11 @@ void add_next_steps(Json& data, const PageState& page) {
   data.set("commands", std::move(commands));
   data.set("left", left);
   if (is_executing(page) && page.pending && page.pending->request != state.request) {
-    data.set("pending",
-             fmt::format("The {} requested by {} takes effect before the next server.",
-                         name_of(page.pending->request),
-                         page.pending->by));
+    data.set(
+        "pending",
+        fmt::format("The {} requested by {} will take effect before the next server is changed.",
+                    name_of(page.pending->request),
+                    page.pending->by));
   }
 }
 

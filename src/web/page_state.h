@@ -34,7 +34,7 @@ struct PageState {
   // Servers that were rolled back and have not been changed since.
   std::set<std::string> returned;
 
-  // The next two fields do not come from the journal.
+  // Live status, which the caller must set because it cannot be derived from the journal.
   bool is_active = false;                       // a natsctl process is executing the run
   std::optional<run::RequestReceived> pending;  // control request not yet handled
 

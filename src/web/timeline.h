@@ -36,7 +36,7 @@ class Timeline {
     std::optional<std::int64_t> plain_gap = {};
   };
 
-  // The message counters of a server, and the rates between their last two readings.
+  // A server's message counters, and the message rates computed from the last two samples.
   struct Meter {
     cluster::ServerStatus reading = {};
     double received = 0;

@@ -36,7 +36,7 @@ void note_failures(const Context& context, const std::string& failure, const Fai
   for (const auto& [key, reason] : failures)
     by_reason[reason].insert(key);
   for (const auto& [reason, keys] : by_reason)
-    context.add_note(fmt::format("{}: {}: {}", failure, name_groups(keys), reason));
+    context.add_note(fmt::format("{}: {} ({})", failure, name_groups(keys), reason));
 }
 
 base::Result<void> run_best_effort(Context& context, const BestEffortTask& task) {

@@ -11,7 +11,7 @@
 #include <string>
 
 // Best-effort steps make an upgrade smoother but are not required: adding replicas, moving leaders
-// and rebalancing. They must never make an upgrade worse than a manual one (I29):
+// and rebalancing. They must never make an upgrade worse than a manual one (invariant I29):
 //
 // - Attempts and time are bounded (replicas.h), and the work stops at Context::deadline.
 // - If one stream or consumer fails, the work continues with the others.
@@ -21,7 +21,8 @@ namespace actions {
 
 using GroupKeys = std::set<std::string>;  // keys of cluster::RaftGroups
 
-// Failure reasons by Raft group key. Each reason is a phrase that does not repeat the group name.
+// The reason for each failure, keyed by stream or consumer. The reason does not include the name of
+// the stream or consumer.
 using Failures = std::map<std::string, std::string>;
 
 struct BestEffortTask {
@@ -30,16 +31,18 @@ struct BestEffortTask {
   // not specific to a group, such as unavailable monitoring.
   std::function<base::Result<Failures>()> attempt;
   std::function<base::Result<void>(const GroupKeys&)> undo = nullptr;
-  // Returns the risk, if any, that a group faces because the work failed. nullptr if failure is
-  // always safe.
+  // Returns the risk, if any, that a stream or consumer faces because the work failed. Leave this
+  // callback unset if failure is always safe.
   std::function<std::optional<findings::Finding>(const cluster::RaftGroupView&,
                                                  const std::string& reason)>
       risk = nullptr;
 };
 
-// Runs the task and adds a note for each failure. Returns an error only if the run is canceled,
-// `undo` fails, a resulting risk is not accepted, or `attempt` returns an error while `risk` is
-// set.
+// Runs the task and adds a note for each failure. Returns an error only in these cases:
+// - The run is canceled.
+// - The `undo` callback fails.
+// - A failure creates a risk that the operator has not accepted.
+// - The `attempt` callback returns an error and the task has a `risk` callback.
 base::Result<void> run_best_effort(Context& context, const BestEffortTask& task);
 
 // Formats group keys for a message, e.g. "APP > A, APP > B and 3 more".

@@ -167,7 +167,7 @@ class ClientDrain {
             fmt::format("The auth callout service keeps reconnecting to {}, and no instance is "
                         "connected to another server.",
                         node_),
-            "Connect an instance to another server."));
+            "Connect an instance of the auth callout service to another server."));
       }
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::omit));
       const auto service =
@@ -219,7 +219,7 @@ class ClientDrain {
       });
       if (stalled == kMaxStalledBatches) {
         return Error(ErrorCode::refused,
-                     "clients reconnect to the same server or not at all: " +
+                     "clients keep returning to the same server or fail to reconnect: " +
                          clients::describe_applications(clients));
       }
       TRY(expect_new_clients(context_, node_, clients, newest_client_));
@@ -281,7 +281,8 @@ class ClientDrain {
                    "this is less disruptive for clients that reconnect to the same server");
     if (arrivals.missing.empty()) return {};
     return Error(ErrorCode::timeout,
-                 "not yet reconnected: " + clients::describe_applications(arrivals.missing));
+                 "some clients have not reconnected yet: " +
+                     clients::describe_applications(arrivals.missing));
   }
 
   // Notifies all clients, including natsctl's own, which move immediately. Returns them.

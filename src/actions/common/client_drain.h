@@ -14,8 +14,9 @@
 // Source: nats-server server/events.go; observed on 2.10.27 and 2.15.1; 2.9.10 supports neither.
 namespace actions {
 
-// Fetches the clients of a node that a drain may disconnect. Excludes leaf nodes, connections that
-// have not tried to authenticate, and natsctl's handover clients, which move on their own.
+// Fetches the clients that may be disconnected when the node is drained. Excludes leaf nodes,
+// connections that have not tried to authenticate, and any natsctl connections that switch servers
+// automatically.
 base::Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,
                                                           const std::string& node);
 
@@ -25,7 +26,8 @@ base::Result<clients::Connections> list_connections(const cluster::Poller& polle
                                                     cluster::Poller::Subjects subjects,
                                                     const std::string& skipped_node = {});
 
-// A server in lame duck mode still executes system requests, but sends no responses.
+// Whether the server being drained is in lame duck mode. In that mode, it still executes system
+// requests but sends no responses.
 // Source: nats-server server/events.go, sendLDMShutdownEvent; observed on 2.10.27 and 2.15.1.
 enum class ServerMode { normal, lame_duck };
 
@@ -48,8 +50,8 @@ class BatchMover {
   explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal)
       : context_(context), mode_(mode), size_(mode == ServerMode::lame_duck ? 8 : 1) {}
 
-  // Returns the next batch: at most `limit` of the `candidates`, in order. `all` must contain the
-  // current connections with their subjects.
+  // Selects the next batch of clients to disconnect: at most `limit` of the `candidates`, in order.
+  // `all` must contain the current connections and their subscriptions.
   std::vector<nats::ConnInfo> choose(const std::vector<nats::ConnInfo>& candidates,
                                      const clients::Connections& all,
                                      int limit) const;
@@ -74,7 +76,8 @@ struct DrainResult {
   // True if clients retry the same server before trying another. They are best moved in lame duck
   // mode, when the client port is closed.
   bool needs_closed_port = false;
-  // Set if the server must keep running because its clients could not authenticate elsewhere.
+  // Set if the server must not be stopped because its clients would be unable to authenticate on
+  // other servers.
   std::optional<base::Error> obstacle = {};
 
   std::string text() const;  // "60 clients drained in 4 batches"
@@ -100,17 +103,19 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
 // duck mode and are not rebalanced.
 bool is_behind_service(const Context& context, const plan::Node& node);
 
-// Prepares a node for lame duck mode, and moves natsctl's own connection to another server. With
-// adaptive drain and system account access, it also moves clients for as long as they all reconnect
-// elsewhere. Adds notes on what was done and what is left to lame duck mode. Returns
-// DrainResult::needs_closed_port, or fails with DrainResult::obstacle.
+// Prepares a node for lame duck mode, and moves natsctl's own connection to another server. If the
+// drain policy is adaptive and the system account is available, also moves clients, stopping as
+// soon as one fails to reconnect elsewhere. Records the outcome in the step's notes. Returns true
+// if the remaining clients are best moved after the client port closes. Fails if clients would be
+// unable to authenticate on other servers.
 //
 // A server that advertises no other servers is not drained here. Its clients probably connect
-// through a load balancer, which sends them back until lame duck mode fails the health check.
+// through a load balancer, which keeps routing them back until the server enters lame duck mode and
+// fails its health check.
 base::Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node);
 
-// Moves the remaining clients of a server in lame duck mode, for as long as they all reconnect
-// elsewhere. Adds the same notes as drain_before_lame_duck().
+// Moves the remaining clients off a server that is in lame duck mode. Gives up if any client
+// fails to reconnect elsewhere. Adds the outcome to the step's notes.
 void drain_in_lame_duck_mode(const Context& context, const plan::Node& node);
 
 }  // namespace actions

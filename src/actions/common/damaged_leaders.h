@@ -12,8 +12,8 @@
 // own server.
 namespace actions {
 
-// Returns the damage to the group's stream if the operator has accepted it. Unaccepted damage stops
-// the run.
+// Returns the replica damage found in the group's stream if the operator has chosen to proceed
+// despite it, and nullopt otherwise. Any other damage stops the run, so callers need not handle it.
 std::optional<cluster::Damage> accepted_damage(const Context& context,
                                                const cluster::Snapshot& now,
                                                const cluster::RaftGroups& groups,

@@ -14,13 +14,15 @@ namespace actions {
 
 using Groups = std::vector<const cluster::RaftGroupView*>;
 
-// How many groups are processed at a time.
+// The number of streams or consumers that for_each_group() processes at a time.
 enum class Concurrency : std::size_t {
-  // For API requests. A server drops requests when 10,000 are pending, and before 2.11 each
-  // step-down takes 250 ms.
+  // The concurrency limit for work that only sends API requests. The limit is high because each
+  // step-down takes 250 ms on servers older than 2.11. It is still far below the 10,000 pending
+  // requests at which a server starts dropping requests.
   // Source: nats-server server/jetstream_api.go
   requests = 64,
-  // For message transfers, each of which reads from disk at full speed.
+  // The limit for work that transfers messages. It is low because each transfer reads from disk at
+  // full speed.
   transfers = 4,
 };
 

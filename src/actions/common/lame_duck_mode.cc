@@ -108,7 +108,8 @@ base::Result<void> notify_and_stop(Context& context,
                           kNoticePollInterval},
                          is_notified));
   context.add_note(
-      "no other server can accept the clients; notified them and stopped the server immediately");
+      "stopped the server right after notifying its clients, because no other server can accept "
+      "them");
   return stop_with_escalation(context, node, id);
 }
 

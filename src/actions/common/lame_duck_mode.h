@@ -9,11 +9,13 @@
 // Source: docs.nats.io/running-a-nats-service/nats_admin/lame_duck_mode
 namespace actions {
 
-// Returns whether the process is running, but no longer listens on its client port.
+// Returns whether the server is in lame duck mode, which is assumed if its process is running but
+// no longer listens on the client port.
 // Source: nats-server server/server.go, lameDuckMode closes the listener first.
 bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Node& node);
 
-// Moves the clients that can be moved before lame duck mode (client_drain.h).
+// Moves as many of the node's clients as possible to other servers before the node enters lame duck
+// mode (see client_drain.h).
 base::Result<void> move_clients_away(Context& context, const plan::Node& node);
 
 // Checks that the server is safe to stop, puts it into lame duck mode (unless an eviction already

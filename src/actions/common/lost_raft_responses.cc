@@ -83,16 +83,16 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
       return {};
     if (const auto safe = context.wait_until_safe_to_stop(); !safe) {
       context.add_note(
-          fmt::format("{}: needs a restart because the JetStream meta leader {} is not receiving "
-                      "its responses: {}",
+          fmt::format("{} needs another restart because the JetStream meta leader {} is not "
+                      "receiving its responses, but it is not safe to stop ({})",
                       node.name,
                       lost->leader,
                       safe.error().what));
       return {};
     }
     context.add_note(
-        fmt::format("{}: restarted again, because the JetStream meta leader {} had received no "
-                    "responses from it for {} (a startup bug of nats-server 2.10.23 to 2.10.29)",
+        fmt::format("restarted {} again because the JetStream meta leader {} had received no "
+                    "responses from it for {} (a startup bug in nats-server 2.10.23 to 2.10.29)",
                     node.name,
                     lost->leader,
                     base::format_duration(lost->since_contact)));

@@ -11,10 +11,10 @@
 // Observed on a busy host in one of ten starts.
 namespace actions {
 
-// Waits until the JetStream meta leader has heard from the newly started server. Restarts the
-// server, up to three times, if it sees the leader but the leader has not heard from it for several
-// seconds. Returns immediately if no leader lists the server as a peer; the health gate reports
-// that case.
+// Waits until the JetStream meta leader has heard from the newly started server. If the server sees
+// the leader but its responses do not arrive for several seconds, restarts the server, up to three
+// times. Returns immediately if no leader lists the server as a peer; the health gate reports that
+// case.
 base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node);
 
 }  // namespace actions

@@ -24,7 +24,8 @@ struct Manual {
   cluster::RaftGroups groups = cluster::raft_groups(now);
   std::vector<std::string> options = {};  // passed to every natsctl command, e.g. credentials
   std::map<std::string, std::unique_ptr<platform::Runbook>> runbooks = {};  // by node name
-  // `scaled` and `queues` contain only groups that the commands can access. Both point into `now`.
+  // The Raft groups that the runbook changes, limited to those that its commands can access. Both
+  // collections hold pointers into the cluster snapshot (`now`), which must outlive them.
   cluster::RaftGroups scaled = {};  // the streams and consumers that get more replicas
   cluster::RaftGroups queues = {};  // the streams that need an upgraded leader
 
@@ -32,18 +33,20 @@ struct Manual {
   // cluster member.
   const platform::Runbook* runbook_of(const playbook::Step& step) const;
 
-  // Returns a natsctl command whose last argument is the plan.
+  // Builds a natsctl command line from the given arguments, followed by the path of the plan file.
   std::string natsctl(std::vector<std::string> words) const;
 
-  // Returns the stream, followed by the consumers that will still exist when the commands run.
+  // Returns `stream`, followed by those of its consumers that are expected to still exist when the
+  // operator follows the runbook.
   std::vector<cluster::RaftGroupView> with_consumers(const cluster::RaftGroupView& stream) const;
 };
 
-// Returns the shell functions that await_group() calls. Empty if no command needs them.
+// Returns the definitions of the shell functions that await_group() commands call, or an empty
+// string if the runbook does not need them.
 std::string stream_functions(const Manual& manual);
 
-// Returns a command that retries one of the stream_functions() until it succeeds, e.g. "await scale
-// APP ORDERS 3".
+// Returns a shell command that retries `function` on a stream or consumer until it succeeds, e.g.
+// "await scale APP ORDERS 3". stream_functions() defines the available functions.
 std::string await_group(const std::string& function,
                         const cluster::RaftGroupView& group,
                         const std::string& argument = {});

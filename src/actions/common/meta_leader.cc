@@ -56,7 +56,8 @@ Result<bool> wait_for_new_leader(const Context& context, const std::string& node
   const auto has_new_leader = [&] {
     const auto leader = meta_leader_now(context);
     if (!leader || leader->empty() || *leader == node) return false;
-    context.add_note(fmt::format("{}: transferred JetStream meta leadership to {}", node, *leader));
+    context.add_note(
+        fmt::format("transferred JetStream meta leadership from {} to {}", node, *leader));
     return true;
   };
   return context.wait_until(
@@ -92,7 +93,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
   if (!leader) {
     if (was_leader_in_last_sample(context, node.name)) {
       context.add_note(
-          fmt::format("{}: lame duck mode will transfer the JetStream meta leadership: {}",
+          fmt::format("lame duck mode will transfer the JetStream meta leadership from {} ({})",
                       node.name,
                       leader.error().what));
     }
@@ -108,7 +109,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
     if (TRY(wait_for_new_leader(context, node.name))) return {};
     if (attempt < kMaxMetaStepDowns) continue;
     return Error(ErrorCode::timeout,
-                 fmt::format("{}: still the JetStream meta leader after {} step-down requests{}",
+                 fmt::format("{} is still the JetStream meta leader after {} step-down requests{}",
                              node.name,
                              attempt,
                              requested ? "" : ": " + requested.error().what));

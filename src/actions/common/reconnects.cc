@@ -354,7 +354,8 @@ Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
 findings::Findings find_missing_clients(const cluster::Poller& poller,
                                         const std::filesystem::path& run_directory) {
   const auto unknown = [](const std::string& what) {
-    return clients::kMissingClients.at("", what, "Check the applications.");
+    return clients::kMissingClients.at(
+        "", what, "Verify manually that your applications have reconnected.");
   };
   auto expected = load_expected_clients(run_directory);
   if (!expected)

@@ -14,14 +14,17 @@
 // resumed.
 namespace actions {
 
-// Loads the run's expected clients. The list is empty before the first disconnect.
+// Loads the list of clients that the run has disconnected and expects to reconnect. The list is
+// empty before the first disconnect.
 base::Result<clients::ExpectedClients> load_expected_clients(
     const std::filesystem::path& run_directory);
 
-// Records the clients of a node before they are disconnected.
+// Adds all clients of `node` to the list of clients that are expected to reconnect. Call it before
+// disconnecting them.
 base::Result<void> expect_reconnects(const Context& context, const std::string& node);
 
-// Records the clients in `leaving` before they are disconnected.
+// Adds the clients in `leaving` to the list of clients that are expected to reconnect. Call it
+// before disconnecting them.
 base::Result<void> expect_reconnects(const Context& context,
                                      const std::vector<nats::ConnInfo>& leaving,
                                      const std::vector<nats::ConnInfo>& all,
@@ -31,8 +34,9 @@ base::Result<void> expect_reconnects(const Context& context,
 base::Result<void> confirm_reconnects(const Context& context,
                                       const std::vector<nats::ConnInfo>& clients);
 
-// If `clients` contains a connection ID above `newest`, records the node's new clients and updates
-// `newest`. Servers assign connection IDs in ascending order.
+// Adds the node's newly connected clients to the list of clients that are expected to reconnect.
+// `newest` is the highest connection ID seen so far and is updated; servers assign IDs in ascending
+// order, so a higher ID means a new client.
 base::Result<void> expect_new_clients(const Context& context,
                                       const std::string& node,
                                       const std::vector<nats::ConnInfo>& clients,
@@ -41,8 +45,8 @@ base::Result<void> expect_new_clients(const Context& context,
 // Fetches the most recently closed connections from all responding servers.
 std::vector<nats::ConnInfo> list_closed_clients(const cluster::Poller& poller);
 
-// Keeps the expected clients up to date while a node shuts down in lame duck mode, since clients
-// still come and go.
+// Tracks which clients are expected to reconnect while a node shuts down in lame duck mode, since
+// clients keep connecting and disconnecting on their own.
 class DrainRecorder {
  public:
   DrainRecorder(Context& context, const plan::Node& node) : context_(context), node_(node) {}
@@ -51,7 +55,8 @@ class DrainRecorder {
   // stop.
   base::Result<void> confirm_stop();
 
-  // Like wait_for_exit() in server.h, but also records new clients while waiting.
+  // Waits up to `limit` for the server process to exit, and records any new clients in the
+  // meantime. Returns the same errors as wait_for_exit() in server.h.
   base::Result<void> wait_for_exit(const base::ProcessId& id,
                                    base::nanoseconds limit,
                                    const std::function<bool()>& should_give_up = nullptr);
@@ -59,10 +64,12 @@ class DrainRecorder {
   // Returns the connections that the server has closed, as of the last poll of wait_for_exit().
   const std::vector<nats::ConnInfo>& closed() const { return closed_; }
 
-  // Returns whether wait_for_exit() has seen the last client leave before the server closed any.
+  // Returns whether all clients disconnected during wait_for_exit() before the server had to close
+  // any connection.
   bool have_all_left() const { return have_all_left_; }
 
-  // Records which clients have finished or reconnected. Call it after the server has exited.
+  // Records which clients closed their own connection or have already reconnected. Call it after
+  // the server has exited.
   void finish();
 
  private:
@@ -78,13 +85,14 @@ class DrainRecorder {
   std::vector<nats::ConnInfo> closed_;
 };
 
-// Waits up to 30 seconds for all instances of the expected applications to reconnect, and adds a
-// note that lists the missing ones. Fails if the servers reject their credentials. Waits only once
-// per disconnect.
+// Waits up to 30 seconds for all instances of the disconnected applications to reconnect. Missing
+// instances are only listed in a note, unless the servers reject their credentials, which is an
+// error. A repeated call does not wait again unless more clients were disconnected.
 base::Result<void> wait_for_reconnects(const Context& context);
 
-// Fails if restarting another server would lose more clients, unless that risk is accepted
-// (ExpectedClients::reasons_to_pause()). Does not wait, so call wait_for_reconnects() first.
+// Fails if some clients have not reconnected and restarting another server would leave even more
+// disconnected, unless the operator has accepted that risk. Does not wait, so call
+// wait_for_reconnects() first.
 base::Result<void> refuse_if_clients_missing(const Context& context);
 
 // Fails with canary::kLoginRejected if clients are missing because the new version rejects their
@@ -98,17 +106,18 @@ bool are_auth_failures_expected(const Context& context);
 // Returns whether a run with these steps and findings may cause servers to load a changed config.
 bool may_apply_config_edits(const playbook::Steps& steps, const findings::Findings& found);
 
-// Carries the applications that were still missing after `previous_run` over to a new run.
+// Copies the list of applications that had not reconnected by the end of `previous_run` to a new
+// run, which then keeps checking for them.
 base::Result<void> inherit_expected_clients(const std::filesystem::path& previous_run,
                                             const std::filesystem::path& run_directory);
 
-// Returns findings about expected applications that have not reconnected
-// (ExpectedClients::findings()). Also reports a risk if the list cannot be read or is missing a
-// node's clients.
+// Returns findings about applications that the run disconnected and that have not reconnected. Also
+// reports a risk if the saved client list is unreadable or incomplete.
 findings::Findings find_missing_clients(const cluster::Poller& poller,
                                         const std::filesystem::path& run_directory);
 
-// Counts the expected applications without contacting the servers.
+// Counts the applications that the run has disconnected, using only the list saved in
+// `run_directory`.
 clients::ExpectedClients::Count count_applications(const std::filesystem::path& run_directory);
 
 }  // namespace actions

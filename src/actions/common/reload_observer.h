@@ -11,7 +11,7 @@ namespace actions {
 
 extern const findings::Kind kRestartRequired;
 
-// Determines the outcome of a config reload on one server (I34). SIGHUP has no response, and a
+// Determines the outcome of a config reload on one server (invariant I34). SIGHUP has no response, and a
 // reload can take minutes because the server re-authenticates every client. Each outcome therefore
 // requires positive evidence:
 //

@@ -106,9 +106,10 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
   const auto& candidate = readings.candidate_after;
   const auto& others = readings.others;
   if (std::ranges::count_if(others, [&](auto& one) { return !is_ahead(candidate, one); }) < needed)
-    return Error(ErrorCode::refused,
-                 candidate.node +
-                     " has stored more messages than other replicas, so their sequences differ");
+    return Error(
+        ErrorCode::refused,
+        candidate.node +
+            " has stored more messages than other replicas, so their sequence numbers differ");
   const auto rare = select_sequences(candidate, [&](std::uint64_t sequence) {
     return sequence > readings.acknowledged &&
            std::ranges::count_if(others, [&](const ReplicaReading& other) {
@@ -254,9 +255,10 @@ DroppedMessages find_dropped(const StreamReadings& readings) {
     dropped.count += select_sequences(*other, is_new).size();
     if (is_ahead(*other, candidate)) {
       dropped.count = std::max<std::uint64_t>(dropped.count, 1);
-      parts.push_back(fmt::format("{} has stored more messages than {}, so their sequences differ",
-                                  other->node,
-                                  candidate.node));
+      parts.push_back(
+          fmt::format("{} has stored more messages than {}, so their sequence numbers differ",
+                      other->node,
+                      candidate.node));
     } else if (const auto more = select_sequences(*other, is_dropped); !more.empty()) {
       parts.push_back(fmt::format(
           "{} has {} that {} is missing", other->node, more.describe(), candidate.node));

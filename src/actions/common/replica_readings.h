@@ -11,28 +11,30 @@
 #include <string>
 #include <vector>
 
-// Compares stream replicas sequence by sequence, for cases that the counters in
-// cluster/replica_comparison.h cannot decide.
+// Compares stream replicas by listing their sequence numbers. Used when the counters in
+// cluster/replica_comparison.h are inconclusive.
 //
-// Only a leader can list its sequences, so each replica is briefly made the leader. The candidate
-// (the replica to keep) is read first and last. A removed sequence never reappears, so one that is
-// missing from an earlier reading but present in a later one is a real difference, even under load.
+// Only a leader can list its sequence numbers, so each replica is briefly made the leader. The
+// candidate (the replica to keep) is read first and last. A deleted message never reappears. So if
+// a message is missing from one replica but present in a replica that is read later, the two really
+// differ, even under load.
 namespace actions {
 
-// The sequences stored in one replica at one point in time.
+// The message sequence numbers that one stream replica held at one point in time.
 struct ReplicaReading {
   std::string node;
   std::uint64_t first = 1;
   std::uint64_t last = 0;
   std::vector<std::uint64_t> deleted = {};  // gaps between `first` and `last`, ascending
   base::WallTime first_time{};              // timestamp of the first message
-  // Timestamp of the message at a reference sequence shared by all readings, or the epoch if the
-  // replica has no such message.
+  // The timestamp of a reference message, which is looked up by the same sequence number on every
+  // replica. Zero if this replica does not have that message.
   base::WallTime anchor_time{};
   base::WallTime clock{};  // the server's time just after the reading
 };
 
-// The readings of all replicas of one stream, in the order they were taken.
+// The sequence numbers read from each replica of one stream, in reading order. The candidate (the
+// replica to keep) is read both first and last.
 struct StreamReadings {
   nats::StreamSettings config;
   std::uint64_t acknowledged = 0;  // all consumers have acked up to this sequence
@@ -42,32 +44,36 @@ struct StreamReadings {
   std::uint64_t delivered = 0;  // highest sequence delivered; work queue and interest streams only
 };
 
-// Checks that the candidate has every message of the other replicas, and that a majority has each
-// of its messages. Otherwise returns ErrorCode::refused, describing the difference.
+// Checks that the candidate replica is safe to keep as the only copy: it must hold every message
+// that the other replicas hold, and each of its messages must exist on a majority of replicas.
+// Otherwise returns ErrorCode::refused, describing the difference.
 base::Result<void> check_candidate(const StreamReadings& readings);
 
 // Returns an error describing the difference unless all replicas have the same sequences.
 base::Result<void> check_equal(const StreamReadings& readings);
 
-// The messages that would be lost if only the candidate replica were kept.
+// The messages that would be lost if the chosen replica were kept and all others were discarded.
 struct DroppedMessages {
   std::uint64_t count = 0;
   std::string description = {};  // "n2 has 10 messages (sequence 11 to 20) that n1 is missing"
 };
 
-DroppedMessages find_dropped(const StreamReadings& readings);  // No I/O.
+DroppedMessages find_dropped(const StreamReadings& readings);  // compares the readings; no I/O
 
-// Reads the stream's replicas, and leaves `candidate` as the leader. Skips the replicas in `omit`,
-// which must not become the leader.
+// Reads the sequence numbers stored in each replica of the stream by making each one the leader in
+// turn, ending with the replica on node `candidate`. Skips the nodes in `omit`, which must not
+// become the leader.
 base::Result<StreamReadings> read_replicas(Context& context,
                                            const cluster::RaftGroupView& stream,
                                            const std::string& candidate,
                                            const std::set<std::string>& omit = {});
 
-// Returns the streams whose replicas still differ after `patience`, even if that risk is accepted.
-// Call it before scaling up from, or down to, a single replica. `survivors` maps each stream to
-// that replica's node. If the counters cannot prove that the survivor has all messages, reads the
-// sequences, and adds a note if that fails too. The only error is ErrorCode::canceled.
+// Returns the streams whose replicas still differ after waiting for `patience`, even if the
+// operator has accepted that risk. Call it before scaling up from, or down to, a single replica.
+// `survivors` maps each stream to that replica's node.
+//
+// If message counts cannot prove that the replica is complete, individual sequence numbers are
+// compared; if those cannot be read, a note is added. The only error is ErrorCode::canceled.
 base::Result<Failures> find_differing_streams(Context& context,
                                               const std::map<std::string, std::string>& survivors,
                                               base::nanoseconds patience);

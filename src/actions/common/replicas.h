@@ -37,11 +37,13 @@ struct Round {
 
 using GroupAttempt = std::function<base::Result<void>(const Round&, const cluster::RaftGroupView&)>;
 
-// Retries `attempt` for each group in `keys` until it succeeds, it fails with ErrorCode::invalid,
-// or the group is deleted. Each round uses fresh data, new connections and for_each_group(). If no
-// group completes within `patience`, all remaining groups are returned as failures.
+// Retries `attempt` for each group in `keys` until the call succeeds or returns ErrorCode::invalid,
+// or the group is deleted. Each round processes the groups concurrently, with fresh data and new
+// connections. If no group completes within the `patience` timeout, all remaining groups are
+// reported as failed.
 //
-// This function and the following ones that return Failures fail only with ErrorCode::canceled.
+// In this function and those below, per-group errors are returned in Failures. The call itself
+// fails only with ErrorCode::canceled.
 base::Result<Failures> retry_for_groups(Context& context,
                                         const std::string& activity,
                                         const GroupKeys& keys,
@@ -72,10 +74,10 @@ base::Result<Failures> transfer_leaders(Context& context,
 // with 2.10.29 and 2.15.1. With 2.10.29, a later election can also stall it.
 base::Result<Failures> ensure_flow(Context& context, const GroupKeys& keys);
 
-// Returns the stalled mirrors and sourcing streams that are worth passing to ensure_flow(): they
-// have no direct publishers, and have not heard for several seconds from an origin that has a
-// leader. Their consumer on the origin was probably lost with its server, which takes them 10 to 20
-// s to notice. No I/O.
+// Returns the mirrors and sourcing streams that appear stalled, for ensure_flow() to restart. A
+// stream qualifies if it has no direct publishers and has had no contact with its origin stream for
+// several seconds, although the origin has a leader. Its internal consumer was probably lost when a
+// server stopped, which NATS takes 10 to 20 s to notice. No I/O.
 GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now);
 
 // Resends acks that only the consumer leader has, so that the next leader does not redeliver those
@@ -87,9 +89,9 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
 // permanently.
 base::Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys);
 
-// Requests each step-down once, streams first, without waiting for the elections. Skips damaged
-// groups and groups that natsctl cannot access. Returns the number of accepted requests, or an
-// error if a request times out.
+// Asks the leader of each stream and consumer in `moves` to step down, streams first, without
+// retrying or waiting for the elections. Skips those that are damaged or that natsctl cannot
+// access. Returns the number of accepted requests, or an error if a request times out.
 base::Result<std::size_t> request_step_downs(const Context& context,
                                              const cluster::RaftGroups& groups,
                                              const cluster::LeaderMoves& moves);

@@ -12,11 +12,11 @@
 namespace actions {
 
 // The original state of a stream or consumer whose replica count a run changes. Journaled before
-// the change (I16).
+// the change (invariant I16).
 struct ScaledGroup {
   cluster::RaftGroupView group;  // only the name fields are set
-  // Server time when this state was recorded. A stream created later is a different stream with the
-  // same name.
+  // The server's time when this state was recorded. If the stream's creation time is later, the
+  // original stream has been deleted and recreated.
   base::WallTime recorded{};
   int replicas = 1;
   std::string leader;

@@ -10,17 +10,19 @@
 // only the replica count is changed, which preserves changes made by others.
 namespace actions {
 
-// Returns a ScaledGroup that captures the group's current state.
+// Captures the current replica count and leader of a stream or consumer, so that both can be
+// restored after scaling.
 ScaledGroup original_state_of(const cluster::RaftGroupView& group);
 
-// Returns `keys` without the groups in `failures` and the consumers of failed streams.
+// Returns `keys`, leaving out the streams and consumers listed in `failures` as well as all
+// consumers of those streams.
 GroupKeys without_failed(const Context& context, GroupKeys keys, const Failures& failures);
 
 // Returns how long to wait for new replicas to copy the given amount of data.
 base::nanoseconds copy_timeout(const Context& context, const plan::Replication& copied);
 
-// Scales each group to its `scaled_to` count, and waits up to `timeout` for the replicas to become
-// current.
+// Scales each stream or consumer in `keys` to its target replica count (ScaledGroup::scaled_to),
+// and waits up to `timeout` for the replicas to catch up.
 base::Result<Failures> scale_groups(Context& context,
                                     const GroupKeys& keys,
                                     base::nanoseconds timeout);
@@ -29,7 +31,8 @@ base::Result<Failures> scale_groups(Context& context,
 // and before scaling it back up.
 base::Result<void> wait_for_publishers(Context& context);
 
-// Moves each group's leader back to the recorded server. Scaling down keeps the leader's replica.
+// Moves the leader of each group in `keys` back to the server that led it before scaling. Scaling
+// down keeps the leader's replica, so this determines where the data ends up.
 base::Result<Failures> return_leaders(Context& context,
                                       const GroupKeys& keys,
                                       const cluster::Snapshot& now);

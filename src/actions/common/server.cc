@@ -48,7 +48,7 @@ Result<const plan::Node*> node_of(const Context& context) {
 Result<platform::Executor*> executor_of(const Context& context, const std::string& node) {
   const auto at = context.executors.find(node);
   if (at == context.executors.end()) {
-    return Error(ErrorCode::not_found, node + ": no executor for its host");
+    return Error(ErrorCode::not_found, node + ": no `executor` is configured for this node");
   }
   return at->second.get();
 }
@@ -153,7 +153,7 @@ Result<void> wait_for_exit(Context& context,
   if (!runs) return {};
   const base::nanoseconds waited = context.clock.now() - started;
   return Error(ErrorCode::timeout,
-               fmt::format("{}: process {} still running after {}; {}",
+               fmt::format("{}: process {} is still running after {}; {}",
                            node.name,
                            id.pid,
                            base::format_duration(std::min(waited, timeout)),
@@ -222,7 +222,7 @@ Result<void> stop_with_escalation(Context& context,
     if (exited || exited.error().code != ErrorCode::timeout) return exited;
   }
   return Error(ErrorCode::timeout,
-               fmt::format("{}: process {} still running after SIGKILL", node.name, id.pid));
+               fmt::format("{}: process {} is still running after SIGKILL", node.name, id.pid));
 }
 
 Result<void> restart_at_once(Context& context, const plan::Node& node) {
@@ -247,7 +247,7 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) {
-    return Error(ErrorCode::refused, node.name + ": version of the running server is unknown");
+    return Error(ErrorCode::refused, node.name + ": the version of the running server is unknown");
   }
   context.facts.reset();
   return executor->adopt(sample->varz->version);

@@ -18,13 +18,13 @@ base::Result<platform::Executor*> executor_of(const Context& context, const std:
 // Returns a context for running the sub-step `part`, which may target a different node.
 Context context_for(const Context& context, const playbook::Step& part);
 
-// Returns the state of the node's host. For the step's own node, the result is cached until adopt()
-// changes it. Caching is safe because every operation verifies the PID and start time of the
-// process.
+// Returns the state of the node's host. For the node that the current step targets, the result is
+// cached until adopt() changes the host. Caching is safe because every operation verifies the PID
+// and start time of the process.
 base::Result<platform::Facts> facts_of(Context& context, const plan::Node& node);
 
 // Returns the node's running server after verifying its name, cluster, server ID, client port and
-// process (I2). Unresponsive monitoring is tolerated for a process that natsctl manages, since its
+// process (invariant I2). Unresponsive monitoring is tolerated for a process that natsctl manages, since its
 // PID and start time are known. Returns ErrorCode::not_found if no server is running, and
 // ErrorCode::refused on a mismatch.
 base::Result<platform::RunningServer> verified_server(Context& context, const plan::Node& node);
@@ -54,11 +54,11 @@ base::Result<void> stop_with_escalation(Context& context,
 // Restarts the server without lame duck mode.
 base::Result<void> restart_at_once(Context& context, const plan::Node& node);
 
-// Puts the running server under natsctl's management, so that its release can be restored. Does
-// nothing if no server is running.
+// Puts the node's running server under natsctl's management, so that natsctl can later start it
+// again with its current binary. Does nothing if no server is running.
 base::Result<void> adopt(Context& context, const plan::Node& node);
 
-// Returns the number of consumers in the node's baseline.
+// Returns the number of JetStream consumers recorded for the node before the run changed it.
 std::int64_t count_consumers_before(const Context& context, const plan::Node& node);
 
 // Returns how long lame duck mode may take on the node: the longer of the plan's drain duration and

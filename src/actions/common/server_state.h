@@ -8,9 +8,9 @@
 
 namespace actions {
 
-// What is running on a node now, compared with the baseline from the start of the run.
+// Describes what is running on a node now, compared with the start of the run.
 enum class ServerState {
-  original,    // still the baseline process
+  original,    // the same process as at the start of the run
   restarting,  // the platform is restarting the server
   target,      // a new process that runs the target version
   previous,    // a new process that runs the previous version
@@ -18,8 +18,9 @@ enum class ServerState {
   down,
 };
 
-// Classifies a node from its host facts and monitoring sample. `sample` may be null or empty. No
-// I/O.
+// Determines whether a node's server has restarted since `before`, and whether it now runs the
+// `target` version. Uses the process state reported by the host (`facts`) and the latest monitoring
+// `sample`, which may be null or empty. No I/O.
 ServerState server_state(const std::string& target,
                          const cluster::NodeBaseline& before,
                          const platform::Facts& facts,

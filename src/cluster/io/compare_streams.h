@@ -7,9 +7,9 @@
 namespace cluster {
 
 // Polls until the replica comparison is conclusive for every stream, which is immediate for most
-// healthy clusters. A single matching poll shows that replicas are equal. A stream counts as
-// damaged if its replicas differ in every poll for `patience`, or for five seconds if a replica has
-// merely stopped advancing. `is_selected` optionally filters the streams by key.
+// healthy clusters. Replicas count as equal as soon as they match in one poll. A stream counts as
+// damaged if its replicas keep differing until the `patience` timeout expires, or for five seconds
+// if a replica has merely stopped advancing. `is_selected` optionally filters the streams by key.
 Comparison compare_streams(Poller& poller,
                            const RunKnowledge& run = {},
                            base::nanoseconds patience = base::milliseconds(1500),

@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
-// JetStream API client. With the plan's `auth`, it can access only that user's account, or the
-// accounts covered by a credentials directory. Through a temporary node that provides access
-// (temp_node_access.h), it can access every account.
+// JetStream API client. With the plan's `auth` credentials, it can access only that user's account,
+// or the accounts covered by a credentials directory. It can access all accounts when connected to
+// a temporary node that defines a natsctl user in each one (temp_node_access.h).
 //
-// Errors: not_found if the account has no such stream or consumer; refused if the server rejects
-// the request; timeout or io if there is no response. Thread-safe.
+// Errors: `not_found` if the account has no such stream or consumer; `refused` if the server
+// rejects the request; `timeout` or `io` if there is no response. Thread-safe.
 // Source: nats-server server/jetstream_api.go;
 // docs.nats.io/reference/reference-protocols/nats_api_reference
 namespace cluster {
@@ -30,18 +30,19 @@ class JetStreamApi {
   static base::Result<JetStreamApi> open(const std::vector<std::string>& servers,
                                          const plan::Auth& auth);
 
-  // Returns a client for the accounts with the given credentials. Each account connects to one of
-  // the servers on first use.
+  // Returns a client for the accounts whose credentials are given. The first request for each
+  // account opens a connection to one of `servers`.
   static JetStreamApi of_some_accounts(const std::vector<std::string>& servers,
                                        std::map<std::string, plan::Auth> credentials);
 
-  // Returns a client for all accounts. Each account connects to the temporary node on first use.
+  // Returns a client that can access all accounts. The first request for each account opens a
+  // connection to the temporary node.
   static JetStreamApi of_every_account(const SystemSettings& access);
 
   bool has_every_account() const { return access_.has_value(); }
 
-  // Returns whether this client has a user in the stream's account. A matching stream name is not
-  // enough, since names are unique only within an account.
+  // Returns whether this client has credentials for the stream's account. Finding a stream with the
+  // same name does not prove this, because names are unique only within an account.
   base::Result<bool> has(const RaftGroupView& stream);
 
   // Requests a leadership transfer to the server `to`. The servers choose the new leader themselves

@@ -23,13 +23,14 @@ struct LeaderOverview {
 LeaderOverview find_leaders(Poller& poller);
 
 // Returns whether the temporary node can reach this JetStream domain. The node does not run
-// JetStream itself, so it reaches the domain of the cluster that it joins.
+// JetStream itself, so its API requests go to the domain of the cluster that it joins.
 bool is_domain_of_temp_node(const plan::Plan& plan,
                             const Snapshot& snapshot,
                             const std::string& domain);
 
-// Opens an API client for the JetStream domain. Uses the temporary node if it provides access to
-// every account. Otherwise connects to a server in the domain with the plan's `auth` credentials.
+// Opens an API client for the JetStream domain. Connects to the temporary node if that node defines
+// a natsctl user in every account. Otherwise connects to a server in the domain with the plan's
+// `auth` credentials.
 base::Result<JetStreamApi> open_api(const plan::Plan& plan,
                                     const Poller& poller,
                                     const Snapshot& snapshot,

@@ -96,8 +96,9 @@ Subscriptions fetch_subscriptions(const Poller& poller,
     auto interest = poller.interest(node.name);
     const std::lock_guard guard(mutex);
     if (!interest) {
-      subscriptions.unchecked[node.name] = fmt::format(
-          "no response: {}; the server's subscriptions were not checked", interest.error().what);
+      subscriptions.unchecked[node.name] =
+          fmt::format("subscriptions were not checked because the server did not respond: {}",
+                      interest.error().what);
       subscriptions.failed.insert(node.name);
       return;
     }

@@ -18,7 +18,8 @@
 // everywhere. A preflight check reports them, and the compare-interest action repairs them.
 namespace cluster {
 
-// Returns the cluster members, plus any excluded servers that the plan describes.
+// Returns the servers whose subscriptions can be compared: the cluster members, plus any servers
+// that are defined in the plan but excluded from the run.
 std::vector<const plan::Node*> comparable_servers(const plan::Plan& plan);
 
 struct Subscriptions {

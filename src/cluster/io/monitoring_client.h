@@ -46,14 +46,15 @@ constexpr const char* endpoint_name(MonitoringEndpoint endpoint) {
   return "";
 }
 
-// Value of connz's "state" option.
+// The value of the /connz "state" option that selects closed connections.
 inline constexpr int kClosedConnections = 1;
 
 // Queries the monitoring endpoints of one server, over HTTP (http_monitoring_client.h) or through
 // the system account (system_monitoring_client.h). Both return the same data.
 //
-// Errors: refused if the server is definitely not running; protocol and invalid if the response is
-// not the expected one; any other code if the server does not respond.
+// ErrorCode::refused means that the server is definitely not running. ErrorCode::protocol and
+// ErrorCode::invalid indicate an unexpected response. Any other error means that the server did not
+// respond.
 //
 // Thread-safe.
 class MonitoringClient {

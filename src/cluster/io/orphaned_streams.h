@@ -10,9 +10,9 @@ struct OrphanedStreams {
   bool is_complete = false;  // true if natsctl was able to query every account
 };
 
-// Returns the streams that are registered in the meta group but not hosted by any server in `now`.
-// Monitoring endpoints do not list them, so this queries the JetStream API of each account that
-// natsctl can access.
+// Returns the streams that are registered in the meta group but not hosted by any server in the
+// snapshot. Monitoring endpoints do not list them, so this queries the JetStream API of each
+// account that natsctl can access.
 OrphanedStreams find_orphaned_streams(const plan::Plan& plan,
                                       const Poller& poller,
                                       const Snapshot& now,

@@ -24,7 +24,8 @@ namespace cluster {
 // Thread-safe.
 class Poller {
  public:
-  // Whether ConnInfo has subscriptions_list, subscriptions_list_detail, or neither.
+  // Selects which subscription data to fetch for each connection: none, the subjects
+  // (subscriptions_list), or full details (subscriptions_list_detail).
   enum class Subjects { omit, list, detail };
 
   static constexpr base::nanoseconds kPageTimeout = std::chrono::seconds(2);
@@ -57,8 +58,8 @@ class Poller {
   // automatically when a newly added node first becomes healthy.
   void refresh_jetstream();
 
-  // While this is set, new samples show the servers as if they had no JetStream.
-  // See playbook::Steps::toggles_jetstream.
+  // Sets whether to ignore JetStream. While it is ignored, polls report every server as running
+  // without JetStream. See playbook::Steps::toggles_jetstream.
   void ignore_jetstream(bool is_ignored);
 
   // Fetches all clients of a polled node. A sample contains only the first few.
@@ -80,8 +81,9 @@ class Poller {
   // Fetches the node's local subscriptions and the subscriptions it has learned from other servers.
   base::Result<Interest> interest(const std::string& node) const;
 
-  // Returns the system account client, or nullptr if natsctl has no access. Access through a
-  // temporary node becomes available once that node first responds.
+  // Returns the system account client, or nullptr if natsctl cannot use the system account. If
+  // natsctl connects through a temporary node, returns nullptr until that node has responded to a
+  // poll.
   SystemAccount* system() const;
 
  private:

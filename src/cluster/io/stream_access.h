@@ -25,16 +25,16 @@ class StreamAccess {
   // Returns the response to an INFO request.
   base::Result<base::Json> info(const RaftGroupView& group);
 
-  // Returns a trustworthy config and Raft group for a stream or consumer from a snapshot. Use it
-  // before making a change with natsctl's privileges. Any client in the account can answer an INFO
-  // request, so the result comes from the leader's monitoring data, which is cached per server and
-  // account. Returns ErrorCode::timeout if the INFO response differs, meaning that it is forged or
-  // newer. In that case, retry with a new StreamAccess.
+  // Returns the verified config and Raft group info of a stream or consumer found by polling. Call
+  // this before making a change with natsctl's privileges. Any client in the account could forge an
+  // INFO response, so the result is taken from the leader's monitoring data, which is cached per
+  // server and account. Returns ErrorCode::timeout if the two disagree, meaning that the response
+  // is forged or the cache is stale. In that case, retry with a new StreamAccess.
   base::Result<base::Json> verified_info(const RaftGroupView& group);
 
-  // Returns an error unless natsctl has a user in the group's account. The group must come from a
-  // snapshot. The result is cached per stream; a success or a failed request is cached for the
-  // whole account.
+  // Checks that natsctl has credentials for the account that owns `group`, which must come from a
+  // cluster snapshot. Results are cached per stream. If the check succeeds or the request itself
+  // fails, the result is also reused for the account's other streams.
   base::Result<void> check(const RaftGroupView& group);
 
  private:

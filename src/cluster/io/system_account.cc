@@ -121,7 +121,8 @@ base::Result<net::GeneratedCredentials> read_access_credentials(const plan::Temp
     if (config->find("tls")) generated.ca_pem = TRY(read(access_certificate_file(temp)));
     return generated;
   }
-  return Error(ErrorCode::not_found, file.string() + ": no user for natsctl");
+  return Error(ErrorCode::not_found,
+               file.string() + ": this config does not define a user for natsctl");
 }
 
 SystemSettings temp_node_settings(const plan::TempNode& temp) {
@@ -159,8 +160,8 @@ Result<void> SystemAccount::verify() {
       responses ? responses->empty() : responses.error().code == ErrorCode::not_found;
   if (no_responses) {
     return Error(ErrorCode::refused,
-                 "the system account: authenticated, but no server responded; set `system_auth` to "
-                 "a user in the servers' system account");
+                 "authenticated, but no server responded to system account requests; set "
+                 "`system_auth` to a user in the servers' system account");
   }
   if (!responses) return std::move(responses).error();
   return {};
@@ -225,7 +226,7 @@ Result<ServerIdentity> SystemAccount::find(const std::string& name, base::nanose
     if (responses.size() < max_responses) break;
   }
   return Error(ErrorCode::not_found,
-               fmt::format("no server named '{}' is responding in the system account", name));
+               fmt::format("no server named '{}' is responding to system account requests", name));
 }
 
 void SystemAccount::avoid(const std::string& server) {

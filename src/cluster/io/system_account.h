@@ -60,7 +60,7 @@ struct ServerResponse {
   base::Json data;
 };
 
-// Thread-safe.
+// Sends requests to servers through the system account. Thread-safe.
 class SystemAccount {
  public:
   static constexpr base::nanoseconds kRequestTimeout = std::chrono::seconds(2);
@@ -86,8 +86,8 @@ class SystemAccount {
                                    const base::Json& payload,
                                    base::nanoseconds timeout = kRequestTimeout);
 
-  // Requests $SYS.REQ.SERVER.<id>.<what> and returns the response's `data`. what: VARZ, CONNZ,
-  // ROUTEZ, HEALTHZ, JSZ, KICK…
+  // Sends a request to $SYS.REQ.SERVER.<id>.<what> and returns the `data` field of the response.
+  // `what` is an endpoint such as VARZ, CONNZ, ROUTEZ, HEALTHZ, JSZ or KICK.
   base::Result<base::Json> request_server(const std::string& id,
                                           const std::string& what,
                                           const base::Json& payload,
@@ -101,11 +101,12 @@ class SystemAccount {
       std::size_t max_responses,
       base::nanoseconds timeout = kRequestTimeout);
 
-  // Finds a server by its server_name. ErrorCode::not_found if none responds before the timeout.
+  // Finds a server by its server_name. Returns ErrorCode::not_found if no such server responds
+  // before the timeout.
   base::Result<ServerIdentity> find(const std::string& name,
                                     base::nanoseconds timeout = kRequestTimeout);
 
-  // Avoids a server that is about to disconnect its clients. If the client is connected to that
+  // Avoids a server that is about to disconnect its clients. If this connection uses that
   // server, the next request switches to another one if possible. Only one server is avoided at a
   // time; an empty string clears the setting.
   void avoid(const std::string& server);

@@ -63,11 +63,12 @@ Error SystemMonitoringClient::unresponsive_error() const {
   const auto& port = node_.route ? node_.route : node_.client;
   if (net::refuses_connections(net::qualified(port, node_.executor), kPortTimeout)) {
     return {ErrorCode::refused,
-            fmt::format("no response in the system account, and {} is refusing connections",
+            fmt::format("the server is not responding to system account requests, and {} is "
+                        "refusing connections",
                         port.text())};
   }
   return {ErrorCode::timeout,
-          fmt::format("no server named '{}' is responding in the system account", node_.name)};
+          fmt::format("no server named '{}' is responding to system account requests", node_.name)};
 }
 
 }  // namespace cluster

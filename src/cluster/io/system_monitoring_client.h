@@ -26,7 +26,8 @@ class SystemMonitoringClient final : public MonitoringClient {
                                    base::nanoseconds timeout) override;
 
  private:
-  // Returns the ID of the server. Looks it up if it is unknown or equals `outdated`.
+  // Returns the server's ID. Performs a new lookup if no ID is cached, or if the cached ID is the
+  // stale one passed in `outdated`.
   base::Result<std::string> find_server(base::nanoseconds timeout,
                                         const std::string& outdated = {});
   base::Error unresponsive_error() const;

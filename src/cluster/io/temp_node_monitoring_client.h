@@ -6,10 +6,10 @@
 
 namespace cluster {
 
-// Monitors the temporary node in either of its roles. A node that accepts clients has a monitoring
-// port, like any cluster member. An access-only node does not, because monitoring ports are
-// unauthenticated. It is monitored through its client port instead, using the credentials that
-// natsctl generated for it.
+// Monitors the temporary node. If the node accepts application clients, it has a monitoring port
+// like any cluster member. If natsctl is its only client, that port is disabled because it is
+// unauthenticated. natsctl then monitors the node through the client port, using generated
+// credentials.
 class TempNodeMonitoringClient final : public MonitoringClient {
  public:
   // `auth` supplies the TLS settings for an HTTPS monitoring port.

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-// Finds cluster members that natsctl is not polling. A cluster is a full mesh, so every server has
-// a route to them. They are identified through the system account, or from the INFO message on
-// their gossiped client addresses (connect_urls).
+// Finds cluster members that natsctl is not polling. A cluster is a full mesh, so these members
+// appear in every server's route list. They are identified through the system account, or by
+// connecting to their advertised client addresses (connect_urls) and reading the INFO message.
 namespace cluster {
 
 struct UnlistedServer {

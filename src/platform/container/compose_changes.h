@@ -17,11 +17,13 @@ struct ComposeEffect {
   std::vector<std::string> others = {};
 };
 
-// Reads the output of `docker compose --dry-run up`, such as " Container shop-a-1  Recreate".
+// Parses the output of `docker compose --dry-run up` to determine what Compose would do to
+// `container` and to other resources. A typical line is "Container shop-a-1 Recreate".
 ComposeEffect read_dry_run(const std::string& output, const std::string& container);
 
-// The next two functions return Compose file keys. `config` is the output of `docker compose config
-// --format json`.
+// The next two functions compare a container with its Compose configuration, and identify each
+// differing setting by its key in the Compose file. `config` is the output of `docker compose
+// config --format json`.
 
 // Returns the settings that were applied manually with `docker update` or `docker network connect`.
 // Compose is unaware of them, so they are lost when it recreates the container.

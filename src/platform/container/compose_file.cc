@@ -263,8 +263,10 @@ Result<std::string> value_for_image(const ImageSource& source, const std::string
   const auto fixed = source.before.size() + source.after.size();
   if (wanted.size() > fixed && wanted.starts_with(source.before) && wanted.ends_with(source.after))
     return wanted.substr(source.before.size(), wanted.size() - fixed);
-  return Error(ErrorCode::refused,
-               fmt::format("the new image does not match {}…{}", source.before, source.after));
+  return Error(
+      ErrorCode::refused,
+      fmt::format(
+          "the new image name does not match the pattern {}…{}", source.before, source.after));
 }
 
 std::string with_value(std::string text, const ImageSource& source, const std::string& value) {

@@ -26,8 +26,9 @@ struct ComposeInput {
   std::function<std::optional<std::string>(const std::string&)> variable;
 };
 
-// Where an image's tag is defined. Given `image: nats:${TAG}-alpine` and `TAG=2.9.10` in .env,
-// `value` is "2.9.10", `file` is .env, `before` is "nats:" and `after` is "-alpine".
+// The location in a Compose project where an image's tag is defined. Given `image:
+// nats:${TAG}-alpine` and `TAG=2.9.10` in .env, `value` is "2.9.10", `file` is .env, `before` is
+// "nats:" and `after` is "-alpine".
 struct ImageSource {
   std::string value;
   std::string key = {};      // "image", or the name of a variable
@@ -35,7 +36,7 @@ struct ImageSource {
   std::size_t offset = 0;    // byte offset of the value in the file
   std::string before = {};
   std::string after = {};
-  // The (service, image) pairs of all services that share this source.
+  // The (service, image) pairs of all Compose services whose image depends on this value.
   std::vector<std::pair<std::string, std::string>> services = {};
 
   std::string image() const { return before + value + after; }
@@ -46,14 +47,15 @@ struct ImageSource {
 base::Result<ImageSource> find_image_source(const ComposeService& service,
                                             const ComposeInput& input);
 
-// Returns the value that `source` must have to produce `image`. Fails if no value would, or if the
-// change would also affect a service with an unrelated image.
+// Returns the value to write at `source` so that the service's image becomes `image`. Fails if
+// there is no such value, or if the edit would also affect a service with an unrelated image.
 base::Result<std::string> value_for_image(const ImageSource& source, const std::string& image);
 
 // Returns `text` with the value at `source` replaced. All other bytes are preserved.
 std::string with_value(std::string text, const ImageSource& source, const std::string& value);
 
-// Returns a shell command that makes the same edit as with_value().
+// Returns a shell command that replaces the value at `source` with `value`. `text` is the current
+// content of the file to edit.
 std::string edit_command(const std::string& text,
                          const ImageSource& source,
                          const std::string& value);

@@ -158,7 +158,8 @@ base::Command ComposeHost::invocation(const std::vector<std::string>& arguments,
 Result<base::CommandResult> ComposeHost::compose(const std::vector<std::string>& arguments,
                                                  const std::string& overrides) {
   // Compose would look for a file in the working directory.
-  if (service_.files.empty()) return Error(ErrorCode::not_found, "the project's files are unknown");
+  if (service_.files.empty())
+    return Error(ErrorCode::not_found, "the paths of the project's Compose files are unknown");
   auto result = run(invocation(arguments, overrides));
   compose_needs_root_ = compose_needs_root_ || ran_as_root_;
   return result;

@@ -12,15 +12,15 @@
 
 namespace platform {
 
-// The host that holds a Compose project's files, where natsctl runs Compose. This is normally the
-// engine's host. It is the local host if the files exist only locally and the local `docker` CLI
-// points at the remote engine. If the spec enables `sudo`, operations that fail with a permission
-// error are retried as root.
+// Accesses a Compose project's files and runs Compose on the host where they are stored, normally
+// the container host. The local host is used instead if the files exist only locally and the local
+// `docker` CLI points at the remote daemon. If the executor spec enables `sudo`, operations that
+// fail with a permission error are retried as root.
 //
 // Not thread-safe.
 class ComposeHost {
  public:
-  // The constructor does no I/O.
+  // Sets up access to the Compose project that `service` belongs to. No I/O.
   ComposeHost(plan::ExecutorSpec spec, ComposeService service);
 
   // Reads a file. Returns ErrorCode::not_found if it does not exist.
@@ -43,7 +43,7 @@ class ComposeHost {
                                             const std::string& overrides = {});
 
   // Returns the command that compose() would run, for use in a script on the Compose host.
-  // `overrides` is visible to other users of the host.
+  // `overrides` becomes part of the command line, where other users of the host can see it.
   std::vector<std::string> compose_command(const std::vector<std::string>& arguments,
                                            const std::string& overrides);
 

@@ -28,8 +28,8 @@ constexpr std::size_t kMaxServiceNames = 4;
 const findings::Kind kComposeUnavailable(
     {.id = "compose-unavailable",
      .severity = findings::Severity::risk,
-     .why = "natsctl will copy the containers, and the next `compose up` will recreate them all at "
-            "once.",
+     .why = "natsctl will bypass Compose, so the next `compose up` will recreate all the "
+            "containers at once.",
      .explanation =
          "natsctl has Compose recreate one service at a time, so that a later `docker compose up` "
          "changes nothing. This requires Compose 2.19 or later on the host with the project's "
@@ -42,7 +42,7 @@ const findings::Kind kComposeUnavailable(
 const findings::Kind kComposePending(
     {.id = "compose-pending",
      .severity = findings::Severity::risk,
-     .why = "The file's settings will be applied untested, and a rollback won't undo them.",
+     .why = "Untested Compose settings will be applied, and a rollback won't undo them.",
      .explanation = "Compose creates the new container from the current project files. Since the "
                     "container was created, the files were edited, a variable changed, or the "
                     "container was modified manually. natsctl's other checks cover only the "
@@ -152,12 +152,12 @@ findings::Findings ComposeProject::audit_image(const std::string& image) {
   return {kComposeImage.at(
       node_.name,
       fmt::format("natsctl cannot change the image in the Compose file: {}.", edit.error().what),
-      "Fix the cause, or make the edit yourself as shown in the run summary.")};
+      "Fix the problem, or edit the file yourself as shown in the run summary.")};
 }
 
 std::string ComposeProject::describe_edit(const std::string& image) {
   const auto edit = plan_edit(image);
-  if (!edit) return fmt::format("you must set the image {} in the Compose file afterwards", image);
+  if (!edit) return fmt::format("afterwards, set the image to {} in the Compose file", image);
   const auto& source = edit->source;
   if (edit->value == source.value) return "the Compose file already specifies the image " + image;
   std::vector<std::string> services;
@@ -271,10 +271,11 @@ findings::Findings ComposeProject::audit() {
     if (keys.empty()) keys.emplace_back("see `docker compose config`");
   }
   if (keys.empty()) return {};
-  return {kComposePending.at(
-      node_.name,
-      fmt::format("The Compose file differs from the container ({}).", base::join(keys, ", ")),
-      "Unless the change is intended, update the file to match the container.")};
+  return {
+      kComposePending.at(node_.name,
+                         fmt::format("The container's settings do not match the Compose file ({}).",
+                                     base::join(keys, ", ")),
+                         "Unless the change is intended, update the file to match the container.")};
 }
 
 Result<RestartJob> ComposeProject::plan_recreation(const std::string& image) {
@@ -304,7 +305,7 @@ std::string ComposeProject::edit_by_hand(const std::string& image) {
   const auto where = source && source->file.empty() ? "the variable " + source->key
                      : service_.files.empty()       ? std::string("the Compose file")
                                                     : service_.files.back().string();
-  return fmt::format("set the image {} for service {} in {}.", image, service_.service, where);
+  return fmt::format("set the image to {} for service {} in {}.", image, service_.service, where);
 }
 
 std::vector<std::string> ComposeProject::manual_follow_ups(
@@ -320,10 +321,10 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
       source ? images_of_others(*source, containers_, service_) : std::vector<std::string>();
   if (is_selected ? count_image(others, image) < others.size()
                   : count_image(newer_images, selected) > 0) {
-    return {
-        fmt::format("The Compose file specifies {} for servers that do not run it yet. Upgrade "
-                    "them before the next `docker compose up`, which would not drain them.",
-                    selected)};
+    return {fmt::format(
+        "The Compose file specifies {}, but some servers do not run that image yet. Upgrade them "
+        "before the next `docker compose up`, which would restart them without draining.",
+        selected)};
   }
   std::vector<std::string> sentences;
   const bool is_copy = container_.labels.contains(kSourceLabel);
@@ -335,7 +336,8 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
                           : ComposeEffect();
   if (is_copy || (effect && effect->recreates)) {
     sentences.push_back(
-        "Compose would recreate the container. Recreate the containers one server at a time: " +
+        "The next `docker compose up` would recreate the containers. Recreate them first, one "
+        "server at a time: " +
         host_.compose_line({"up", "-d", "--no-deps", service_.service}));
   }
   return sentences;

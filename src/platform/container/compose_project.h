@@ -15,44 +15,49 @@
 
 namespace platform {
 
-// Keeps a container in sync with its Compose project (I26): natsctl edits the image in the
+// Keeps a container in sync with its Compose project (invariant I26): natsctl edits the image in the
 // project's files, and Compose recreates the container.
 //
 // An instance caches what it reads, so use it for a single executor operation. All methods except
 // set_image() are read-only. Not thread-safe.
 class ComposeProject {
  public:
-  // `container` must have Compose labels. `containers` is the response to /containers/json?all=1.
+  // Sets up access to the Compose project of `container`, which must have Compose labels.
+  // `containers` lists all containers on the host (Docker API: /containers/json?all=1).
   ComposeProject(const plan::Node& node, Container container, base::Json containers);
 
-  // Reports why Compose cannot recreate the container, or what it would change besides the image.
+  // Returns findings if Compose cannot recreate the container, or if doing so would change anything
+  // besides the image.
   findings::Findings audit();
 
   // Reports problems that prevent setting `image` in the project's files.
   findings::Findings audit_image(const std::string& image);
 
-  // Describes the planned edit, such as "compose.yaml: image nats:2.9.10 → nats:2.10.27", or
-  // explains that natsctl will not make one.
+  // Describes how natsctl will edit the Compose files to use `image`, such as "compose.yaml: image
+  // nats:2.9.10 → nats:2.10.27", or states that it will leave them unchanged.
   std::string describe_edit(const std::string& image);
 
-  // Several services can share an image through a YAML anchor or a variable. The shared value is
-  // updated when the first service is upgraded or the last one is downgraded, so the files never
-  // specify an older version than any server is running.
+  // Whether an image change is an upgrade or a downgrade. This matters when several services share
+  // an image through a YAML anchor or a variable. The shared value is updated when the first
+  // service is upgraded or the last one is downgraded, so the files never specify an older version
+  // than any server is running.
   enum class Direction { newer, older };
 
   // Sets the service's image in the project's files. Idempotent.
   base::Result<void> set_image(const std::string& image, Direction direction);
 
-  // Returns whether the files have changed since the container was created, apart from the image.
+  // Returns whether any setting other than the image has changed in the Compose files since the
+  // container was created.
   bool has_pending_changes();
 
-  // Returns a job that has Compose recreate the container with `image`, overriding the project's
-  // files if necessary. Fails if Compose cannot do this without affecting other containers.
+  // Returns a restart job that uses Compose to recreate the container with `image`, even if the
+  // project's files specify a different image. Fails if Compose cannot do this without affecting
+  // other containers.
   base::Result<RestartJob> plan_recreation(const std::string& image);
 
-  // Returns what the operator must do or know before the next `docker compose up`. Empty if that
-  // command would not affect the container. `newer_images` lists the staged images that are newer
-  // than the running one.
+  // Returns instructions and warnings for the operator to read before the next `docker compose up`.
+  // Empty if that command would not affect the container. `newer_images` lists the images prepared
+  // by natsctl that are newer than the running one.
   std::vector<std::string> manual_follow_ups(const std::vector<std::string>& newer_images);
 
  private:

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-// Container and image data reported by a container engine. No I/O.
+// Container and image data reported by a container runtime. No I/O.
 //
 // These types normalize the differences between Docker and Podman. Podman reports StopSignal 12
 // instead of SIGUSR2, reports a stopping container as not running, adds its own environment
@@ -18,7 +18,8 @@
 // explicitly.
 namespace platform {
 
-// A container, parsed from the response to /containers/NAME/json.
+// A container's configuration and state, parsed from the Docker API response to
+// /containers/NAME/json.
 struct Container {
   std::string id;
   std::string name = {};                  // without the leading slash
@@ -26,7 +27,7 @@ struct Container {
   std::string image_name = {};            // image reference as requested: "nats:2.10.27"
   bool running = false;                   // has a process, even if it is exiting
   bool stopping = false;                  // Podman is stopping it and will not restart it
-  int restarts = 0;                       // number of automatic restarts by the engine
+  int restarts = 0;                       // number of automatic restarts by the runtime
   int pid = 0;                            // host PID of the container's init process
   std::uint64_t started = 0;              // start time in ns since 1970
   std::string started_text = {};          // start time as text
@@ -39,8 +40,9 @@ struct Container {
 
 Container read_container(const base::Json& response);
 
-// Removes the labels that the container inherited from `image` (/images/ID/json), so that an image
-// author cannot trick natsctl into modifying a unit or a Compose file (I30).
+// Returns `container` without the labels that it inherited from `image` (Docker API:
+// /images/ID/json). Labels tell natsctl which systemd unit or Compose file to modify, so an image's
+// author must not be able to set them (invariant I30).
 Container without_image_labels(Container container, const base::Json& image);
 
 // Returns the value of a label, or an empty string if it is not set.
@@ -58,16 +60,17 @@ struct PublishedPort {
 
 std::vector<PublishedPort> published_ports(const Container& container);
 
-// Returns the container's addresses in the engine's networks. Empty with host networking, or if the
-// container is not running.
+// Returns the container's IP addresses in all networks that it is attached to. Empty if the
+// container uses host networking or is not running.
 std::vector<std::string> addresses_of(const Container& container);
 
-// Returns the address of the engine's host in the container's first network, or an empty string if
-// there is none.
+// Returns the gateway address of the container's first network, which is the host's address in that
+// network. Returns an empty string if there is none.
 std::string gateway_of(const Container& container);
 
-// Returns the IPv4 addresses, by network, that can be assigned to a replacement container. This is
-// only possible in user-defined networks.
+// Returns the container's IPv4 addresses that a replacement container can reuse, keyed by network
+// name. Only user-defined networks are included, because the others do not support static
+// addresses.
 std::map<std::string, std::string> addresses_by_network(const Container& container);
 
 bool has_host_network(const Container& container);
@@ -88,7 +91,8 @@ bool has_restart_policy(const Container& container);  // true unless the policy 
 // container.
 std::vector<std::string> persistent_directories(const Container& container);
 
-// Returns the systemd unit that creates the container at each start; empty if there is none.
+// Returns the systemd unit that recreates the container whenever the unit starts, or an empty
+// string if there is none.
 // Source: podman-generate-systemd(1), podman-systemd.unit(5).
 std::string unit_of(const Container& container);
 
@@ -105,20 +109,21 @@ struct ComposeService {
 
 std::optional<ComposeService> compose_of(const Container& container);
 
-// Returns an image reference without its tag and digest: "example.com:5000/nats".
+// Strips the tag and digest from an image reference: "example.com:5000/nats:2.10" ->
+// "example.com:5000/nats".
 std::string repository_of(const std::string& image);
 
 // Returns whether two names refer to the same image, such as "nats:2.10" and
 // "docker.io/library/nats:2.10".
 bool is_same_image(const std::string& one, const std::string& other);
 
-// Adds the prefix "sha256:" if the engine omitted it.
+// Normalizes an image ID by adding the prefix "sha256:" if it is missing.
 std::string image_id(const std::string& id);
 
 // Returns the first twelve digits of an ID, for display.
 std::string short_id(const std::string& id);
 
-// Decodes the log stream of an engine, like `docker logs`: removes the eight-byte frame headers.
+// Converts a raw container log stream to plain text by removing the eight-byte frame headers.
 // Source: Docker Engine API, "Attach to a container", stream format.
 std::string text_of_logs(const std::string& raw);
 

@@ -44,7 +44,7 @@ const findings::Kind kSharedNetwork(
 const findings::Kind kContainerArguments(
     {.id = "container-arguments",
      .severity = findings::Severity::note,
-     .why = "A container keeps its own command, so the plan's arguments have no effect.",
+     .why = "natsctl reuses the container's command line and ignores the plan's arguments.",
      .explanation =
          "natsctl changes only a container's image. The preflight checks use `config` and `args` "
          "from the plan, so their results are only meaningful if both match the container."});
@@ -103,10 +103,10 @@ void check_address(AuditReport& report, const Container& container, const plan::
     if (suggestions.empty() || requested.text() == address ||
         (is_podman && is_user_defined_network(name)))
       continue;
-    report.add(kUnstableAddress,
-               fmt::format("The plan uses the address {}, which the engine assigned dynamically.",
-                           address),
-               fmt::format("Use the container's name: {}.", base::join(suggestions, ", ")));
+    report.add(
+        kUnstableAddress,
+        fmt::format("The plan uses the container's dynamically assigned address {}.", address),
+        fmt::format("Use the container's name: {}.", base::join(suggestions, ", ")));
   }
 }
 
@@ -123,7 +123,8 @@ void check_dependent_containers(AuditReport& report,
   }
   if (names.empty()) return;
   report.add(kSharedNetwork,
-             fmt::format("Other containers use the server's network: {}.", base::join(names, ", ")),
+             fmt::format("Other containers share the server's network namespace: {}.",
+                         base::join(names, ", ")),
              "Restart these containers after the upgrade.");
 }
 
@@ -134,7 +135,7 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
   if (!is_supported && node.executor.type == "podman" && has_restart_policy(container)) {
     report.add(
         kContainerUnsupported,
-        fmt::format("The Podman container combines a restart policy with the stop signal {}.",
+        fmt::format("The Podman container has a restart policy, so its stop signal cannot be {}.",
                     signal),
         "Recreate the container with --stop-signal SIGUSR2, or set stop_signal in its Compose "
         "file.");
@@ -157,7 +158,7 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
   const plan::Policy::Drain defaults;
   if (stop_timeout >= defaults.duration) return;
   report.add(kAbruptStop,
-             fmt::format("The engine kills the server after {} of lame duck mode.",
+             fmt::format("The container runtime would kill the server after {} in lame duck mode.",
                          base::format_duration(stop_timeout)),
              remedy);
 }
@@ -180,7 +181,7 @@ void check_command(AuditReport& report, const Container& container, const plan::
              fmt::format("The plan specifies `{}`, but the container runs `{}`.",
                          base::join(missing, " "),
                          base::join(words, " ")),
-             "Use the container's arguments in the plan.");
+             "Update the plan to match the container's arguments.");
 }
 
 }  // namespace

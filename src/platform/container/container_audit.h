@@ -6,10 +6,10 @@
 // Checks the configuration of a container that runs a NATS server. No I/O.
 namespace platform {
 
-// Additional inputs to audit_container().
+// Information about the container's host that audit_container() needs.
 struct AuditContext {
-  base::Json containers = {};  // /containers/json?all=1
-  bool has_program = true;     // the engine's CLI is installed on the host
+  base::Json containers = {};  // all containers, from /containers/json?all=1
+  bool has_program = true;     // the docker or podman CLI is installed on the host
 };
 
 findings::Findings audit_container(const Container& container,

@@ -50,7 +50,7 @@ Result<void> choose_engine(plan::ExecutorSpec& spec) {
   return Error(
       ErrorCode::invalid,
       address +
-          ": natsctl needs access to the engine's socket; specify the engine's host with --ssh");
+          ": natsctl needs access to the container runtime's socket; specify its host with --ssh");
 }
 
 // Returns the TCP ports that a container declares, with or without a listener.

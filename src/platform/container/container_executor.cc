@@ -454,7 +454,7 @@ std::vector<std::string> ContainerExecutor::describe_change(const plan::Release&
   if (unit_) return {"a systemd drop-in switches each unit to the image " + release.image};
   if (auto project = compose_project(); project && *project)
     return {(*project)->describe_edit(release.image)};
-  return {"each container is replaced by a copy with the image " + release.image};
+  return {"each container is recreated with the image " + release.image};
 }
 
 // The engine has no registry credentials, but its CLI can use the user's.
@@ -479,7 +479,8 @@ Result<void> ContainerExecutor::fetch(const plan::Release& release) {
 
 Result<void> ContainerExecutor::stage(const plan::Release& release) {
   if (release.image.empty()) {
-    return Error(ErrorCode::invalid, "release.image is missing: a container needs an image");
+    return Error(ErrorCode::invalid,
+                 "release.image is required for servers that run in containers");
   }
   auto response = images_.inspect(release.image);
   if (!response && response.error().code == ErrorCode::not_found) {
@@ -498,7 +499,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
   if (!same && record.release_of(current.image) == release.version) {
     return Error(
         ErrorCode::refused,
-        fmt::format("release {} is already active with a different image ({}) than {} ({})",
+        fmt::format("release {} is already active with image ID {}, but {} has image ID {}",
                     release.version,
                     short_id(existing->second.id),
                     release.image,

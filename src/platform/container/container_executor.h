@@ -26,11 +26,11 @@
 // container's image is fixed too, so activate() does not affect `docker start` or the restart
 // policy.
 //
-// Paths under the node's directory refer to the engine's host, which is accessed through `host`.
+// Paths under the node's directory refer to the container's host, which is accessed through `host`.
 // All other paths refer to the container and are read-only. If argv[0] is an image, run() uses a
 // short-lived container (container_images.h).
 //
-// If the engine restarts during a call, the call returns an error and can be retried.
+// If the container runtime restarts during a call, the call returns an error and can be retried.
 namespace platform {
 
 class ContainerExecutor final : public Executor {
@@ -107,11 +107,11 @@ class ContainerExecutor final : public Executor {
   ContainerImages images_;
   ContainerRestart restart_;
   std::unique_ptr<RecordStore> records_;
-  std::unique_ptr<ContainerUnit> unit_;  // nullptr if the engine starts the container itself
+  std::unique_ptr<ContainerUnit> unit_;  // nullptr unless a systemd unit starts the container
 };
 
-// Returns an executor for accessing files, ports and commands on the container engine's host. It
-// does not manage a server.
+// Returns an executor for accessing files, checking ports and running commands on the host that
+// runs the node's container. This executor does not manage a server.
 std::unique_ptr<Executor> engine_host_executor(const plan::Node& node);
 
 }  // namespace platform

@@ -10,9 +10,9 @@
 
 namespace platform {
 
-// Reads files from a running or stopped container. Uses the engine's archive API where possible,
-// and otherwise the container's mounts on `host`. The methods follow the HostAccess contracts.
-// `engine` and `host` must outlive this object.
+// Reads files from a running or stopped container. Uses the container runtime's archive API where
+// possible, and otherwise reads mounted files directly from `host`. The methods behave like their
+// HostAccess counterparts. `engine` and `host` must outlive this object.
 class ContainerFiles {
  public:
   ContainerFiles(Engine& engine, Executor& host, Container container);
@@ -20,8 +20,8 @@ class ContainerFiles {
   base::Result<std::string> read(const plan::fs::path& file);
   base::Result<base::WallTime> change_time(const plan::fs::path& file);
 
-  // Maps container paths to the corresponding files on the engine's host. Fails if any file is not
-  // on a mount.
+  // Maps paths inside the container to the corresponding files on its host. Fails if any file is
+  // not in a volume or bind mount.
   base::Result<std::vector<HostFile>> on_host(const Files& files,
                                               const plan::Node& node,
                                               const std::string& change) const;

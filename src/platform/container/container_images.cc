@@ -99,11 +99,11 @@ Result<findings::Findings> ContainerImages::audit(const Json& image,
   const auto image_platform = image["Os"].text() + "/" + go_arch(image["Architecture"].text());
   if (image_platform != engine_platform) {
     report.add(kWrongRelease,
-               fmt::format("{} is built for {}, but the engine runs on {}.",
+               fmt::format("{} is built for {}, but the container host is {}.",
                            release.image,
                            image_platform,
                            engine_platform),
-               "Use an image for this platform.");
+               "Use an image built for the host's platform.");
     return report.found;
   }
   const auto trial = run({{id, "-v"}, kImageTrialTimeout}, model);

@@ -12,29 +12,31 @@
 
 namespace platform {
 
-// Long enough to pull a 20 MiB image over a slow connection.
+// The timeout for pulling an image. It allows for a 20 MiB download over a slow connection.
 inline constexpr base::nanoseconds kImagePullTimeout = std::chrono::minutes(10);
 
-// Fetches, verifies and runs images on a node's container engine. `engine` must outlive this
+// Fetches, verifies and runs images using a node's container runtime. `engine` must outlive this
 // object.
 class ContainerImages {
  public:
   ContainerImages(Engine& engine, plan::Node node);
 
-  // Returns an image's metadata, or ErrorCode::not_found if the engine does not have the image.
+  // Returns an image's metadata, or ErrorCode::not_found if the image is not present on the host.
   base::Result<base::Json> inspect(const std::string& name);
 
   // Pulls the release's image, or loads it from its archive.
   base::Result<void> fetch(const plan::Release& release);
 
-  // Checks that an image returned by inspect() matches `release` and runs on the engine's host. An
-  // image with the wrong ID is never run.
+  // Checks that `image`, as returned by inspect(), matches `release` and can run on the host. The
+  // test container takes its settings from the existing container `model`. An image with the wrong
+  // ID is reported without being run.
   base::Result<findings::Findings> audit(const base::Json& image,
                                          const plan::Release& release,
                                          const Container& model);
 
-  // Runs the image named by argv[0] in a short-lived container with no network. The container uses
-  // the security restrictions and mounts (read-only) of `model`.
+  // Runs the image named by argv[0] in a short-lived container with no network. The container has
+  // the same security restrictions and mounts as the existing container `model`, but the mounts are
+  // read-only.
   base::Result<base::CommandResult> run(const base::Command& command,
                                         const Container& model,
                                         const Files& files = {});

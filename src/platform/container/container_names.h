@@ -16,8 +16,8 @@
 // Thread-safe.
 namespace platform {
 
-// Engines cannot swap two container names atomically, so these names also exist while container
-// NAME is being replaced:
+// These functions return the temporary names used while container NAME is being replaced. They are
+// needed because Docker and Podman cannot swap two container names atomically:
 //
 //   NAME.natsctl-new        the replacement, until it is renamed
 //   OLD-ID_NAME             the replacement, if Compose creates it
@@ -28,20 +28,20 @@ std::string previous_container_name(const std::string& name);
 // Strips any temporary prefix or suffix from a container name: "NAME.natsctl-new" -> "NAME".
 std::string member_name(const std::string& name);
 
-// The label on a cloned container that holds the ID of the original.
+// The name of the label in which a cloned container stores the ID of the original container.
 inline constexpr const char* kSourceLabel = "natsctl.made-after";
 
-// Returns the dialer's route to `host`, which is either the name of the container in `spec` or the
-// engine's host. No I/O.
+// Returns how to connect to `host`, which is the name of either the container in `spec` or the
+// machine that runs it. A container name is resolved to its IP address when connecting. No I/O.
 net::Route container_route(const plan::ExecutorSpec& spec, const std::string& host);
 
-// Returns the container with exactly this name or ID, or nullopt. Ignores matches on an ID prefix,
-// which engines may return for names such as "a" or "db" while the container is being replaced.
-// Labels inherited from the image are omitted.
+// Returns the container with exactly this name or ID, or nullopt. Docker and Podman also treat a
+// name such as "a" or "db" as an ID prefix, which could match an unrelated container; such matches
+// are ignored. The result omits labels inherited from the image.
 base::Result<std::optional<Container>> inspect_container(Engine& engine, const std::string& name);
 
-// Like inspect_container(), but also finds a fully created container under its temporary name
-// during a swap.
+// Returns the server container called `name`, or nullopt. Unlike inspect_container(), this also
+// finds a fully created container that has a temporary name because a replacement is in progress.
 base::Result<std::optional<Container>> inspect_member(Engine& engine, const std::string& name);
 
 }  // namespace platform

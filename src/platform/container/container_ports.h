@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-// The TCP ports that a containerized server listens on.
+// Determines which TCP ports a containerized server listens on.
 namespace platform {
 
 struct ContainerPorts {
@@ -19,10 +19,10 @@ struct ContainerPorts {
   bool include_others = false;
 };
 
-// Returns the ports that the container listens on in its network namespace, read from /proc. Only
-// root can attribute sockets to processes, so other users get all listeners in the namespace.
-// Returns nullopt if the container is not visible in /proc, for example if the engine runs in a
-// virtual machine.
+// Returns the ports that a local container listens on, read from /proc. Unless natsctl runs as
+// root, it cannot tell which process owns a socket, so the result includes every listener in the
+// container's network namespace. Returns nullopt if the container is not visible in /proc, for
+// example if the container runtime runs in a virtual machine.
 std::optional<ContainerPorts> container_listening_ports(const Container& container);
 
 // Returns the listening ports of a container on a remote host, using `host` to run commands.
@@ -34,8 +34,9 @@ ContainerPorts select_ports(const Container& container,
                             const std::string& tables,
                             const std::set<std::uint64_t>& sockets);
 
-// Maps container ports to the ports at which the plan reaches them on `host`. A port maps to its
-// published port, unless it is unpublished or `host` is one of the container's own addresses.
+// Translates container ports to the port numbers to use when connecting to `host`. Each port is
+// replaced by its published port. It stays unchanged if it is not published, or if `host` is one of
+// the container's own addresses.
 std::vector<int> to_plan_ports(const Container& container,
                                const std::vector<int>& container_ports,
                                const std::string& host);

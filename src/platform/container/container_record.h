@@ -7,8 +7,9 @@
 #include <map>
 #include <string>
 
-// The contents of DIR/container.json, which lists the images that this operator has verified. Other
-// operators do not need the file. It is replaced atomically.
+// Parses and serializes container.json, a file in the node's state directory that lists the images
+// natsctl has verified. The file is replaced atomically. It does not need to be shared between
+// operators.
 namespace platform {
 
 struct ContainerRecord {
@@ -22,7 +23,8 @@ struct ContainerRecord {
   std::map<std::string, Staged> releases;        // by version
   std::map<std::string, std::string> addresses;  // the adopted container's IPs, by network
 
-  // Returns the version of an image; empty if it is not staged.
+  // Returns the nats-server version of the image with this ID, or an empty string if the image is
+  // not in `releases`.
   std::string release_of(const std::string& image_id) const;
 };
 

@@ -145,7 +145,7 @@ Result<void> ContainerRestart::launch(const RestartJob& job) {
   const auto script = script_variables(spec_, job) + container_restart_script();
   base::Command command{.argv = {"sh", "-c", kDetachScript, "sh", script},
                         .separate_stderr = true,
-                        .progress = "waiting for the engine to signal " + spec_.container,
+                        .progress = "waiting to signal container " + spec_.container,
                         .logged_as = "restart.sh " + spec_.container};
   command.argv.insert(command.argv.end(), job.command.begin(), job.command.end());
   const auto transport = spec_.is_remote() && !job.needs_this_machine ? net::ssh_transport(spec_)

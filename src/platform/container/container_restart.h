@@ -27,38 +27,41 @@ struct RestartState {
   std::string failure;  // why the last restart failed to start the new container
 };
 
-// The parameters for one run of the restart script. At most one of `next` and `command` is set. If
-// neither is set, `old` is restarted.
+// The parameters for one run of the container restart script. The script either starts the
+// replacement container `next` or runs `command`; at most one of them may be set. If neither is
+// set, it restarts the existing container `old`.
 struct RestartJob {
   std::optional<Container> old;           // unset if systemd has removed the container
   std::optional<RestartSpec> stop = {};   // unset if there is no server to stop
   std::string next = {};                  // ID of the replacement container
   std::vector<std::string> command = {};  // Compose with its arguments, or `systemctl` for a unit
-  bool needs_this_machine = false;  // the files for `command` are local, not on the engine's host
-  bool needs_root = false;          // `command` needs root, so the whole script runs as root
+  bool needs_this_machine = false;        // `command` needs files on natsctl's own host
+  bool needs_root = false;                // `command` needs root, so the whole script runs as root
 };
 
-// Restarts a container using a detached script (restart.sh) that calls the engine's CLI. The
-// restart state is stored in the engine, so that it is visible to every operator. Container labels
+// Restarts a container using a detached script (restart.sh) that calls docker or podman. The
+// restart state is stored in the container runtime, where every operator can see it. Container labels
 // are immutable, so each piece of state (a "note") is a label on an empty volume:
 //
-//   NAME.natsctl-next      the Activation
+//   NAME.natsctl-next      the release selected for the next start
 //   NAME.natsctl-restart   the script's boot ID, PID and start time
 //   NAME.natsctl-failure   the script's error message
 class ContainerRestart {
  public:
-  // `engine` must outlive this object. Does no I/O.
+  // Creates a restart handler for the container in `spec`. `engine` must outlive this object. No
+  // I/O.
   ContainerRestart(Engine& engine, plan::ExecutorSpec spec);
 
   // Returns the current restart state. A restart whose script was killed does not count as in
   // progress. Read-only.
   base::Result<RestartState> state();
 
-  // Waits until no restart is in progress and returns the state. The script enforces its own
-  // timeouts. Read-only.
+  // Waits until no restart is in progress, and returns the resulting state. This call has no
+  // timeout, because the restart script enforces its own. Read-only.
   base::Result<RestartState> wait();
 
-  // Replaces or clears the stored activation. Must not be called during a restart.
+  // Stores the release to use at the container's next start, or clears the selection if
+  // `activation` is nullopt. Must not be called during a restart.
   base::Result<void> reset(const std::optional<Activation>& activation);
 
   // Starts the restart script and returns once the server has been signaled. Must not be called

@@ -54,7 +54,8 @@ class ContainerRunbook final : public Runbook {
     const auto client = make_engine(spec());
     const auto found = TRY(inspect_member(*client, spec().container));
     if (!found && has_unit()) return {};
-    if (!found) return base::Error(base::ErrorCode::not_found, "no container " + spec().container);
+    if (!found)
+      return base::Error(base::ErrorCode::not_found, "no container named " + spec().container);
     model_ = *found;
     model_image_ = TRY(client->image(model_.image));
     if (const auto next = client->image(release().image)) next_image_ = *next;

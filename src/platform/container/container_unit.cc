@@ -67,7 +67,7 @@ Result<std::string> drop_in_for(const std::string& unit,
         command.substr(at));
   }
   return Error(ErrorCode::not_found,
-               fmt::format("the unit's ExecStart= contains none of the images {}",
+               fmt::format("the unit's ExecStart= contains none of the expected images: {}",
                            base::join(known_images, ", ")));
 }
 

@@ -16,18 +16,18 @@ namespace platform {
 
 class ContainerUnit {
  public:
-  // `spec` identifies the unit (service, user_unit) and how to reach its host.
+  // Sets up access to the systemd unit named by `spec.service`, on the host that `spec` describes.
   explicit ContainerUnit(const plan::ExecutorSpec& spec);
 
-  // Selects the image for the next start. `known_images` lists the image names that the unit file
-  // may contain. Idempotent.
+  // Makes the unit run `image` at its next start. `known_images` lists the names to search for when
+  // locating the current image in the unit's ExecStart= line. Idempotent.
   base::Result<void> select(const std::vector<std::string>& known_images, const std::string& image);
 
   // Returns the systemctl command prefix for controlling the unit.
   std::vector<std::string> systemctl() const;
 
-  // Returns the manual steps that remain while the container's image differs from the one in the
-  // unit file; empty if there are none.
+  // Returns instructions for the operator to set `image` in the unit file and remove natsctl's
+  // drop-in. Returns an empty string if no such change is needed.
   std::string manual_follow_ups(const std::string& image);
 
   // Returns the tail of the unit's systemd journal.

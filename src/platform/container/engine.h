@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-// Client for the Docker or Podman HTTP API, using the engine's socket either locally or over ssh.
-// Both engines support the Docker API; the response parsers in container.h handle their
-// differences.
+// Client for the HTTP API of a container runtime ("engine"), either Docker or Podman. Connects to
+// the runtime's socket locally or over ssh. Both runtimes support the Docker API; the response
+// parsers in container.h handle their differences.
 // Source: docs.docker.com/engine/api (v1.41), docs.podman.io/en/latest/_static/api.html (compat).
 namespace platform {
 
@@ -30,21 +30,24 @@ class Engine {
  public:
   virtual ~Engine() = default;
 
-  // Sends a request and returns the response body for 2xx and 304 (already in that state). Errors
-  // contain the engine's message: ErrorCode::not_found (404), refused (other 4xx, or no listener),
-  // io (5xx), timeout (effect unknown). If an engine that responded before is unavailable, retries
-  // for a while, because it may be restarting.
+  // Sends a request to the container runtime, and returns the response body if the status is 2xx or
+  // 304 (already in the requested state). Otherwise returns the runtime's message with
+  // ErrorCode::not_found for 404, `refused` for other 4xx statuses or a refused connection, or `io`
+  // for 5xx. After ErrorCode::timeout, the request may or may not have taken effect. If the runtime
+  // was reachable earlier, failed connections are retried for a limited time in case it is
+  // restarting.
   virtual base::Result<std::string> request(const EngineRequest& request) = 0;
 
   base::Result<base::Json> get(const std::string& path);
   base::Result<base::Json> post(const std::string& path, const base::Json& body = {});
   base::Result<void> remove(const std::string& path);  // sends DELETE; idempotent
 
-  // Returns the response to /version. Cached, because Podman on Debian scans all installed packages
-  // on every request.
+  // Returns the container runtime's version information (/version). The result is cached, because
+  // Podman on Debian scans all installed packages to answer this request.
   base::Result<base::Json> version();
 
-  // Returns /images/ID/json; null if the image is gone. Cached, so its tags may be outdated.
+  // Returns an image's metadata (/images/ID/json), or JSON null if the image no longer exists. The
+  // result is cached, so its tags may be out of date.
   base::Result<base::Json> image(const std::string& id);
 
  private:
@@ -52,22 +55,24 @@ class Engine {
   std::map<std::string, base::Json> images_;
 };
 
-// Creates a client for the engine of a container executor. Does no I/O. Not thread-safe.
+// Creates a client for the Docker or Podman API that `spec` describes. The client is not
+// thread-safe. No I/O.
 std::unique_ptr<Engine> make_engine(const plan::ExecutorSpec& spec);
 
-// Returns the path of the engine's socket on its host, or the default path if `spec` does not set
-// one.
+// Returns the path of the Docker or Podman socket on the container's host. Uses the default path if
+// `spec` does not set one.
 std::filesystem::path engine_socket(const plan::ExecutorSpec& spec);
 
-// Returns the address of a remote engine for the `docker` command: "ssh://h1".
+// Returns the URL that the `docker` CLI uses to reach the remote host in `spec`, such as
+// "ssh://h1".
 std::string ssh_url(const plan::ExecutorSpec& spec);
 
-// Returns the engine address that the `docker` or `podman` CLI would use on the node's host, such
-// as "unix:///run/user/1000/docker.sock" or "ssh://h1". An empty string means the default address.
+// Returns the API endpoint that the `docker` or `podman` CLI would use on the node's host, such as
+// "unix:///run/user/1000/docker.sock" or "ssh://h1". An empty string means the default endpoint.
 base::Result<std::string> preferred_engine(const plan::ExecutorSpec& spec);
 
-// Runs a shell script on the engine's host with "docker" or "podman" as its argument, and returns
-// the last line of output.
+// Runs a shell script on the container's host with "docker" or "podman" as its argument, and
+// returns the last line of output.
 base::Result<std::string> ask_engine_host(const plan::ExecutorSpec& spec, const char* script);
 
 // Returns the API path of a container: "/containers/NAME".

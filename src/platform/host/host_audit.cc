@@ -92,7 +92,7 @@ Result<findings::Findings> HostExecutor::audit_release(const plan::Release& rele
 std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
   if (!node_.executor.start.empty()) return {"the new binary is passed to your custom commands"};
   if (node_.executor.service.empty())
-    return {"the servers restart from natsctl's copy of the new binary"};
+    return {"the binary's path will change; update your start scripts"};
   const auto program = unit_binary(release.version);
   if (!program || program->path.empty()) return {};  // the checks report it
   return {describe_binary_change(*program, release)};

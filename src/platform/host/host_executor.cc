@@ -328,7 +328,8 @@ Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
       TRY(run_script({"run", identity, command.input_file.string()}, command_options));
   const auto& output = response.text();
   const auto statuses = response.values("status");
-  if (statuses.empty()) return error(ErrorCode::protocol, argv.front() + ": too much output");
+  if (statuses.empty())
+    return error(ErrorCode::protocol, argv.front() + ": the command produced too much output");
   const auto status = TRY(base::parse_int(statuses.back()));
   const auto output_text = output.substr(0, output.rfind("\nstatus "));
   if (status == kCommandNotFoundStatus)

@@ -21,11 +21,11 @@
 //   DIR/releases/VERSION/nats-server             a staged release
 //   DIR/current, previous                        symlinks to the active and previous releases
 //   DIR/releases/VERSION/package, package.deb    if the release came from apt
-//   DIR/context                                  see server_context.h
+//   DIR/context                                  the server's saved environment, user and limits
 //   DIR/server                                   "PID START RELEASE", if there is no unit
 //   DIR/start.sh, server.log                     for plain processes
-//   DIR/job.sh, job.log, job.failed, lock, silent   see restart.sh
-//   DIR/config, follows                          see files.sh
+//   DIR/job.sh, job.log, job.failed, lock, silent   state of the restart job (restart.sh)
+//   DIR/config, follows                          state of config reloads (files.sh)
 //   DIR/temporary                                PID, start time and name of a temporary node
 //
 // A systemd unit keeps its own binary path and arguments (see unit_binary.h), and adds these files:
@@ -33,11 +33,11 @@
 //   DIR/program                                  the path of the unit's binary
 //   DIR/activating, held, attributes             exist while the binary is being replaced
 //
-// Files outside DIR are read as the server's user, and Command::as_server runs as that user (I30).
+// Files outside DIR are read as the server's user, and Command::as_server runs as that user (invariant I30).
 // If such a command has an `input_file`, natsctl opens the file and the server's user executes it.
 //
-// Related script verbs are batched into one command. Within a FactCacheScope, commands also
-// prefetch the facts that will be needed next.
+// Related script subcommands are batched into one round trip. Within a FactCacheScope, a batch also
+// prefetches the host state that will be needed next.
 //
 // If the connection is lost during an operation, the executor tries to reconnect for a limited time
 // and checks the state of the host. Each operation is either idempotent or can detect whether it
@@ -88,9 +88,10 @@ class HostExecutor final : public Executor {
   base::Result<findings::Findings> audit_server(const base::ProcessId& id);
 
  private:
-  using Verbs = std::vector<HostQuery>;  // host script verbs, each with its arguments
+  using Verbs = std::vector<HostQuery>;  // host script subcommands, each with its arguments
 
-  // These functions run host script verbs in a single command. All verbs share its stdin.
+  // These functions run one or more subcommands ("verbs") of host_script.sh in a single round trip.
+  // The subcommands share the same stdin.
   base::Result<std::vector<HostResponse>> run_verbs(const Verbs& verbs,
                                                     const base::Command& command_options = {});
   base::Result<std::vector<HostResponse>> run_verbs_once(const Verbs& verbs,
@@ -99,7 +100,8 @@ class HostExecutor final : public Executor {
                                         const base::Command& command_options = {});
   base::Result<void> execute_script(const std::vector<std::string>& arguments,
                                     const base::Command& command_options = {});
-  // Runs verbs of which the first may need the dpkg lock, waiting a limited time for the lock.
+  // Runs subcommands of host_script.sh. If the first one needs the dpkg lock and another process
+  // holds it, waits a limited time for the lock.
   base::Result<HostResponse> run_with_dpkg(Verbs verbs);
 
   base::Error error(base::ErrorCode code, const std::string& what) const;
@@ -150,15 +152,17 @@ class HostExecutor final : public Executor {
   std::map<std::string, std::string> packages_;  // results of find_package(), by version
 };
 
-// Returns the arguments for a server's next start, filling in secrets from `predecessor`. Fails if
-// there are no arguments, because such a server would accept unauthenticated clients on port 4222.
+// Returns the arguments for a server's next start, restoring secret values from the command line of
+// the previous process, `predecessor`. Fails if there are no arguments, because such a server would
+// accept unauthenticated clients on port 4222.
 base::Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
                                                       const ServerContext& predecessor);
 
 // Fails unless `version` is safe to use as a directory name and in a space-separated list.
 base::Result<void> check_release_name(const std::string& version);
 
-// Implements ServerControl::ask_server_id() for processes and containers.
+// Returns the server ID, as queried from the node's own host. Implements
+// ServerControl::ask_server_id() for processes and containers.
 base::Result<std::string> ask_host_for_server_id(const plan::Node& node);
 
 }  // namespace platform

@@ -40,8 +40,8 @@ findings::Finding process_not_found(const plan::Node& node) {
   return kExecutorMismatch.at(
       node.name,
       "The server is responding, but its process was not found on this host.",
-      "Run natsctl on the server's host, as its user or as root, or set "
-      "`executor` to reach that host.");
+      "Run natsctl on the server's host as root or as the server's user, or configure `executor` "
+      "to connect to that host.");
 }
 
 base::Result<void> copy_process_binary(Executor& executor,

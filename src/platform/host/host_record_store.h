@@ -15,17 +15,18 @@
 //
 //   a process     its user; while it is down, its last user or the owner of its config
 //   a user unit   its user
-//   a container   the owner and group of the engine's socket
+//   a container   the owner and group of the Docker or Podman socket
 //
 // Root accesses the record as that user. The user can therefore take over a run that root started,
 // but cannot redirect root's writes.
 namespace platform {
 
-// Returns the record store for a process or systemd unit. The store uses its own transport. No I/O.
+// Returns the run record store for a server that runs as a plain process or systemd unit. The store
+// has its own connection to the host. No I/O.
 std::unique_ptr<RecordStore> make_process_record_store(const plan::Node& node);
 
-// Returns the record store for a container. `socket` is the path of the engine's socket on the
-// container's host.
+// Returns the run record store for a containerized server. `socket` is the path of the Docker or
+// Podman socket on the container's host.
 std::unique_ptr<RecordStore> make_container_record_store(const plan::ExecutorSpec& spec,
                                                          const plan::fs::path& socket);
 

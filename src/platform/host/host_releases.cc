@@ -145,8 +145,9 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
   if (!staged.value("sha256").empty() && before.active_release == release.version) {
     return error(
         ErrorCode::refused,
-        fmt::format(
-            "{} is already active and differs from {}", target.string(), release.binary.string()));
+        fmt::format("cannot overwrite the active binary {} with {}, which has a different checksum",
+                    target.string(),
+                    release.binary.string()));
   }
   return upload(release, expected);
 }

@@ -17,18 +17,18 @@ namespace platform {
 // Output before the marker comes from shell startup files and is ignored.
 class HostResponse {
  public:
-  // Parses the script's output. Returns ErrorCode::protocol if the marker line is missing, which
-  // means that the script did not run.
+  // Parses the output of host_script.sh. Returns ErrorCode::protocol if the "natsctl-host" marker
+  // line is missing, which means that the script did not run.
   static base::Result<HostResponse> read(const std::string& output);
 
-  // Parses the text that follows the marker line.
+  // Parses the script output that follows the "natsctl-host" marker line.
   explicit HostResponse(std::string text = {});
 
-  // Splits the response to the `all` verb into `count` individual responses. Only the last may
-  // contain free-form text.
+  // Splits the output of the host script's `all` subcommand, which runs a batch of subcommands,
+  // into `count` individual responses. Only the last response may contain free-form text.
   base::Result<std::vector<HostResponse>> split(std::size_t count) const;
 
-  // Returns the raw text that follows the marker line.
+  // Returns the raw script output that follows the "natsctl-host" marker line.
   const std::string& text() const { return text_; }
 
   std::string value(std::string_view name) const;  // empty if missing
@@ -43,7 +43,8 @@ class HostResponse {
   std::vector<std::pair<std::string, std::string>> lines_;
 };
 
-// Parses the response to `facts`. `dir` is the node's directory on the host.
+// Parses the host and server state printed by the host script's `facts` subcommand. `dir` is the
+// node's state directory on the host.
 Facts read_facts(const HostResponse& response, const plan::fs::path& dir);
 
 // The user and systemd unit that run a server. The server process cannot forge these values.
@@ -51,8 +52,8 @@ struct Runner {
   std::string user = {};      // empty for root and for natsctl's own user
   std::string unit = {};      // the systemd unit with the server as its main process, if any
   bool is_user_unit = false;  // belongs to the service manager of natsctl's user (systemctl --user)
-  std::string other_user = {};  // the unit's owner, if it is another user's user unit
-  bool is_service = false;      // see Installation::is_service
+  std::string other_user = {};  // set if the unit belongs to another user's service manager
+  bool is_service = false;      // started as a NATS server by an administrator's systemd unit
   plan::fs::path temp_node_config = {};
 };
 
@@ -70,7 +71,7 @@ struct DiscoveredProcess {
   std::set<int> busy_ports;            // ports with a listener on the host
 };
 
-// Parses the response to `servers`.
+// Parses the list of running NATS servers printed by the host script's `servers` subcommand.
 std::vector<DiscoveredProcess> read_servers(const HostResponse& response);
 
 // Converts an IPv4 address to the format of /proc/net/tcp: "127.0.0.1" -> "0100007F". Assumes that

@@ -13,7 +13,7 @@ const char* launch_script();
 // Returns sudo.sh, the shell functions that run a command as root.
 const char* sudo_script();
 
-// Returns record.sh, the shell script that implements host_record_store.h.
+// Returns record.sh, the shell script that reads and writes the run record on a server's host.
 const char* record_script();
 
 }  // namespace platform

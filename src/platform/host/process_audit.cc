@@ -16,8 +16,8 @@ const findings::Kind kProcessChanges(
      .why = "The restarted server may lose access to its files or hit a resource limit.",
      .explanation =
          "A server must restart with the same user, groups, capabilities, limits and working "
-         "directory. For a plain process, natsctl tests these settings on a dummy process. For a "
-         "systemd unit, it compares the running process with the unit's settings."});
+         "directory. If the server has no service manager, natsctl tests these settings on a dummy "
+         "process. For a systemd unit, it compares the running process with the unit's settings."});
 
 const findings::Kind kSupervised(
     {.id = "supervised",
@@ -65,11 +65,12 @@ void add_lost_user(AuditReport& report, const plan::Node& node, const std::strin
 void add_lost_output(AuditReport& report, const std::string& value) {
   const auto id = value.find(' ') + 1;
   const bool is_file = value[id] != '-';
-  report.add(kProcessMayChange,
-             is_file ? fmt::format("The server's output goes to {}, which its user cannot open.",
-                                   value.substr(value.find(' ', id) + 1))
-                     : "The server's output goes to a pipe, a terminal or a deleted file.",
-             "After the restart, look for the output in server.log in executor.dir.");
+  report.add(
+      kProcessMayChange,
+      is_file ? fmt::format("The server's output goes to {}, which the server's user cannot open.",
+                            value.substr(value.find(' ', id) + 1))
+              : "The server's output goes to a pipe, a terminal or a deleted file.",
+      "After the restart, look for the output in server.log in executor.dir.");
 }
 
 void add_lost_attribute(AuditReport& report,
@@ -83,8 +84,7 @@ void add_lost_attribute(AuditReport& report,
   } else if (name == "environment") {
     report.add(
         kProcessChanges,
-        fmt::format("A shell cannot export these variables from the server's environment: {}.",
-                    value),
+        fmt::format("The server has environment variables that a shell cannot export: {}.", value),
         "Install GNU coreutils 8.30 or later on the host, or rename the variables.");
   } else if (name == "bounding") {  // only a server with capabilities of its own needs it
     report.add(kProcessMayChange,
@@ -96,7 +96,7 @@ void add_lost_attribute(AuditReport& report,
                "Start the server with ambient capabilities, or set executor.start.");
   } else if (name == "limit") {  // "nofile=256:1024"
     report.add(kProcessChanges,
-               fmt::format("The server runs with the limit {}, which natsctl cannot set.", value),
+               fmt::format("natsctl cannot preserve the server's resource limit {}.", value),
                fmt::format("Run `sudo prlimit --pid $$ --{}` in natsctl's shell.", value));
   } else if (name == "namespace") {
     report.add(
@@ -106,7 +106,7 @@ void add_lost_attribute(AuditReport& report,
         "Use `executor: { type: docker, container: NAME }`, or run natsctl in that namespace.");
   } else {
     report.add(kProcessChanges,
-               fmt::format("The server runs with {} {}, which natsctl cannot set.", name, value),
+               fmt::format("natsctl cannot preserve the server's {} setting ({}).", name, value),
                "Run natsctl as root.");
   }
 }
@@ -116,7 +116,8 @@ void add_lost_attribute(AuditReport& report,
 findings::Finding directory_in_use(const plan::Node& node, const std::string& pid) {
   return kDirectoryUnusable.at(
       node.name,
-      fmt::format("{} belongs to another server, process {}.", node.executor.dir.string(), pid),
+      fmt::format(
+          "{} is already in use by another server (process {}).", node.executor.dir.string(), pid),
       "Give each node its own executor.dir.");
 }
 
@@ -126,7 +127,7 @@ findings::Finding directory_not_executable(const plan::Node& node, const std::st
       fmt::format("natsctl keeps its binaries in {}, but {} is mounted with noexec.",
                   node.executor.dir.parent_path().string(),
                   mount),
-      "Set executor.dir to another file system, such as /opt/natsctl/{node}.");
+      "Set executor.dir to a path on another file system, such as /opt/natsctl/{node}.");
 }
 
 findings::Finding directory_inaccessible(const plan::Node& node,
@@ -161,7 +162,7 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
           fmt::format("The systemd unit {} runs the server through a wrapper.", runner.unit),
           set_commands);
     }
-    return report(fmt::format("The systemd unit {} runs the server.", runner.unit),
+    return report(fmt::format("The server is managed by the systemd unit {}.", runner.unit),
                   fmt::format("Add `service: {}{}` to executor.",
                               runner.unit,
                               runner.is_user_unit ? ", user_unit: true" : ""));
@@ -170,7 +171,7 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
   if (shell.empty()) return {};
   return {
       kRestartLoop.at(node.name,
-                      "A shell runs the server in a loop.",
+                      "The server appears to be running in a shell restart loop.",
                       fmt::format("Stop the loop by running `kill -9 {}` on the host.", shell))};
 }
 
@@ -184,10 +185,10 @@ findings::Findings audit_process(const HostResponse& trial,
       report.add(kProcessChanges,
                  fmt::format("The server's working directory {} was removed or is not accessible.",
                              running.directory.string()),
-                 "Recreate the directory, or restart the server in another one first.");
+                 "Recreate the directory, or first restart the server from a different directory.");
     } else if (line == "access") {
       report.add(kProcessMayChange,
-                 fmt::format("The server's user cannot enter its working directory {}.",
+                 fmt::format("The server's user cannot access the working directory {}.",
                              running.directory.string()),
                  "Make sure that the server uses no relative paths, because it will restart in /.");
     } else {

@@ -139,7 +139,7 @@ Error host_error(const std::string& host,
     if (spec.sudo && has("password is required"))
       remedy = "run natsctl in a terminal, use --sudo-password-file, or " + remedy;
   } else if (has("No space left on device")) {
-    remedy = "free disk space in " + spec.dir.string();
+    remedy = "make sure there is enough free disk space in " + spec.dir.string();
   } else if (has("masked")) {
     code = ErrorCode::refused;
     remedy = "systemctl unmask " + spec.service;

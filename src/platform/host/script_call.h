@@ -9,15 +9,15 @@ namespace platform {
 
 inline constexpr int kCommandNotFoundStatus = 127;  // shell exit status for "command not found"
 
-// Runs several verbs (subcommands) of host_script.sh in one round trip and returns a response for
-// each. Within a FactCacheScope, responses to read-only verbs are cached. All verbs share the
-// command's stdin.
+// Runs several subcommands ("verbs") of host_script.sh in one round trip and returns a response for
+// each. The subcommands share the same stdin. Within a FactCacheScope, responses to read-only
+// subcommands are cached.
 base::Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
                                                    const plan::ExecutorSpec& spec,
                                                    const std::vector<HostQuery>& verbs,
                                                    const base::Command& command_options);
 
-// Runs a single verb of host_script.sh on the host described by `spec`.
+// Runs a single subcommand of host_script.sh on the host described by `spec`.
 base::Result<HostResponse> run_host_script(net::Transport& transport,
                                            const plan::ExecutorSpec& spec,
                                            const std::vector<std::string>& arguments,

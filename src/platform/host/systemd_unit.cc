@@ -28,7 +28,7 @@ const findings::Kind kUnitUnusable(
 const findings::Kind kUnitSettings(
     {.id = "unit-settings",
      .severity = findings::Severity::note,
-     .why = "This affects how systemd starts the server.",
+     .why = "systemd may start or stop the server differently than you expect.",
      .explanation = "Changes to a unit take effect at the next daemon-reload, which a package "
                     "upgrade triggers. User units stop when the user's last session ends, unless "
                     "lingering is enabled."});
@@ -44,7 +44,8 @@ const findings::Kind kUnitCommandChanges(
 const findings::Kind kEnvironmentChanges(
     {.id = "environment-changes",
      .severity = findings::Severity::risk,
-     .why = "The config may refer to these variables, and was checked with their current values.",
+     .why = "The config may depend on these variables, and natsctl validated it only with their "
+            "current values.",
      .explanation = "A server keeps the environment that it was started with. The unit or an "
                     "EnvironmentFile now sets different variables, or natsctl cannot read the "
                     "file. A password or address in the config may therefore change on restart. "
@@ -66,7 +67,7 @@ void check_state(AuditReport& report, const SystemdUnit& unit) {
   } else if (state.empty()) {
     report.add(kExecutorMismatch,
                "systemd is not responding on the host.",
-               "Remove executor.service if the server is a plain process or runs in a container.");
+               "Remove executor.service if the server runs without systemd or in a container.");
   } else if (state != "loaded") {
     report.add(kUnitUnusable,
                fmt::format("systemd could not load the unit ({}).", state),
@@ -118,7 +119,7 @@ void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
   const plan::Policy::Drain defaults;
   if (stop_timeout && *stop_timeout < defaults.duration) {
     report.add(kAbruptStop,
-               fmt::format("systemd kills the server after {} of lame duck mode.",
+               fmt::format("systemd would kill the server after {} in lame duck mode.",
                            base::format_duration(*stop_timeout)),
                unit.change({"TimeoutStopSec=150"}));
   }
@@ -167,9 +168,11 @@ std::uint64_t parse_limit(const std::string& text) {
 void check_running_context(AuditReport& report, const SystemdUnit& unit) {
   const auto report_change =
       [&](const std::string& key, const std::string& now, const std::string& next) {
-        report.add(kProcessChanges,
-                   fmt::format("The unit changes the server's {} from {} to {}.", key, now, next),
-                   unit.change({key + "=" + now}));
+        report.add(
+            kProcessChanges,
+            fmt::format(
+                "Restarting the unit would change the server's {} from {} to {}.", key, now, next),
+            unit.change({key + "=" + now}));
       };
   for (const auto& line : base::split(unit.running_context.attributes, '\n')) {
     const auto equals = line.find('=');
@@ -300,7 +303,8 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
   if (changes.empty()) return;
   report.add(
       kEnvironmentChanges,
-      fmt::format("A restart changes the server's environment: {}.", base::join(changes, ", ")),
+      fmt::format("A restart would change the server's environment: {}.",
+                  base::join(changes, ", ")),
       "To keep the current values, set them with Environment= or EnvironmentFile= in the unit.");
 }
 
@@ -328,7 +332,7 @@ std::string SystemdUnit::command(const std::string& verb) const {
 
 std::string SystemdUnit::change(const std::vector<std::string>& lines) const {
   return fmt::format(
-      "Run `{}` and add to [Service]: {}.", command("edit"), base::join(lines, ", "));
+      "Run `{}` and add the following to [Service]: {}.", command("edit"), base::join(lines, ", "));
 }
 
 findings::Findings audit_unit(const SystemdUnit& unit, const plan::Node& node) {

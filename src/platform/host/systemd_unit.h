@@ -11,7 +11,7 @@
 // Checks a systemd unit that runs a NATS server. No I/O.
 namespace platform {
 
-// Properties from `systemctl show`: "KillSignal" -> "2".
+// A systemd unit and its properties as reported by `systemctl show`, such as KillSignal=2.
 // Source: org.freedesktop.systemd1(5).
 struct SystemdUnit {
   std::string name;
@@ -26,7 +26,8 @@ struct SystemdUnit {
   static SystemdUnit read(std::string name, const std::vector<std::string>& lines);
   const std::string& operator[](const std::string& property) const;
 
-  // Returns "sudo systemctl enable nats.service" for "enable".
+  // Returns the systemctl command line that applies `verb` to this unit. For example, "enable"
+  // yields "sudo systemctl enable nats.service".
   std::string command(const std::string& verb) const;
   // Returns instructions for adding `lines` to the unit's [Service] section.
   std::string change(const std::vector<std::string>& lines) const;

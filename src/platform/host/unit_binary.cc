@@ -29,9 +29,9 @@ const findings::Kind kRestartChangesRelease(
     {.id = "restart-changes-release",
      .severity = findings::Severity::error,
      .why = "A restart would change the server's version without any upgrade checks.",
-     .explanation = "The server is running the target version, but its binary was replaced on disk "
-                    "after it started, for example by apt. natsctl installs a release only on "
-                    "servers that are running a different version."});
+     .explanation = "The server is running the target version, but its binary has since been "
+                    "replaced on disk, for example by apt. natsctl will not reinstall the binary, "
+                    "because it skips servers that already run the target version."});
 
 const findings::Kind kProgramMayChange(
     {.id = "program-changes-early",
@@ -66,14 +66,15 @@ void check_replaceable(AuditReport& report, const UnitBinary& program) {
   } else if (program.is_protected && program.natsctl_is_root) {
     report.add(kProgramNotReplaceable,
                fmt::format("{} is immutable, or on a read-only file system.", program.path),
-               "Make it writable for the upgrade.");
+               "Make the binary writable for the duration of the upgrade.");
   } else if (program.is_redirectable) {
     report.add(
         kProgramNotReplaceable,
-        fmt::format("The server's user controls the path to {}, but cannot replace the file.",
+        fmt::format("The server's user controls a parent directory of {}, but cannot replace the "
+                    "file itself.",
                     program.path),
         "Make root the owner of every directory in the path, or make the server's user the owner "
-        "of the last one.");
+        "of the binary's directory.");
   } else if (program.is_protected || (!program.package.empty() && !program.natsctl_is_root)) {
     report.add(kProgramNotReplaceable,
                fmt::format("Only root can replace {}.", program.path),
@@ -118,7 +119,10 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
   const auto& running = program.running_version;
   const bool was_replaced = !installed.empty() && !running.empty() && installed != running;
   const auto replaced =
-      fmt::format("The server runs {}, but {} is now {}.", running, program.path, installed);
+      fmt::format("The server is running {}, but its binary {} has been replaced with {}.",
+                  running,
+                  program.path,
+                  installed);
   if (was_replaced && running == release.version && program.other_units.empty()) {
     report.add(kRestartChangesRelease,
                replaced,
@@ -133,15 +137,16 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
     auto units = program.other_units;
     units.push_back(node.executor.service);
     std::ranges::sort(units);
-    report.add(kProgramMayChange,
-               fmt::format("{} share {}.", base::first_few(units, 3), program.path),
-               "Upgrade all of these units in one run, or give each its own binary.");
+    report.add(
+        kProgramMayChange,
+        fmt::format("The units {} share the binary {}.", base::first_few(units, 3), program.path),
+        "Upgrade all of these units in one run, or give each its own binary.");
   }
   if (program.link.empty() && !installed.empty() &&
       program.path.find(installed) != std::string::npos)
     report.add(
         kVersionedPath,
-        fmt::format("The unit runs {}.", program.path),
+        fmt::format("The path of the unit's binary, {}, contains a version number.", program.path),
         "Point the unit at a symlink to a root-owned directory that contains only the binary.");
   return report.found;
 }
@@ -162,8 +167,8 @@ std::string describe_binary_change(const UnitBinary& program, const plan::Releas
   return fmt::format("{} {}{}{}",
                      is_installed ? "apt has already installed" : "apt installs",
                      package,
-                     program.is_held ? ", which stays on hold" : "",
-                     program.diverted.empty() ? "" : "; the diversion is removed");
+                     program.is_held ? " (the package stays on hold)" : "",
+                     program.diverted.empty() ? "" : "; the dpkg diversion is removed");
 }
 
 std::vector<std::string> binary_follow_ups(const UnitBinary& program) {

@@ -10,7 +10,7 @@
 #include <vector>
 
 // The binary that a systemd unit runs. natsctl upgrades this binary in place instead of editing the
-// unit, so that the operator's usual tools report the correct version afterwards (I26):
+// unit, so that the operator's usual tools report the correct version afterwards (invariant I26):
 //
 // - If the binary belongs to a Debian package and apt offers the new version, dpkg installs that
 //   package.
@@ -23,7 +23,8 @@
 // No I/O.
 namespace platform {
 
-// Facts about a unit's binary, parsed from the response to the `program` verb of host_script.sh.
+// Describes the binary that a systemd unit runs, as reported by the `program` subcommand of
+// host_script.sh.
 struct UnitBinary {
   std::string path = {};  // with symlinks resolved; empty if unknown
   std::uint64_t bytes = 0;
@@ -41,10 +42,12 @@ struct UnitBinary {
   std::string rpm = {};                       // the RPM package that owns the file
   std::string package_version = {};  // Debian or RPM version; empty if the package is broken
   bool is_held = false;              // apt-mark hold
-  // If the binary is diverted: its path in the package, and the path that dpkg writes to instead.
+  // The binary's path in its Debian package, and the path that dpkg writes to instead. Both are set
+  // only if the binary is diverted with dpkg-divert.
   std::string diverted = {};
   std::string original = {};
-  // For a side-by-side installation: the path of the new binary, and the symlink to switch.
+  // The path of the new binary, and the symlink that will be updated to select it. Both are set
+  // only if the new release is installed alongside the old one instead of replacing it.
   std::string next_path = {};
   std::string link = {};
 
@@ -60,8 +63,8 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
 // Describes how the binary will be replaced, for Executor::describe_change().
 std::string describe_binary_change(const UnitBinary& program, const plan::Release& release);
 
-// Returns the manual follow-up steps that apply while the binary differs from its package. The
-// sentences omit node and host names so that duplicates can be merged.
+// Returns the steps that the operator must take later if the installed binary no longer matches its
+// Debian or RPM package. The sentences omit node and host names so that duplicates can be merged.
 std::vector<std::string> binary_follow_ups(const UnitBinary& program);
 
 }  // namespace platform

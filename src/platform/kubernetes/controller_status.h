@@ -19,8 +19,9 @@ constexpr const char* kAcceptAnnotation = "natsctl/accept";
 
 bool is_managed_by_controller(const StatefulSet& set);
 
-// Returns the risks listed in natsctl/accept, plus those in natsctl/accept-for-VERSION if VERSION
-// matches the template's image tag.
+// Returns the risks that the operator has accepted through StatefulSet annotations: those in
+// natsctl/accept, plus those in natsctl/accept-for-VERSION if VERSION matches the template's image
+// tag.
 std::vector<std::string> accepted_risks(const StatefulSet& set);
 
 // Returns a string that identifies the desired state: the template revision and the accepted risks.

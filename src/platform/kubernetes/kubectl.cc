@@ -284,7 +284,10 @@ Result<base::WallTime> Kubectl::change_time(const Json& object) {
     if (entry["fieldsV1"].find("f:data")) latest = std::max(latest, entry["time"].text());
   }
   if (latest.empty())
-    return Error(ErrorCode::io, object["metadata"]["name"].text() + ": has no managedFields");
+    return Error(
+        ErrorCode::io,
+        object["metadata"]["name"].text() +
+            ": the time of the last change is unknown because the object has no managedFields");
   return TRY(base::parse_time(latest)) + std::chrono::seconds(1);  // it has whole seconds
 }
 

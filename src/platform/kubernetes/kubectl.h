@@ -42,7 +42,7 @@ constexpr const char* kFieldManager = "natsctl";
 // An RBAC permission, such as {"get", "configmaps", "nats-config"}.
 struct Permission {
   std::string verb;
-  std::string resource;   // "pods/log" for a subresource
+  std::string resource;   // resource or subresource, such as "pods" or "pods/log"
   std::string name = {};  // object name; empty means all objects
 
   bool operator==(const Permission&) const = default;
@@ -57,7 +57,7 @@ class Kubectl {
  public:
   explicit Kubectl(const plan::ExecutorSpec& spec);
 
-  // Returns an object: get("pod", "nats-0").
+  // Fetches a Kubernetes object by kind and name, as in get("pod", "nats-0").
   base::Result<base::Json> get(const std::string& kind,
                                const std::string& name,
                                Age age = Age::current);
@@ -66,7 +66,8 @@ class Kubectl {
   base::Result<std::optional<base::Json>> find_owned(const std::string& kind,
                                                      const std::string& name,
                                                      const std::string& stateful_set);
-  // Returns the objects that match a label selector: "app=nats,tier=core".
+  // Returns the objects of the given kind that match a label selector, such as
+  // "app=nats,tier=core".
   base::Result<base::Json> list(const std::string& kind, const std::string& selector = {});
   base::Result<base::Json> create(const base::Json& object);
   // Checks whether Kubernetes would admit a new object, using a server-side dry run.
@@ -83,10 +84,12 @@ class Kubectl {
   // object's own grace period. Idempotent.
   base::Result<void> remove(const base::Json& object,
                             std::optional<std::chrono::seconds> grace = std::nullopt);
-  // Deletes the object only if it is unchanged; otherwise returns ErrorCode::protocol.
+  // Deletes the object only if it has not changed since it was read. Otherwise returns
+  // ErrorCode::protocol, which this class uses for update conflicts.
   base::Result<void> remove_unchanged(const base::Json& object, std::chrono::seconds grace);
 
-  // Returns the tail of the log of a container's current or previous instance.
+  // Selects whether logs() returns the last log lines of the current container instance or of the
+  // instance before the last restart.
   enum class Instance { current, previous };
   base::Result<std::string> logs(const std::string& pod,
                                  const std::string& container,
@@ -111,10 +114,11 @@ class Kubectl {
   // Returns the namespace that this client operates in.
   base::Result<std::string> name_space();
 
-  // For display: "namespace shop (context prod)".
+  // Describes the client's namespace and context for use in messages, such as "namespace shop
+  // (context prod)".
   const std::string& scope() const { return scope_; }
 
-  // Returns the prefix for equivalent manual commands, such as "kubectl --namespace shop".
+  // Returns the prefix for kubectl commands shown to the user, such as "kubectl --namespace shop".
   static std::string command_prefix(const plan::ExecutorSpec& spec);
 
  private:
@@ -129,7 +133,7 @@ class Kubectl {
   std::string scope_;
   std::shared_ptr<ApiProxy> proxy_;
   std::mutex mutex_;                        // protects allowed_requests_
-  std::set<std::string> allowed_requests_;  // "GET /api/v1/namespaces/shop/pods/nats-0"
+  std::set<std::string> allowed_requests_;  // method and path of previously allowed requests
 };
 
 // Converts an unsuccessful response from `kubectl proxy` to an Error.

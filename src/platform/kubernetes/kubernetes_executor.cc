@@ -188,7 +188,7 @@ std::vector<std::string> KubernetesExecutor::describe_change(const plan::Release
                       stateful_set->name,
                       release.image,
                       needs_pin(*stateful_set, release.image) ? " (pinned by digest)" : "",
-                      owner.empty() ? "" : "; you then update " + owner)};
+                      owner.empty() ? "" : "; afterwards, update " + owner)};
 }
 
 RecordStore* KubernetesExecutor::records() {
@@ -265,15 +265,15 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   if (outdated.empty()) {
     if (!client_.check_unchanged(*stateful_set))
       left.push_back(
-          fmt::format("StatefulSet {} keeps the update strategy OnDelete until natsctl runs again, "
-                      "so changing the image will not restart any Pods.",
+          fmt::format("The update strategy of StatefulSet {} remains OnDelete until natsctl runs "
+                      "again, so changing the image will not restart any Pods.",
                       stateful_set->name));
     return left;
   }
   if (!has_new_image) {
     left.push_back(
-        fmt::format("StatefulSet {} keeps the update strategy OnDelete. Any other strategy would "
-                    "restart {} with {}.",
+        fmt::format("The update strategy of StatefulSet {} remains OnDelete, because any other "
+                    "strategy would restart {} with image {}.",
                     stateful_set->name,
                     base::first_few(outdated, 3),
                     stateful_set->image));
@@ -282,7 +282,7 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   const auto patch =
       Json::object({{"spec", Json::object({{"updateStrategy", rollout->former_strategy}})}});
   left.push_back(
-      fmt::format("The update strategy stays OnDelete until a run has replaced {}. To let "
+      fmt::format("The update strategy stays OnDelete until natsctl has replaced {}. To let "
                   "Kubernetes finish the rollout, run: {} patch statefulset {} -p {}",
                   base::first_few(outdated, 3),
                   Kubectl::command_prefix(node_.executor),
@@ -514,7 +514,8 @@ Result<findings::Findings> KubernetesExecutor::audit_release(const plan::Release
     return findings::Findings();
   return findings::Findings{findings::kNotChecked.at(
       node_.name,
-      fmt::format("{} has not been run on the Pod's Kubernetes node yet.", release.image))};
+      fmt::format("Image {} has not been tested on the Pod's Kubernetes node yet.",
+                  release.image))};
 }
 
 Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
@@ -673,13 +674,15 @@ bool KubernetesExecutor::is_local_file(const plan::fs::path& file) const {
 Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& file) {
   const auto stateful_set = TRY(client_.set(Age::recent));
   const auto mounted = TRY(read_mounted_file(kubectl_, stateful_set, node_.executor, file));
-  if (!mounted) return Error(ErrorCode::io, file.string() + ": not in a ConfigMap or Secret");
+  if (!mounted)
+    return Error(ErrorCode::io,
+                 file.string() + ": the file is not mounted from a ConfigMap or Secret");
   const auto time = TRY(kubectl_.change_time(mounted->source));
   // The kubelet updates the file some time later, or never with subPath, so a reload proves nothing.
   const auto current = TRY(client_.pod());
   if (current && current->running &&
       time > TRY(base::parse_time(current->started_text)) + std::chrono::seconds(1))
-    return Error(ErrorCode::io, file.string() + ": changed after the Pod started");
+    return Error(ErrorCode::io, file.string() + ": the file changed after the Pod started");
   return time;
 }
 
@@ -696,7 +699,8 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   const bool is_missing = what.find("No such file") != std::string::npos ||
                           what.find("executable file") != std::string::npos;
   return Error(is_missing ? ErrorCode::not_found : read.error().code, what)
-      .in(fmt::format("{}: not in a ConfigMap or Secret of Pod {}, and not readable in the Pod",
+      .in(fmt::format("{}: the file is not in a ConfigMap or Secret of Pod {} and cannot be read "
+                      "from the container",
                       file.string(),
                       pod_));
 }

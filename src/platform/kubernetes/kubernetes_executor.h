@@ -46,7 +46,7 @@ class KubernetesExecutor final : public Executor {
   explicit KubernetesExecutor(const plan::Node& node);
 
   base::Result<Facts> facts() override;
-  base::Result<ServerContext> context() override;  // only what the template defines
+  base::Result<ServerContext> context() override;  // read from the Pod template only
   base::Result<findings::Findings> audit(const ConfigSummary& config) override;
   base::Result<Resources> resources(const base::ProcessId& running,
                                     const plan::fs::path& directory,
@@ -82,14 +82,14 @@ class KubernetesExecutor final : public Executor {
   RecordStore* records() override;
 
  private:
-  // Runs nats-server with `arguments` in the existing Pod, as a faster alternative to a trial Pod.
-  // Returns an error if the command fails.
+  // Runs nats-server with `arguments` in the existing Pod, which is faster than creating a test
+  // Pod. Returns an error if the command fails.
   base::Result<base::CommandResult> run_in_server_pod(const Pod& pod,
                                                       const std::vector<std::string>& arguments);
   base::Result<std::string> staged_image(const std::string& version);
   base::Result<void> stage_image(plan::Release release);
-  // Verifies the release's image and returns its image ID. The first argument list must print the
-  // version.
+  // Verifies the release's image by running it once for each set of command-line arguments, and
+  // returns its image ID. The first set must make nats-server print its version.
   base::Result<std::string> verify_image(const plan::Release& release,
                                          const std::vector<std::vector<std::string>>& arguments);
 
@@ -104,7 +104,9 @@ class KubernetesExecutor final : public Executor {
   base::Result<void> wait_until_ready();
   base::Error start_error(const Pod& pod);
 
-  // Runs `image` with each argument list and returns the first result.
+  // Runs `image` with the first of several sets of command-line arguments, and returns the result.
+  // If a short-lived test Pod is needed, also runs the other sets and caches their results for
+  // later calls.
   base::Result<base::CommandResult> try_image(
       const std::string& image, const std::vector<std::vector<std::string>>& arguments);
   std::vector<int> open_ports(const Pod& pod);

@@ -49,7 +49,7 @@ std::string helm_advice(const StatefulSet& set,
   if (!spec.kubeconfig.empty())
     words.insert(words.end(), {"--kubeconfig", spec.kubeconfig.string()});
   words.insert(words.end(), {"--reuse-values", "--set", base::join(values, ",")});
-  return "To prevent this, run: " + base::shell_line(words);
+  return "To prevent this, run:\n  " + base::shell_line(words);
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ std::string image_update_instructions(const StatefulSet& set,
   }
   if (owner.reconciles()) {
     return fmt::format(
-        "Commit the image {} for {} to Git. Otherwise, the next sync would revert to {}.",
+        "In Git, set the image to {} for {}. Otherwise, the next sync would revert to {}.",
         set.image,
         owner.name,
         former_image);
@@ -105,8 +105,8 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
   if (!claims.empty() &&
       spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"].text() != "Delete") {
     removal.remains = fmt::format(
-        "The volume of {} still exists. Delete it before you scale up again:\n  kubectl delete pvc "
-        "-n {} {}",
+        "The volume for {} still exists. Delete it before you scale up again:\n  kubectl delete "
+        "pvc -n {} {}",
         pod,
         base::shell_word(set.object["metadata"]["namespace"].text()),
         base::shell_line(claims));

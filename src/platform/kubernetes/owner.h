@@ -22,8 +22,9 @@ struct Owner {
 
 Owner owner_of(const StatefulSet& set);
 
-// Returns instructions for setting the template's current image in the deployment tool, which still
-// specifies `former_image`. `helm_release` is the result of read_helm_release().
+// Returns instructions for updating the deployment tool (such as Helm or Argo CD) from
+// `former_image` to the image that the StatefulSet now uses. `helm_release` is the result of
+// read_helm_release().
 std::string image_update_instructions(const StatefulSet& set,
                                       const std::string& former_image,
                                       const plan::ExecutorSpec& spec,

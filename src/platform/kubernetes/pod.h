@@ -26,7 +26,7 @@ struct Pod {
   std::string address = {};             // Pod IP
   std::string revision = {};            // template revision that the Pod was created from
   bool terminating = false;             // marked for deletion
-  bool running = false;                 // the server's container has a process
+  bool running = false;                 // the server's container is running
   bool ready = false;                   // Services route clients to the Pod
   std::string container_id = {};        // ID of the server's container: "containerd://5f0c…"
   std::string started_text = {};        // start time for display
@@ -35,7 +35,7 @@ struct Pod {
   std::string reason = {};              // reason code: "ImagePullBackOff", "Unschedulable"
   bool exited = false;                  // the server ran before and is not running now
   std::chrono::seconds grace_period{};  // time from deletion until the kubelet kills the Pod
-  base::Json object = {};               // the complete object
+  base::Json object = {};               // the full Pod object from the API server
 
   bool is_serving() const { return ready && !terminating; }
 };
@@ -63,7 +63,7 @@ struct StatefulSet {
   std::string image = {};     // image of the server's container in the template
   std::string revision = {};  // revision of the current template, which new Pods get
   std::string strategy = {};  // type of the update strategy
-  bool is_observed = false;   // the controller has processed the current template
+  bool is_observed = false;   // Kubernetes has processed the current template
   base::Json object = {};
 
   std::string selector() const;  // label selector of its Pods: "app=nats,tier=core"
@@ -83,14 +83,14 @@ bool is_object_name(const std::string& text);
 std::string stateful_set_of(const std::string& pod);
 int ordinal_of(const std::string& pod);
 
-// The releases staged for one Pod. Stored in the StatefulSet's natsctl/POD annotation so that every
-// operator can see them.
+// The nats-server images that have been staged (verified and made ready for use) for one Pod.
+// Stored in the StatefulSet's natsctl/POD annotation so that every operator can see them.
 struct PodRecord {
   std::map<std::string, std::string> releases = {};  // images of the staged releases, by version
   // Previously staged images that were superseded by another image of the same version. Maps image
   // to version.
   std::map<std::string, std::string> replaced = {};
-  std::string active = {};  // release that was last adopted or activated
+  std::string active = {};  // version most recently selected for the Pod
 
   void stage(const std::string& version, const std::string& image);
 
@@ -102,15 +102,18 @@ base::Result<PodRecord> read_record(const base::Json& object, const std::string&
 base::Json to_json(const PodRecord& record);
 std::string record_key(const std::string& pod);
 
-// Expands references to known variables in a string such as "$(POD_NAME).nats".
+// Replaces each $(NAME) reference in `text` with its value from `variables`. References to unknown
+// variables are left unchanged.
 // Source: kubernetes.io, "Define Dependent Environment Variables".
 std::string expanded(std::string text, const std::map<std::string, std::string>& variables);
 
-// Returns the staged release with this image; empty if there is none.
+// Returns the nats-server version that `record` lists for `image`, or an empty string if the image
+// is not listed.
 std::string release_of(const PodRecord& record, const std::string& image);
 
-// Returns the version of the template's image, which the next Pod will run. Empty if natsctl does
-// not manage the Pod yet or does not recognize the image.
+// Returns the nats-server version of the image in the StatefulSet's Pod template, which the Pod
+// will run when it is recreated. Empty if natsctl does not manage the Pod yet or does not recognize
+// the image.
 std::string active_release(const StatefulSet& set, const PodRecord& record);
 
 // Returns whether the container's preStop hook starts lame duck mode.
@@ -124,9 +127,10 @@ const base::Json& container_in(const base::Json& spec, const std::string& name);
 // otherwise the first container with a NATS image.
 std::string server_container(const base::Json& spec);
 
-// Extends a standalone Pod's metadata so that `kubectl drain` and the Cluster Autoscaler will evict
-// it. Both require a controlling owner. The owner cannot be the StatefulSet, which would release
-// any Pod that does not match its selector.
+// Adds the metadata that `kubectl drain` and the Cluster Autoscaler need in order to evict a
+// standalone Pod, and returns the result. Both require a controller owner reference, which is built
+// from `kind`, `name` and `uid`. The owner must not be the StatefulSet, which would orphan any Pod
+// that does not match its selector.
 base::Json evictable(base::Json metadata,
                      const std::string& kind,
                      const std::string& name,

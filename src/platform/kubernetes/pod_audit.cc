@@ -63,7 +63,8 @@ const findings::Kind kPodUnreachable(
 const findings::Kind kStatefulSetOwner(
     {.id = "statefulset-owner",
      .severity = findings::Severity::note,
-     .why = "The next deployment will revert the image unless you update it there too.",
+     .why = "Your deployment tool will revert the image unless you also update your Helm values or "
+            "manifests.",
      .explanation =
          "`natsctl upgrade` changes the image in the StatefulSet's template, but not in your Helm "
          "values or in Git. The run summary explains how to update those. If your deployment tool "
@@ -100,7 +101,7 @@ void check_pod_stop(AuditReport& report,
     if (node.pid_file.empty() && spec["shareProcessNamespace"].boolean()) {
       report.add(kExecutorMismatch,
                  "The Pod's containers share a process namespace, so the server's PID is unknown.",
-                 "Set the node's pid_file in the plan, such as /var/run/nats/nats.pid.");
+                 "Set the node's pid_file in the plan, for example to /var/run/nats/nats.pid.");
     }
     return;
   }
@@ -117,17 +118,19 @@ void check_probes(AuditReport& report, const Json& container, const PodAuditCont
   if (!context.config.has_jetstream) return;
   const auto& liveness = container["livenessProbe"];
   if (requires_current_jetstream(liveness)) {
-    report.add(kPodProbes,
-               fmt::format("The livenessProbe kills a server that needs more than {} to catch up.",
-                           base::format_duration(probe_timeout(liveness))),
-               "Use /healthz?js-enabled-only=true for the livenessProbe.");
+    report.add(
+        kPodProbes,
+        fmt::format("The livenessProbe will kill the server if it takes more than {} to catch up.",
+                    base::format_duration(probe_timeout(liveness))),
+        "Use /healthz?js-enabled-only=true for the livenessProbe.");
   }
   const auto& startup = container["startupProbe"];
   if (requires_current_jetstream(startup) && probe_timeout(startup) < kMinStartupTimeout) {
-    report.add(kPodProbes,
-               fmt::format("The startupProbe kills a server that needs more than {} to catch up.",
-                           base::format_duration(probe_timeout(startup))),
-               "Increase the startupProbe's failureThreshold.");
+    report.add(
+        kPodProbes,
+        fmt::format("The startupProbe will kill the server if it takes more than {} to catch up.",
+                    base::format_duration(probe_timeout(startup))),
+        "Increase the startupProbe's failureThreshold.");
   }
 }
 
@@ -151,7 +154,7 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
                                 set.name,
                                 base::first_few(outdated, 5));
   if (set.strategy == kOnDelete) {
-    report.add(kTemplateChanged, what, "Verify that this is intended.");
+    report.add(kTemplateChanged, what, "Verify that the template changes are intended.");
   } else {
     report.add(kRolloutInProgress,
                what,
@@ -161,12 +164,12 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
 
 void check_owner(AuditReport& report, const StatefulSet& set) {
   if (const auto deployer = owner_of(set); !deployer.name.empty()) {
-    report.add(
-        kStatefulSetOwner,
-        fmt::format("StatefulSet {} belongs to {}.", set.name, deployer.name),
-        deployer.reconciles()
-            ? "Commit the new image and OnDelete, then run `natsctl restart`. Or suspend syncing."
-            : "After an upgrade, set the new image in the Helm values.");
+    report.add(kStatefulSetOwner,
+               fmt::format("StatefulSet {} belongs to {}.", set.name, deployer.name),
+               deployer.reconciles()
+                   ? "Commit the new image and the OnDelete update strategy to Git, then run "
+                     "`natsctl restart`. Alternatively, suspend syncing."
+                   : "After an upgrade, set the new image in the Helm values.");
   }
   for (const auto& owner : set.object["metadata"]["ownerReferences"].items()) {
     if (!owner["controller"].boolean()) continue;
@@ -175,7 +178,7 @@ void check_owner(AuditReport& report, const StatefulSet& set) {
                            set.name,
                            owner["kind"].text(),
                            owner["name"].text()),
-               "Upgrade through the resource that owns the StatefulSet.");
+               "Set the new version in the resource that owns the StatefulSet.");
   }
 }
 

@@ -18,8 +18,8 @@ struct PodAuditContext {
   bool is_reachable = true;  // the node's client port is reachable from here
 };
 
-// Checks a Pod and its StatefulSet. Findings about the StatefulSet itself have no subject, so they
-// are identical for all of its Pods.
+// Checks a Pod and its StatefulSet for configuration problems. Findings about the StatefulSet
+// itself are not attributed to a server, so they are identical for all of its Pods.
 findings::Findings audit_pod(const StatefulSet& set,
                              const std::optional<Pod>& pod,
                              const plan::Node& node,

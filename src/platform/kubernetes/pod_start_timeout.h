@@ -20,7 +20,7 @@ class PodStartTimeout {
   // Returns whether to stop waiting for the Pod. If so, `pod.message` gives the reason.
   bool has_failed(const Pod& pod);
   bool has_expired() const;
-  std::string max_duration() const;  // the longest timeout: "5m"
+  std::string max_duration() const;  // the overall time limit, formatted as in "5m"
 
  private:
   using Clock = std::chrono::steady_clock;

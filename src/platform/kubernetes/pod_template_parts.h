@@ -5,14 +5,15 @@
 
 #include <string>
 
-// The parts of a StatefulSet's template that are copied to trial and temporary Pods: config,
-// secrets, variables, pull secrets, resources, isolation and placement. Excludes the service
-// account token and the persistent volume claims, which are reserved for the servers.
+// The parts of a StatefulSet's Pod template that natsctl copies when it creates a Pod to test an
+// image or run a temporary server: config, secrets, environment variables, image pull secrets,
+// resources, and security and scheduling settings. The service account token and persistent volume
+// claims are never copied.
 namespace platform {
 
 struct PodTemplateParts {
-  base::Json container;  // without name, image and arguments
-  base::Json spec;       // without containers
+  base::Json container;  // the container spec, without its name, image and arguments
+  base::Json spec;       // the Pod spec, without its containers
 };
 
 PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& container);

@@ -8,9 +8,9 @@
 
 namespace platform {
 
-// Returns a route that tunnels to `host` through the API server, provided that `host` is a DNS name
-// of the Pod in `spec`, such as POD.SERVICE.NAMESPACE.svc.cluster.local. Other hosts are not
-// tunneled because their ports may differ from the Pod's.
+// Returns the dialer settings for tunneling to `host` through the API server, provided that `host`
+// is a DNS name of the Pod in `spec`, such as POD.SERVICE.NAMESPACE.svc.cluster.local. Other hosts
+// are not tunneled because their ports may differ from the Pod's.
 //
 // All Pods share one `kubectl proxy`, which handles authentication. Each connection is forwarded
 // separately (port_forward.h), so it always reaches the current Pod with that name. If the Pod is

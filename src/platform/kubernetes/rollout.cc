@@ -45,11 +45,12 @@ Result<Rollout> read_rollout(const StatefulSet& set) {
   const auto json = Json::parse(text);
   const auto strategy = json ? (*json)["former_strategy"] : Json();
   if (!json || (!strategy.is_null() && !is_rolling_update(strategy))) {
-    return base::Error(base::ErrorCode::invalid,
-                       fmt::format("StatefulSet {}: natsctl did not write the annotation {}; "
-                                   "remove it, and check the update strategy",
-                                   set.name,
-                                   kRolloutAnnotation));
+    return base::Error(
+        base::ErrorCode::invalid,
+        fmt::format("StatefulSet {}: the annotation {} contains a value that natsctl did not "
+                    "write; remove the annotation and check the update strategy",
+                    set.name,
+                    kRolloutAnnotation));
   }
   return Rollout{.former_strategy = strategy,
                  .former_image = (*json)["former_image"].text(),

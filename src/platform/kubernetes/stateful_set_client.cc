@@ -91,7 +91,7 @@ Result<StatefulSet> StatefulSetClient::set(Age age) {
   auto object = kubectl_.get("statefulset", name, age);
   if (!object && object.error().code == ErrorCode::not_found) {
     return std::move(object).error().in(
-        fmt::format("{}: no StatefulSet {} in {}", node_.name, name, kubectl_.scope()));
+        fmt::format("{}: StatefulSet {} was not found in {}", node_.name, name, kubectl_.scope()));
   }
   if (!object) return explain_denial(kubectl_, node_, object.error()).in(node_.name);
   auto found = read_stateful_set(*object, container);

@@ -17,7 +17,7 @@ namespace platform {
 constexpr const char* kRunAnnotation = "natsctl/run";
 
 struct Event {
-  std::string reason;  // "RunStarted"
+  std::string reason;  // machine-readable reason, such as "RunStarted"
   std::string message;
   bool is_warning = false;
 };
@@ -46,15 +46,16 @@ class StatefulSetClient final : public RecordStore {
   base::Result<std::pair<StatefulSet, std::optional<Pod>>> set_and_pod();  // in one round trip
   base::Result<std::vector<Pod>> find_pods(const StatefulSet& set);
 
-  // These functions update or remove the annotation that holds the Pod's PodRecord.
+  // write_record() updates the StatefulSet annotation that lists the images prepared for this Pod
+  // (PodRecord). remove_record() deletes that annotation.
   base::Result<void> write_record(const std::function<void(PodRecord& record)>& change);
   base::Result<void> remove_record();
 
-  // Records the current template and update strategy as the baseline. Until end_run(), no
-  // StatefulSetClient overwrites external changes to either.
+  // Records the current Pod template and update strategy so that external changes can be detected.
+  // Until end_run() is called, every StatefulSetClient refuses to overwrite such changes.
   base::Result<void> begin_run();
-  // Restores the update strategy and verifies that neither it nor the template was changed
-  // externally. Called after the last step.
+  // Restores the original update strategy, and verifies that nobody else has changed the strategy
+  // or the template. Called after the last step of a run.
   base::Result<void> finish_run();
   // Restores the update strategy and, if the run finished, discards the saved original image.
   // Called whenever a run stops, including on a pause. After an external change, the strategy
@@ -65,10 +66,11 @@ class StatefulSetClient final : public RecordStore {
   // begin_run().
   base::Result<void> check_unchanged(const StatefulSet& set) const;
 
-  // Sets the template's image, switches the update strategy to OnDelete, and saves the previous
-  // values. Does nothing if the template already uses `image`.
+  // Sets the image in the StatefulSet's Pod template, switches the update strategy to OnDelete, and
+  // saves the previous values. Does nothing if the template already uses `image`.
   base::Result<void> update_template_image(const std::string& image);
-  // Adds a replica if the StatefulSet was scaled down and this Pod is the next ordinal.
+  // Recreates this node's Pod after a scale-down by adding one replica to the StatefulSet. Fails if
+  // more than one replica would be needed.
   base::Result<void> scale_up();
 
  private:

@@ -29,13 +29,14 @@ std::vector<ConfigSource> config_sources(const StatefulSet& set,
                                          const plan::ExecutorSpec& spec,
                                          const plan::fs::path& config);
 
-// Returns every ConfigMap and Secret that the template's `container` uses. Fails if any cannot be
-// read, or if the container mounts files from another kind of source.
+// Returns every ConfigMap and Secret that `container` uses in the Pod template. Fails if any cannot
+// be read, or if the container mounts files from another kind of source.
 base::Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
                                                    const StatefulSet& set,
                                                    const std::string& container);
 
-// Returns whether the Pod is known to run with exactly the template, files and variables that a new one would get.
+// Returns true if the Pod is known to be up to date, meaning that recreating it would not change
+// its spec, mounted files or environment variables.
 bool has_current_sources(Kubectl& kubectl,
                          const StatefulSet& set,
                          const Pod& pod,
@@ -45,14 +46,15 @@ bool has_current_sources(Kubectl& kubectl,
 // the official Helm chart derives from the config.
 bool differs_only_in_config(Kubectl& kubectl, const StatefulSet& set, const Pod& pod);
 
-// Returns a file that the template mounts, or nullopt if it does not come from a ConfigMap or
-// Secret.
+// Reads a file mounted by the StatefulSet's Pod template. Returns nullopt if the file does not come
+// from a ConfigMap or Secret.
 base::Result<std::optional<MountedFile>> read_mounted_file(Kubectl& kubectl,
                                                            const StatefulSet& set,
                                                            const plan::ExecutorSpec& spec,
                                                            const plan::fs::path& file);
 
-// Returns the arguments, environment and working directory that the template defines.
+// Returns the server's arguments, environment and working directory as defined in the StatefulSet's
+// Pod template.
 base::Result<ServerContext> read_template_context(Kubectl& kubectl,
                                                   const StatefulSet& set,
                                                   const plan::ExecutorSpec& spec);

@@ -17,7 +17,7 @@
 namespace platform {
 
 struct TemporaryPod {
-  std::string name;       // shared by all three objects: "natsctl-c"
+  std::string name;       // name of the Pod, Service and Secret, such as "natsctl-c"
   std::string container;  // name of the container in the template and in the Pod
   std::string image = {};
   std::vector<std::string> args = {};
@@ -25,9 +25,9 @@ struct TemporaryPod {
   std::vector<std::string> files = {};  // files mounted from the Secret into `dir`
   std::string secret_uid = {};
   std::chrono::seconds lifetime{};
-  // If true, the Pod keeps the servers' resource limits but makes minimal requests, so that it can
-  // be scheduled even if no Kubernetes node fits another large server. False if a LimitRange
-  // forbids this.
+  // If true, the Pod has the same resource limits as the servers but minimal resource requests, so
+  // that it can be scheduled even if no Kubernetes node has room for another full-size server. Set
+  // to false if a LimitRange forbids such small requests.
   bool uses_minimal_requests = true;
 };
 

@@ -138,10 +138,11 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
   const auto pod = admitted_pod(kubectl_, stateful_set, model);
   if (pod) return findings::Findings();
   if (pod.error().code != ErrorCode::refused) return pod.error();
-  return findings::Findings{kTempNodeRefused.at(
-      node_.name,
-      pod.error().what + ".",
-      "Allow one additional Pod with the same spec as the StatefulSet's Pods.")};
+  return findings::Findings{
+      kTempNodeRefused.at(node_.name,
+                          pod.error().what + ".",
+                          "Make sure that quotas and admission policies allow one more Pod with "
+                          "the same spec as the StatefulSet's Pods.")};
 }
 
 Result<void> TemporaryPodExecutor::stage(const plan::Release& release) {
@@ -185,7 +186,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   const auto pod_record = TRY(record());
   const auto staged = pod_record.releases.find(pod_record.active);
   if (staged == pod_record.releases.end())
-    return Error(ErrorCode::not_found, node_.name + ": no release is active");
+    return Error(ErrorCode::not_found, node_.name + ": no nats-server version has been activated");
   auto server_pod = temporary_;
   server_pod.image = staged->second;
   server_pod.args = spec.args;
@@ -290,8 +291,9 @@ Result<std::string> TemporaryPodExecutor::read_file(const plan::fs::path& file) 
   const auto secret = TRY(find("secret"));
   const auto text = secret ? (*secret)["data"][file.filename().string()].text() : std::string();
   if (!text.empty()) return base::from_base64(text);
-  return Error(ErrorCode::not_found,
-               fmt::format("{}: not in Secret {}", file.string(), temporary_.name));
+  return Error(
+      ErrorCode::not_found,
+      fmt::format("{}: the file was not found in Secret {}", file.string(), temporary_.name));
 }
 
 Result<void> TemporaryPodExecutor::write_file(const plan::fs::path& file,

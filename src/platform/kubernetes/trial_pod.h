@@ -10,10 +10,12 @@
 // validate a config.
 namespace platform {
 
-// Prefix that marks an image in place of a binary: "image:nats:2.10.27".
+// Prefix that indicates that a program path refers to a container image rather than a binary, as in
+// "image:nats:2.10.27".
 constexpr const char* kImagePrefix = "image:";
 
-// The label on every trial Pod. Its value is the name of the target Pod.
+// The label that identifies trial Pods, the short-lived Pods that test an image. Its value is the
+// name of the server Pod for which the image is tested.
 constexpr const char* kTrialLabel = "natsctl/trial";
 constexpr const char* kTrialContainer = "trial";
 
@@ -24,9 +26,9 @@ struct Trial {
   std::vector<std::string> args;
   std::string node_name = {};   // Kubernetes node to run on; if empty, the scheduler decides
   std::string target_uid = {};  // empty if the target Pod does not exist
-  // The trial Pod's resource size. A quota may require the same resource types as a server Pod, but
-  // the Kubernetes node may not fit a second large server. Trials therefore request less, unless a
-  // LimitRange forbids it.
+  // The amount of resources that the trial Pod requests. `small` requests the same resource types
+  // as a server Pod, as a quota may require, but in amounts that fit on a busy Kubernetes node.
+  // `member` requests as much as a server Pod, and is used if a LimitRange forbids `small`.
   enum class Size { small, member };
   Size size = Size::small;
 };
@@ -35,8 +37,9 @@ struct Trial {
 // exits. It has none of the template's labels, so no Service selects it.
 base::Json trial_pod(const StatefulSet& set, const Trial& trial);
 
-// Returns the arguments that make a trial print the server version. They include the template's
-// arguments, so the trial also fails if the new version does not support one of the flags.
+// Returns the arguments that make nats-server print its version in a test Pod. They include the
+// flags from the StatefulSet's Pod template, so the test fails if the new version does not support
+// one of them.
 std::vector<std::string> version_arguments(const StatefulSet& set, const std::string& container);
 
 }  // namespace platform

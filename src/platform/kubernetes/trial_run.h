@@ -11,16 +11,18 @@
 
 namespace platform {
 
-// Runs trial Pods and caches successful results. A trial takes several seconds, so it is rerun only
-// if the template or one of its ConfigMaps or Secrets may have changed. Not thread-safe.
+// Runs trial Pods, the short-lived Pods that test an image or config, and caches successful
+// results. A trial takes several seconds, so it is rerun only if the template or one of its
+// ConfigMaps or Secrets may have changed. Not thread-safe.
 class TrialRunner {
  public:
   explicit TrialRunner(Kubectl& kubectl) : kubectl_(kubectl) {}
 
   // Creates the trial Pods, waits for them to terminate, and deletes them. They run concurrently,
-  // or one at a time if a quota requires it. Returns the result of the first trial, with `errors`
-  // set to the image ID reported by the kubelet; the other results are cached for later calls.
-  // Returns ErrorCode::refused if Kubernetes does not let the Pod run to completion.
+  // or one at a time if a quota requires it. Returns the result of the first trial only; the others
+  // are cached for later calls. Despite its name, the result's `errors` field holds the image ID
+  // reported by the kubelet. Returns ErrorCode::refused if Kubernetes does not let the Pod run to
+  // completion.
   base::Result<base::CommandResult> run(const StatefulSet& set, const std::vector<Trial>& trials);
 
  private:
@@ -28,8 +30,8 @@ class TrialRunner {
   std::map<std::string, base::CommandResult> passed_;  // keyed by all inputs of the trial
 };
 
-// Returns the first line of a failed trial's output, omitting any usage text or stack trace that
-// follows.
+// Returns the first line of output from a failed test Pod, omitting any usage text or stack trace
+// that follows.
 std::string first_line_of(const base::CommandResult& result);
 
 }  // namespace platform

@@ -268,7 +268,7 @@ class Reload final : public Operation {
   std::optional<std::string> describe_idle(const Review& review) const override {
     if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
     if (is_rollback(review))
-      return "Nothing to do: every server already has the files from before that run.";
+      return "Nothing to do: every server is already using its previous config files.";
     return "Nothing to do: every server has already loaded these files.";
   }
 

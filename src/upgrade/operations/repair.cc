@@ -45,7 +45,8 @@ class Repair final : public Operation {
     std::erase_if(plan.nodes,
                   [&](const auto& node) { return base::contains(source.repair.peers, node.name); });
     if (plan.nodes.empty())
-      return base::Error(base::ErrorCode::invalid, "--remove-peer: no server would remain");
+      return base::Error(base::ErrorCode::invalid,
+                         "--remove-peer: cannot remove every server in the cluster");
     if (plan.temp_node && !plan.is_member(plan.temp_node->copy_from))
       plan.temp_node->copy_from = plan.nodes.front().name;
     return {};
@@ -78,7 +79,7 @@ class Repair final : public Operation {
     if (!work_of(review).empty()) return std::nullopt;
     const auto unknown = review.subjects_of(cluster::kStreamNotCompared);
     if (unknown.empty())
-      return "nothing to repair: no replica is missing messages, and no peer is lost";
+      return "nothing to repair: no replica is missing messages, and no peer needs removal";
     return "no damage found, but these streams could not be compared: " +
            base::first_few(unknown, kMaxNamedStreams);
   }

@@ -56,7 +56,9 @@ class Replace final : public Operation {
       return misuse("--with: the replacement server must have a different name");
     if (!names.ahead.empty() &&
         !platform::traits_of(plan.nodes.front().executor).starts_from_template)
-      return misuse("only Pods can be removed together; replace servers one at a time");
+      return misuse(
+          "removing several servers at once is supported only on Kubernetes; replace servers one "
+          "at a time");
     for (const auto& name : names.all())
       TRY(exclude_server(plan, name));
     return {};

@@ -102,7 +102,7 @@ class RollingChange final : public Operation {
     if (const auto other = output::other_releases(plan, review.now); !other.empty())
       text += " (was " + other + ")";
     if (const auto& path = review.path.releases; path.size() > 1)
-      text += " on its way to " + path.back().version;
+      text += ", as a step toward " + path.back().version;
     if (plan.excluded_servers.empty()) return text;
     return fmt::format(
         "{}; excluded by the plan: {}", text, base::join(plan.excluded_servers, ", "));

@@ -88,8 +88,9 @@ e2e::CommandOutput upgrade_with_one_move(const Testbed& testbed,
   const auto seen = base::join(leaders.seen, ", ");
   CAPTURE(seen);
   REQUIRE(leaders.seen.size() == 2);
-  const auto reported = fmt::format(
-      "{}: transferred JetStream meta leadership to {}", leaders.seen.front(), leaders.seen.back());
+  const auto reported = fmt::format("transferred JetStream meta leadership from {} to {}",
+                                    leaders.seen.front(),
+                                    leaders.seen.back());
   CHECK(testbed.natsctl({"report"}).has(reported));
   return result;
 }

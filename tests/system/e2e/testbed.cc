@@ -357,7 +357,7 @@ int Testbed::starts(const std::string& node, const std::string& version) const {
   // A start of 2.10 can hit a defect of the server, for which natsctl restarts it and says so (I13).
   if (!version.starts_with("2.10.")) return count;
   const auto journal = base::read_or_empty(newest_run() / "journal.jsonl");
-  const auto note = node + ": restarted again, because the JetStream meta leader";
+  const auto note = "restarted " + node + " again because the JetStream meta leader";
   for (auto at = journal.find(note); at != std::string::npos; at = journal.find(note, at + 1))
     --count;
   return count;

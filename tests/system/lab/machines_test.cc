@@ -262,7 +262,8 @@ TEST_SUITE("lab: machines") {
     // The server finds out only at its start that its host lacks this address. Its routes then use the new authority.
     operators.edit("no_auth_user", "leafnodes { listen: '192.0.2.1:7422' }\nno_auth_user");
     const auto failed = site.natsctl(operators.command());
-    CHECK_MESSAGE((failed.exit_code != 0 && failed.has("recovered")), failed.text);
+    CHECK_MESSAGE((failed.exit_code != 0 && failed.has("restored to its previous state")),
+                  failed.text);
     load.finish();
     for (int k = 1; k <= 3; ++k) {
       CHECK(site.on(k, "grep -c -e bob -e 31s -e leafnodes /etc/nats-server.conf") == "2\n");

@@ -67,7 +67,7 @@ TEST_SUITE("actions: lost Raft responses") {
     site.leader_contacted_d(40s);
     CHECK(site.restart_if_raft_responses_lost() == "");
     CHECK(*site.calls == std::vector<std::string>{"D signal interrupt", "D start"});
-    CHECK(site.notes.find("D: restarted again, because the JetStream meta leader A had received no "
+    CHECK(site.notes.find("restarted D again because the JetStream meta leader A had received no "
                           "responses from it for 40s") == 0);
   }
 

@@ -110,7 +110,7 @@ TEST_SUITE("gates: jetstream") {
     JetStreamFixture fixture;
     fixture.show(
         [](const auto& node, auto& jsz) { jsz.meta_cluster->leader = node == "A" ? "B" : "A"; });
-    CHECK(has(fixture.unmet("meta-leader-agreed"), "a meta leader among the servers of this plan"));
+    CHECK(has(fixture.unmet("meta-leader-agreed"), "a meta leader among the servers in the plan"));
     CHECK_FALSE(fixture.is_met({"meta-peers-current"}));
     CHECK_FALSE(fixture.is_met({"meta-peers-match"}));
     CHECK_FALSE(fixture.is_met({"meta-quorum-without-node"}));
@@ -166,7 +166,7 @@ TEST_SUITE("gates: jetstream") {
     CHECK(has(fixture.unmet("meta-peers-current"),
               "B: meta group: leader A reports the peer as offline"));
     CHECK(has(fixture.unmet("meta-quorum-without-node"),
-              "would cost the meta group of 3 its quorum (remaining: A)"));
+              "would leave the 3-member meta group without a quorum (remaining: A)"));
   }
 
   TEST_CASE("a server that was removed from the meta group is no peer after its restart") {
@@ -175,7 +175,7 @@ TEST_SUITE("gates: jetstream") {
     fixture.show_twice();
     CHECK(has(fixture.unmet("meta-peers-match"),
               "leads a meta group of 2: A, B, expected 3: A, B, D"));
-    CHECK(has(fixture.unmet("meta-peers-current"), "D: not a peer of the meta leader A"));
+    CHECK(has(fixture.unmet("meta-peers-current"), "D: not listed as a peer by meta leader A"));
   }
 
   TEST_CASE("a name that was removed and used again is a peer that never becomes current") {

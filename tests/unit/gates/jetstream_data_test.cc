@@ -135,7 +135,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show(fewer);
     CHECK(fixture.is_met({"streams-caught-up"}));  // the samples may differ in time
     fixture.show(fewer);
-    CHECK(has(fixture.unmet("streams-caught-up"), "has 60 messages from sequence 1"));
+    CHECK(has(fixture.unmet("streams-caught-up"), "has 60 messages starting at sequence 1"));
   }
 
   TEST_CASE("the first sequence of an empty stream may differ between releases") {
@@ -369,7 +369,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().messages = 500;
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-stream-data-lost"),
-              "had 300 messages, received 10 since, and now has 500"));
+              "had 300 messages and has received only 10 more, but now has 500"));
   }
 
   TEST_CASE("limits may remove messages, but removed messages must not reappear") {
@@ -539,9 +539,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show([](const auto& node, auto& jsz) {
       if (node == "A") support::stream_peer(jsz, "ORDERS", "B").offline = true;
     });
-    CHECK(has(fixture.unmet("raft-quorum-without-node"),
-              "D: stopping this server would cost stream APP > ORDERS (R3) its quorum (remaining: "
-              "A), expected 2 current replicas"));
+    CHECK(has(
+        fixture.unmet("raft-quorum-without-node"),
+        "D: stopping this server would leave stream APP > ORDERS (R3) without a quorum (remaining: "
+        "A), expected 2 current replicas"));
     fixture.step.node = "B";  // this replica is already offline
     CHECK(fixture.is_met({"raft-quorum-without-node"}));
   }
@@ -568,8 +569,9 @@ TEST_SUITE("gates: jetstream data and quorum") {
       for (const auto* away : {"E", "F"})
         support::meta_peer(jsz, away).offline = true;
     });
-    CHECK(has(fixture.unmet("meta-quorum-without-node"),
-              "would cost the meta group of 5 its quorum (remaining: A, B), expected 3"));
+    CHECK(
+        has(fixture.unmet("meta-quorum-without-node"),
+            "would leave the 5-member meta group without a quorum (remaining: A, B), expected 3"));
   }
 
   TEST_CASE("R1 and R2 streams are reported unless the plan accepts them") {

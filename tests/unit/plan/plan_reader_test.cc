@@ -248,7 +248,7 @@ TEST_SUITE("plan: plan errors") {
           "/cluster/plan.yaml:4:1: release: missing key 'version'\n"
           "/cluster/plan.yaml:5:3: release: unknown key 'versoin'; did you mean 'version'?\n"
           "/cluster/plan.yaml:6:3: release.binary: unknown variable {release.version}; known "
-          "variables: none; write two braces for a literal one\n"
+          "variables: none; double the braces to use them literally\n"
           "/cluster/plan.yaml:9:16: nodes[1].client: invalid address 'here'; expected HOST:PORT, "
           "for example 127.0.0.1:4222\n"
           "/cluster/plan.yaml:15:12: policy.drain.duration: invalid duration 'soon'; expected a "
@@ -263,7 +263,7 @@ TEST_SUITE("plan: plan errors") {
     const std::vector<Row> rows = {
         {"kind: ClusterPlan",
          "kind: Playbook",
-         "2:1: kind: this file is a Playbook, expected a ClusterPlan; pass the plan file instead, "
+         "2:1: kind: this file is a Playbook, not a ClusterPlan; pass the plan file instead, "
          "and "
          "set policy.playbook to this file"},
         {"natsctl/v1", "natsctl/v2", "1:1: apiVersion: expected 'natsctl/v1', got 'natsctl/v2'"},
@@ -289,11 +289,12 @@ TEST_SUITE("plan: plan errors") {
          "different port for each"},
         {"route: 127.0.0.1:6333, ",
          "",
-         "9:5: nodes[1].route: missing; nodes of a cluster connect to each other at this address"},
+         "9:5: nodes[1].route: missing; the other nodes in the cluster need this address to "
+         "connect"},
         {"client: 127.0.0.1:4333, ", "", "9:5: nodes[1]: missing key 'client'"},
         {"client: 127.0.0.1:4333",
          "client: 4333",
-         "9:16: nodes[1].client: expected HOST:PORT, got a port only; for example 127.0.0.1:4222"},
+         "9:16: nodes[1].client: expected HOST:PORT, got only a port; for example 127.0.0.1:4222"},
         {"  name: C",
          "  name: A",
          "11:3: temp_node.name: 'A' is already the name of a node; the temporary node is an "
@@ -325,7 +326,8 @@ TEST_SUITE("plan: plan errors") {
          "5:3: release.version: invalid server version 'newest'; expected a version like 2.10.27"},
         {"  version: 2.10.29",
          "  version: 2.10.29\n  sha256: abc",
-         "6:3: release.sha256: expected a SHA-256 of 64 hex digits, got 3 characters; compute the "
+         "6:3: release.sha256: expected a SHA-256 checksum (64 hex digits), got 3 characters; "
+         "compute the "
          "checksum "
          "with `sha256sum FILE`"},
         {"releases/{release.version}",
@@ -340,7 +342,7 @@ TEST_SUITE("plan: plan errors") {
         {"monitor: 127.0.0.1:8333 }",
          "monitor: 127.0.0.1:8333, executor: { type: kubernetes } }",
          "9:88: nodes[1].executor: 'B' is not a Pod of a StatefulSet; expected a name like nats-0; "
-         "add pod: NAME-NUMBER to executor"},
+         "set executor.pod to the Pod's name"},
         {"monitor: 127.0.0.1:8333 }",
          "monitor: 127.0.0.1:8333, executor: { context: prod } }",
          "9:88: nodes[1].executor: executor.pod, namespace, context, kubeconfig and kubectl "
@@ -357,7 +359,7 @@ TEST_SUITE("plan: plan errors") {
          "  name: C\n  executor: { type: kubernetes }",
          "12:3: temp_node.executor: a temporary Pod can only be copied from a node that runs in a "
          "Pod; "
-         "set temp_node.copy_from to such a node, or use type: process"},
+         "set temp_node.copy_from to a node that runs in a Pod, or use type: process"},
         {"  binary: releases",
          "  mirror: https://ann:secret@example.com\n  binary: releases",
          "6:3: release.mirror: expected an http or https URL without credentials; for example "
@@ -373,7 +375,7 @@ TEST_SUITE("plan: plan errors") {
          "monitor: 127.0.0.1:8333, executor: { service: nats-server, start: ./go } }",
          "9:88: nodes[1].executor: executor.service cannot be combined with start, stop or "
          "install; "
-         "use either the service or the commands"},
+         "use either a systemd unit or custom commands"},
         {"monitor: 127.0.0.1:8333 }",
          "monitor: 127.0.0.1:8333, executor: { service: -Hevil } }",
          "9:100: nodes[1].executor.service: '-Hevil' must not start with '-', or it would be "
@@ -403,7 +405,7 @@ TEST_SUITE("plan: plan errors") {
     CHECK(read(text).problems ==
           "/cluster/plan.yaml:7:13: defaults: unknown key 'clint'; did you mean 'client'?\n"
           "/cluster/plan.yaml:7:23: defaults.pid_file: unknown variable {nod}; known variables: "
-          "{node}, {release.version}; write two braces for a literal one\n");
+          "{node}, {release.version}; double the braces to use them literally\n");
   }
 
   TEST_CASE("invalid YAML, a non-map or an empty file is a single error") {

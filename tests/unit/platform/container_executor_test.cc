@@ -130,7 +130,8 @@ TEST_SUITE("platform: images are staged") {
     auto image = *Json::parse(recorded("image"));
     image.set("Architecture", "arm64");
     fixture.respond("GET /images/nats:2.9.10/json", image.dump());
-    CHECK(has(fixture.refusal(), "is built for linux/arm64, but the engine runs on linux/amd64"));
+    CHECK(
+        has(fixture.refusal(), "is built for linux/arm64, but the container host is linux/amd64"));
     CHECK_FALSE(fixture.engine->was_requested("POST /containers/create"));
   }
 

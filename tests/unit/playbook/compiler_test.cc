@@ -319,7 +319,8 @@ TEST_SUITE("playbook: order of nodes") {
 TEST_SUITE("playbook: temporary node") {
   TEST_CASE("auto uses a temporary node if it clearly lowers the peak load") {
     const auto preview = Cluster({{"A", 50}, {"B", 50}}).make_preview();
-    CHECK(preview.steps.temp_node.starts_with("C is used: without it only one server is left"));
+    CHECK(preview.steps.temp_node.starts_with(
+        "C is used: otherwise a restart would leave only one server"));
     CHECK(max_clients_after(*preview.with_temp) < max_clients_after(*preview.without_temp));
   }
 
@@ -339,18 +340,18 @@ TEST_SUITE("playbook: temporary node") {
   TEST_CASE("auto uses no temporary node without clients") {
     const auto steps = Cluster({{"A", 0}, {"B", 0}, {"D", 0}}).make_preview().steps;
     CHECK(steps.temp_node ==
-          "C is not used: the other servers can absorb the clients with less message loss");
+          "C is not used: moving clients to the existing servers loses fewer messages");
     CHECK(ids(steps).size() == 29);
   }
 
   TEST_CASE("auto uses a temporary node for two members") {
     CHECK(Cluster({{"A", 0}, {"B", 0}}).make_preview().steps.temp_node ==
-          "C is used: without it only one server is left while the other is down");
+          "C is used: otherwise a restart would leave only one server running");
   }
 
   TEST_CASE("auto uses a temporary node for a single member") {
     CHECK(Cluster({{"A", 5}}).make_preview().steps.temp_node ==
-          "C is used: it is the only server while A is down");
+          "C is used: it will be the only server while A is down");
   }
 
   TEST_CASE("an explicit temp_node.use overrides the automatic choice") {

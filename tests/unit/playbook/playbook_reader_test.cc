@@ -139,11 +139,11 @@ TEST_SUITE("playbook: playbook reader") {
         {"{node}",
          "{nod}",
          "9:24: steps[1].each-node[1].run-command.command: unknown variable {nod}; known "
-         "variables: {node}, {release.version}; write two braces for a literal one"},
+         "variables: {node}, {release.version}; double the braces to use them literally"},
         {"stable_for: 3s",
          "stable_for: 3s, timeout: 2s",
-         "12:3: gates.gone: stable_for must be shorter than timeout; otherwise the gate cannot "
-         "pass"},
+         "12:3: gates.gone: stable_for must be shorter than timeout; otherwise the health gate "
+         "will always time out"},
         {"kind: Playbook", "kind: ClusterPlan", "2:1: kind: expected 'Playbook'"},
         {"name: mine\n", "", "1:1: missing key 'name'"},
     };

@@ -182,7 +182,7 @@ TEST_SUITE("probe: probe limits") {
     result.handover.gap_subscriber = 2;
     result.handover.gap_start = 12s;
     CHECK(output(result, false) ==
-          "handover subscriber 2 received nothing for 700ms, starting 12s after the first message; "
+          "test subscriber 2 received nothing for 700ms, starting 12s after the first message; "
           "probe.max_gap allows 500ms");
   }
 }

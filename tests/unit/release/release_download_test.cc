@@ -164,7 +164,7 @@ TEST_SUITE("release: release downloads") {
       const auto error = downloads.refused("2.99.0", own);
       CHECK(error.code == ErrorCode::not_found);
       contains(error.what, server.url() + "/v2.99.0/SHA256SUMS does not exist");
-      contains(error.what, "correct the version");
+      contains(error.what, "check the version number");
     }
     SUBCASE("there is no archive for the platform") {
       const auto error = downloads.refused("2.14.7", {"linux", "sparc64"});

@@ -45,7 +45,8 @@ TEST_SUITE("run: impact") {
   TEST_CASE_FIXTURE(HalfUpgraded, "a stall is named at every stop, with the step that began it") {
     evidence.reason = run::Reason::succeeded;
     evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/move-clients"}};
-    CHECK(says("EV is silent", "Rolling back won't fix this: the stall began with A/move-clients"));
+    CHECK(says("EV is silent",
+               "Rolling back won't fix this: the stall began with step A/move-clients"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_requests;
     CHECK(says("EV is silent", "Check the consuming application"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_messages;  // a publisher may end

@@ -66,7 +66,8 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
   lease_b_to(fixture, "there");
   const auto outcome = fixture.upgrade();
   CHECK(outcome.reason == Reason::locked);
-  CHECK(outcome.text.starts_with("run another by bob@there is changing these servers"));
+  CHECK(outcome.text.starts_with(
+      "another run (another, started by bob@there) is changing these servers"));
   fixture.clock.advance(std::chrono::minutes(2));
   CHECK(fixture.upgrade().reason == Reason::not_ready);
 }
