@@ -459,7 +459,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
       }
       return fixture.unmet("streams-caught-up");
     };
-    CHECK(has(unmet_with(true), "from sequence 1, but its leader A"));
+    CHECK(has(unmet_with(true), "starting at sequence 1, but its leader A"));
     CHECK(unmet_with(false) == "");
   }
 
