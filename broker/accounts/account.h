@@ -45,7 +45,7 @@ class Account {
 
   const std::string& name() const { return name_; }
 
-  // Dense, from 0; index into the caches of the workers.
+  // The account's index into each worker's caches. Accounts are numbered consecutively from 0.
   std::size_t index() const { return index_; }
 
   Sublist& subscriptions() { return subscriptions_; }
@@ -56,8 +56,8 @@ class Account {
 
   std::atomic<std::int64_t>& leafs() { return leafs_; }  // local leaf node connections
 
-  // The same counts, summed over all other servers as last reported by them. Account limits apply
-  // to the total.
+  // Client and leaf node connection counts last reported by the other servers, summed. Account
+  // limits apply to local and remote connections combined.
   std::atomic<std::int64_t>& remote_clients() { return remote_clients_; }
 
   std::atomic<std::int64_t>& remote_leafs() { return remote_leafs_; }
@@ -90,13 +90,13 @@ class Account {
   // The name in log lines: "NAME", or "NAME/TAG" if the claims contain a name.
   std::string full_name() const;
 
-  // Responses that services of this account owe to requesters in other accounts.
+  // Requests from other accounts that this account's services have yet to answer.
   PendingResponses& pending_responses() { return pending_responses_; }
 
   // Recent subscriptions of this account's clients. Recorded only if there are remote clusters.
   RecentInterest& recent_interest() { return recent_interest_; }
 
-  // Responses that services of other accounts owe to this account's clients.
+  // Requests from this account's clients that services in other accounts have yet to answer.
   PendingRequests& pending_requests() { return pending_requests_; }
 
  private:

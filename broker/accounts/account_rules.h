@@ -24,7 +24,7 @@ namespace broker {
 struct ExportAccess {
   std::vector<std::string> accounts = {};  // empty: all accounts
   bool token_required = false;  // requires an activation token signed by the exporting account
-  // From 1: index of the subject token that must be the importing account's name; 0: none.
+  // 1-based index of the subject token that must equal the importing account's name, or 0 if none.
   std::size_t account_position = 0;
 
   bool is_public() const { return accounts.empty() && !token_required && account_position == 0; }
@@ -55,7 +55,7 @@ struct StreamImport {
   std::string subject = {};  // in the exporting account
   std::string prefix = {};   // prepended to the subject in the importing account
   std::string to = {};       // local subject, such as "by.$2.$1"; prefix and to empty: unchanged
-  bool permitted = false;    // has a valid activation token, verified before
+  bool permitted = false;    // activation token has been verified
   bool allow_trace = false;
 
   bool operator==(const StreamImport&) const = default;
@@ -66,12 +66,12 @@ struct ServiceImport {
   std::string subject = {};  // in the exporting account
   std::string to = {};       // local subject; empty: unchanged
   bool share = false;        // includes full client information in requests
-  bool permitted = false;    // has a valid activation token, verified before
+  bool permitted = false;    // activation token has been verified
 
   bool operator==(const ServiceImport&) const = default;
 };
 
-// Negative: no limit other than the server's.
+// Per-account limits. A negative value means that only the server's limit applies.
 struct AccountLimits {
   std::int64_t max_connections = -1;
   std::int64_t max_subscriptions = -1;  // per connection
@@ -81,8 +81,7 @@ struct AccountLimits {
   bool operator==(const AccountLimits&) const = default;
 };
 
-// The subject to which an account's message traces triggered by a W3C traceparent header are
-// published, and the sampling rate.
+// Destination subject and sampling rate for message traces triggered by a W3C traceparent header.
 struct TraceRules {
   std::string subject = {};  // empty: disabled
   int percent = 100;
@@ -112,7 +111,7 @@ struct ImportedStream {
   std::string local_subject = {};                    // filter in the importing account
   std::optional<SubjectTransform> to_importer = {};  // from `remote_subject` to `local_subject`
   std::optional<SubjectTransform> to_exporter = {};  // from `local_subject` to `remote_subject`
-  // Message traces of the exporting account may cover the importing account.
+  // Whether a message trace started in the exporting account may continue into the importing one.
   bool allow_trace = false;
 
   // Returns the subject of a message in the importing account.
@@ -127,12 +126,11 @@ struct ImportedStream {
   bool operator==(const ImportedStream&) const = default;
 };
 
-// Validates an import. Errors are nats-server's texts.
+// Validates an import. Error messages match nats-server's.
 base::Result<ImportedStream> resolve_import(const StreamImport& import,
                                             const std::string& importer = {});
 
-// The import's part of an ActiveServiceImport: the local subject and the one in the exporting
-// account.
+// A service import after validation: its subjects in the importing and exporting accounts.
 struct ImportedService {
   std::string local_subject = {};   // filter in the importing account
   std::string remote_subject = {};  // in the exporting account; empty: same as `local_subject`
@@ -144,7 +142,7 @@ struct ImportedService {
 base::Result<ImportedService> resolve_import(const ServiceImport& import);
 
 // Returns the filter in the exporting account that corresponds to a subscription to `filter` in the
-// importing account; nothing if the stream and the filter have no subject in common.
+// importing account; nullopt if the stream and the filter have no subject in common.
 std::optional<std::string> exporter_interest(const ImportedStream& stream,
                                              const std::string& filter);
 

@@ -51,11 +51,11 @@ struct ActiveServiceImport {
   RequestorDetail disclosure = RequestorDetail::account;
   ResponseType response = ResponseType::single;
   base::nanoseconds threshold = kResponseThreshold;
-  // From the local subject to the exporter's; replaces `subject`.
+  // Maps the local subject to the exporting account's subject. Overrides `subject` if set.
   std::optional<SubjectTransform> to_exporter = {};
   std::string service = {};  // the subject of the export
   std::optional<LatencySampling> latency = {};
-  // Message traces of the importing account may cover the exporting account.
+  // Whether a message trace started in the importing account may continue into the exporting one.
   bool allow_trace = false;
 
   bool operator==(const ActiveServiceImport&) const = default;

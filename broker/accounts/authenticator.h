@@ -20,7 +20,7 @@ struct User {
   std::string name = {};
   std::string password = {};                        // plain or bcrypt
   std::string account = {};                         // empty: $G
-  std::optional<PermissionRules> permissions = {};  // nothing: unrestricted
+  std::optional<PermissionRules> permissions = {};  // nullopt: unrestricted
   bool nkey = false;  // `name` is a public nkey; the client must sign the nonce
   std::vector<std::string> connection_types = {};  // allowed connection types; empty: any
   bool proxy_required = false;  // accepts only connections through a trusted proxy
@@ -33,7 +33,7 @@ struct User {
 struct CalloutRules {
   std::string issuer = {};   // public key that signs the responses
   std::string account = {};  // account in which the service subscribes
-  // Users of the service itself; not subject to the callout.
+  // Users that the callout service itself connects as. They bypass the callout.
   std::vector<std::string> users = {};
   std::string xkey = {};  // public curve key to encrypt requests with; empty: plaintext
   // Accounts whose users are subject to the callout; empty: all.
@@ -47,7 +47,8 @@ struct CalloutRules {
 struct AuthRules {
   std::string user = {};  // authorization { user, password }
   std::string password = {};
-  // For the single user, the token, and users without permissions of their own.
+  // Permissions for clients that authenticate with `user` or `token`, and for any entry in `users`
+  // that has none of its own.
   std::optional<PermissionRules> default_permissions = {};
   std::string token = {};
   std::vector<User> users = {};  // from `authorization` and all accounts
@@ -110,7 +111,8 @@ struct Identity {
   bool proxy_required = false;  // must be rejected unless connected through a trusted proxy
 };
 
-// Immutable; a reload creates a new one. Thread-safe.
+// Checks client credentials against the configured rules. Immutable and thread-safe; a reload
+// creates a new instance.
 class Authenticator {
  public:
   Authenticator(AuthRules rules,
@@ -130,9 +132,10 @@ class Authenticator {
     return has_nkeys_ || rules_.trust.enabled() || !rules_.trusted_proxies.empty();
   }
 
-  // Returns the public key of the trusted proxy that signed `nonce`; empty if there is no signature
-  // or no proxy is trusted; nothing if the signature matches no trusted proxy. Source: nats-server
-  // server/auth.go (proxyCheck)
+  // Returns the public key of the trusted proxy that signed `nonce`. Returns an empty string if
+  // there is no signature or no proxy is trusted, and nullopt if the signature matches no trusted
+  // proxy.
+  // Source: nats-server server/auth.go (proxyCheck)
   std::optional<std::string> proxy_of(std::string_view signature, std::string_view nonce) const;
 
   // Null unless in operator mode. In operator mode, log_in() (jwt_authentication.h) replaces
@@ -140,22 +143,22 @@ class Authenticator {
   const std::shared_ptr<OperatorAccounts>& trusted() const { return trusted_; }
 
   // Returns the identity of a client without credentials: no_auth_user, or an anonymous user of $G
-  // if nothing is configured; nothing if credentials are required.
+  // if nothing is configured; nullopt if credentials are required.
   std::optional<Identity> anonymous() const;
 
   std::optional<Identity> authenticate(const Credentials& credentials) const;
 
-  // Returns the current identity of a client that `before` authenticated, without comparing its
-  // password again, if the configured password is unchanged. Nothing: the client must be
-  // authenticated again with authenticate().
+  // Returns the current identity of a client that the previous Authenticator (`before`) accepted,
+  // skipping the password check if the configured password is unchanged. Returns nullopt if the
+  // client must go through authenticate() again.
   std::optional<Identity> revalidate(const Credentials& credentials,
                                      const Authenticator& before) const;
 
   // Returns true if authenticate() takes tens of milliseconds (bcrypt).
   bool is_slow(const Credentials& credentials) const;
 
-  // Returns the auth callout that decides on a client with these credentials; null if none applies.
-  // `identity` is the result of the configured authentication; nothing if it failed.
+  // Returns the auth callout responsible for a client with these credentials, or null if none
+  // applies. `identity` is the result of local authentication, or nullopt if that failed.
   const CalloutRules* service_for(const Credentials& credentials,
                                   const std::optional<Identity>& identity) const;
 
@@ -169,12 +172,12 @@ class Authenticator {
     Identity identity;
   };
 
-  // Authenticates by nkey; returns nothing if the key is unknown or the signature is invalid.
+  // Authenticates by nkey; returns nullopt if the key is unknown or the signature is invalid.
   std::optional<Identity> by_nkey(const Credentials& credentials) const;
   const Entry* find(const std::string& name, bool nkey) const;
 
-  // The claimed identity, with the configured and the given secret to compare. Points into the
-  // Authenticator and the credentials.
+  // The identity that a client claims, with the configured and the supplied secret to compare. The
+  // pointers refer to data owned by the Authenticator and the Credentials.
   struct Claim {
     const std::string* stored;
     const std::string* given;

@@ -21,13 +21,13 @@ struct OpenCallout {
   std::string server_id = {};
   std::string user = {};                   // default name, unless the response contains one
   std::optional<CalloutRules> rules = {};  // if configured in the `authorization` block
-  // otherwise: configured in the account's claims
+  // Set instead of `rules` if the callout is configured in the account's JWT claims.
   std::shared_ptr<OperatorAccounts> trusted = {};
 };
 
-// Returns the identity granted by a response, or the reason for a rejection in nats-server's words.
-// `encrypted` states whether the response was encrypted. May block while it fetches the claims of
-// other accounts.
+// Returns the identity granted by an auth callout response, or the rejection reason as nats-server
+// words it. `encrypted` indicates whether the response was encrypted. May block while fetching
+// other accounts' claims.
 base::Result<Identity> verify_callout_response(const OpenCallout& callout,
                                                std::string_view response,
                                                bool encrypted,

@@ -12,8 +12,8 @@ namespace broker {
 // Returns the limits of the user, or those of the scoped signing key that signed its JWT.
 base::Result<UserLimits> limits_of(const UserClaims& user, const KnownClaims& account);
 
-// Returns the end of the user's permitted connection time, from its time ranges and the expiry of
-// its JWT; nothing if it may not connect at `now`.
+// Returns when the user must be disconnected, based on the time ranges and expiry in the user's
+// JWT. Returns nullopt if the user may not connect at `now`.
 std::optional<base::WallTime> allowed_until(const UserClaims& user, base::WallTime now);
 
 // Creates the identity of a user in `account`. Default permissions come from the account's claims,

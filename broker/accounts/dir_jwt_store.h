@@ -75,7 +75,7 @@ class DirJwtStore {
   struct Entry {
     Digest digest = {};
     base::WallTime until = {};
-    std::list<std::string>::iterator lru_position = {};  // in used_
+    std::list<std::string>::iterator lru_position = {};  // in lru_
   };
 
   DirJwtStore(Settings settings, Now now) : settings_(std::move(settings)), now_(std::move(now)) {}
@@ -90,7 +90,7 @@ class DirJwtStore {
   const Settings settings_;
   const Now now_;
   std::mutex mutex_;
-  std::map<std::string, Entry> entries_;  // entries_, used_ and digest_ are guarded by mutex_
+  std::map<std::string, Entry> entries_;  // entries_, lru_ and digest_ are guarded by mutex_
   std::list<std::string> lru_;            // least recently used first
   Digest digest_ = {};
 };

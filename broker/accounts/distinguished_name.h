@@ -7,13 +7,13 @@
 #include <utility>
 #include <vector>
 
-// X.509 distinguished names: "CN=ann,OU=users+O=acme,C=US". With verify_and_map, a configured user
-// name may be one. Source: nats-server internal/ldap/dn.go; RFC 2253.
+// An X.509 distinguished name, such as "CN=ann,OU=users+O=acme,C=US". With verify_and_map, these
+// can serve as user names. Source: nats-server internal/ldap/dn.go; RFC 2253.
 namespace broker {
 
 class DistinguishedName {
  public:
-  // Returns nothing if `text` is not a distinguished name or has an attribute type unknown to
+  // Returns nullopt if `text` is not a distinguished name or has an attribute type unknown to
   // nats-server.
   static std::optional<DistinguishedName> read(std::string_view text);
 
@@ -24,8 +24,8 @@ class DistinguishedName {
   // Returns true if both have the same parts in any order.
   bool has_parts_of(const DistinguishedName& other) const;
 
-  // Returns the name as printed by Go, which omits domain components and uses its own order;
-  // preceded by the form that ends with the domain components, if there are any.
+  // Returns the name as Go formats it, with attributes reordered and domain components (DC)
+  // omitted. If the name has domain components, a variant with them appended comes first.
   std::vector<std::string> printed() const;
 
  private:

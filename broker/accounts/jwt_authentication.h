@@ -27,10 +27,10 @@ JwtLogin log_in(OperatorAccounts& accounts,
 // Returns true if the account's claims changed since the login.
 bool is_outdated(const JwtLogin& login);
 
-// Returns true if an auth callout service of the user's account decides on this identity.
+// Returns true if the user's account requires this user to be approved by an auth callout service.
 bool needs_auth_callout(const Identity& identity);
 
-// Validity of a user JWT after a change of its account's claims.
+// Whether a user JWT is still valid after the account's claims have changed.
 enum class ClaimStatus : std::uint8_t {
   valid,
   revoked,

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-// Accounts of operator mode, defined by JWTs that an operator signed.
+// Accounts in operator mode, where each account is defined by an operator-signed JWT.
 // Source: nats-server server/server.go (lookupAccount, verifyAccountClaims), server/accounts.go
 namespace broker {
 
@@ -33,7 +33,7 @@ struct OperatorRules {
   bool operator==(const OperatorRules&) const = default;
 };
 
-// Thread-safe; changes of claims are serialized by a lock.
+// Looks up accounts and verifies their JWTs. Thread-safe; a lock serializes updates to claims.
 class OperatorAccounts {
  public:
   using Now = std::function<base::WallTime()>;
@@ -77,7 +77,7 @@ class OperatorAccounts {
 
   std::int64_t pinned_account_failures() const { return pinned_account_failures_; }
 
-  // Takes over the counter of the object that this one replaces at a reload.
+  // Copies the failure count from `previous`, the instance being replaced by a config reload.
   void inherit_counters(const OperatorAccounts& previous) {
     pinned_account_failures_ = previous.pinned_account_failures();
   }

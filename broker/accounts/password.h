@@ -7,8 +7,8 @@
 // Password comparison. The only module that uses libcrypt.
 namespace broker {
 
-// Returns true if a configured password is a bcrypt hash, such as "$2a$11$...". Any other is
-// plaintext.
+// Returns true if a configured password is a bcrypt hash, such as "$2a$11$...". All other passwords
+// are treated as plaintext.
 bool is_bcrypt(std::string_view configured);
 
 // Compares plaintext in constant time. A bcrypt comparison takes tens of milliseconds or more,

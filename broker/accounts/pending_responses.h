@@ -25,14 +25,14 @@ struct LatencySample {
   base::WallTime received = {};
 };
 
-// Responses that services of one account owe to requesters in other accounts. Each request gets a
-// reply subject in this account, such as "_R_.hpyFmb.8sK2mQ01"; a response to it is forwarded to
-// the original reply subject in the requester's account.
+// Tracks cross-account requests that this account's services have yet to answer. Each request is
+// assigned a reply subject in this account, such as "_R_.hpyFmb.8sK2mQ01". Responses on that
+// subject are forwarded to the original reply subject in the requester's account.
 //
-// Requests without a response expire after their threshold. Source: nats-server
+// Unanswered requests expire after the export's response threshold. Source: nats-server
 // server/accounts.go (newServiceReply, serviceImport, checkExpiredResponses)
 //
-// Thread-safe; a single lock.
+// Thread-safe.
 class PendingResponses {
  public:
   PendingResponses();
@@ -49,8 +49,8 @@ class PendingResponses {
   // The filter for all reply subjects of this account: "_R_.hpyFmb.>".
   const std::string& filter() const { return filter_; }
 
-  // Calls `subscribe`, which must subscribe to filter(), on the first call only. Blocks until that
-  // call has returned.
+  // Runs `subscribe` the first time open() is called; concurrent callers block until it has
+  // finished. `subscribe` must subscribe to filter().
   template <class Subscribe>
   void open(Subscribe&& subscribe) {
     std::call_once(opened_, std::forward<Subscribe>(subscribe));
@@ -59,23 +59,23 @@ class PendingResponses {
   // Registers a request and returns its reply subject in this account, which ends with `suffix`.
   std::string add(Request request, base::Time now, std::string_view suffix = {});
 
-  // Returns the request that a response belongs to; nothing if it is unknown or complete. `last`:
+  // Returns the request that a response belongs to; nullopt if it is unknown or complete. `last`:
   // the response has no payload, which ends a stream of responses.
   std::optional<Request> take(std::string_view subject, bool last, base::Time now);
 
-  // Removes a request and returns it; nothing if it was not pending.
+  // Removes a request and returns it; nullopt if it was not pending.
   std::optional<Request> remove(std::string_view subject);
 
   // Removes and returns the expired requests.
   std::vector<std::pair<std::string, Request>> expire(base::Time now);  // by subject
 
-  // Returns the time of the next expiry; nothing if nothing is pending.
+  // Returns the time of the next expiry; nullopt if nothing is pending.
   std::optional<base::Time> next_expiry() const;
 
-  // Joins the two halves of a latency measurement, as JSON: that of this server and that of the
-  // responder's. Returns the first half when the second one arrives. The remote half is stored even
-  // if no request is pending, because it may arrive on another thread after the response was taken
-  // and before the local half is ready.
+  // A latency measurement has two JSON halves, one from this server and one from the responder's
+  // server. add_latency_half() stores whichever arrives first and returns it when the other
+  // arrives. The remote half is stored even if no request is pending, because it may arrive on
+  // another thread after take() but before the local half is ready.
   enum class Half : std::uint8_t { requester, responder };
   std::optional<std::string> add_latency_half(std::string_view subject,
                                               Half half,

@@ -56,7 +56,8 @@ class Permissions {
 
   enum class SubscribeAccess { allowed, filtered, denied };
 
-  // `filtered`: allowed, but messages whose subject is in denied() must not be delivered.
+  // Checks whether a subscription is permitted. A result of `filtered` means that it is, but that
+  // messages on subjects in denied() must not be delivered.
   SubscribeAccess may_subscribe(std::string_view subject, std::string_view queue) const;
 
   // The subjects that must not be delivered to a filtered subscription.

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-// Validation of exports and imports. Without side effects; error texts are nats-server's.
+// Validates exports and imports. No side effects. Error messages match nats-server's.
 namespace broker {
 
 // Returns true if `importer` may import the stream or service from `exporter`. An export that

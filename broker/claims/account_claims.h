@@ -79,7 +79,8 @@ struct ClaimedLimits {
   bool operator==(const ClaimedLimits&) const = default;
 };
 
-// A signing key of an account. If it has a scope, its users get the permissions of that template.
+// An account signing key. If the key is scoped, the users it signs get their permissions from
+// `scope`.
 struct SigningKey {
   std::optional<UserLimits> scope = {};
 
@@ -88,9 +89,10 @@ struct SigningKey {
 
 // Auth callout settings: a service of this account authenticates the account's users.
 struct ClaimedAuthorization {
-  // Users of the service itself; not subject to the callout; empty: no callout.
+  // Users that the callout service itself connects as, which bypass the callout. If empty, auth
+  // callout is disabled.
   std::vector<std::string> users = {};
-  // Other accounts that it may assign users to; "*": any.
+  // Other accounts that the callout service may assign users to; "*" means any account.
   std::vector<std::string> accounts = {};
   std::string xkey = {};  // public curve key to encrypt requests with
 
@@ -108,7 +110,7 @@ struct AccountClaims {
   std::vector<ClaimedExport> exports = {};
   ClaimedLimits limits = {};
   std::map<std::string, SigningKey> signing_keys = {};
-  // By user or "*": revokes JWTs issued up to this time.
+  // Maps a user key, or "*" for all users, to a cutoff time. JWTs issued up to then are revoked.
   std::map<std::string, std::int64_t> revocations = {};
   ClaimedPermissions default_permissions = {};
   std::vector<ClaimedMapping> mappings = {};

@@ -14,7 +14,7 @@
 // github.com/nats-io/nats-architecture-and-design ADR-26
 namespace broker {
 
-// Plain data; empty fields are omitted.
+// The request sent to an auth callout service. Empty fields are omitted from the encoded JWT.
 struct AuthorizationRequest {
   struct Server {
     std::string name = {};
@@ -55,7 +55,7 @@ struct AuthorizationRequest {
   struct Tls {
     std::string version = {};  // "1.3"
     std::string cipher = {};
-    // PEM, leaf certificate first; only if not verified
+    // The client's certificates in PEM format, leaf first. Set only if they were not verified.
     std::vector<std::string> certificates = {};
     std::vector<std::vector<std::string>> verified_chains = {};
   };

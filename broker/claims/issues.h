@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-// Validation of claims with a valid signature. The texts are nats-server's, which logs them and
-// sends them in responses. Source: github.com/nats-io/jwt v2 validation.go, types.go
+// Problems found in the claims of a correctly signed JWT. The messages match those that nats-server
+// logs and sends in responses. Source: github.com/nats-io/jwt v2 validation.go, types.go
 namespace broker {
 
 struct Issue {
@@ -41,7 +41,8 @@ void check_times(const Claims& claims, std::int64_t now, Issues& issues);
 
 void check_subject(std::string_view subject, Issues& issues);
 
-// Checks a subject of a permission list. `queues`: it may be followed by a queue name.
+// Validates one entry in a permission list. If `queues` is true, a queue name may follow the
+// subject.
 void check_permitted(std::string_view subject, bool queues, Issues& issues);
 
 }  // namespace broker

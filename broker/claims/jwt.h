@@ -35,16 +35,16 @@ struct Claims {
   base::Json body = {};  // the complete claims, as signed
 };
 
-// Decodes a JWT, "header.claims.signature". Verifies that the issuer named in it signed it and that
-// a key of the issuer's kind may sign such claims. The caller must check whether the issuer is
-// trusted. Errors are nats-server's texts. Source: github.com/nats-io/jwt v2 decoder.go
+// Decodes a JWT ("header.claims.signature"). Verifies the issuer's signature, and that the issuer's
+// key type may sign this kind of claims. The caller must check whether the issuer is trusted. Error
+// messages match nats-server's. Source: github.com/nats-io/jwt v2 decoder.go
 base::Result<Claims> decode_token(std::string_view token);
 
 // Encodes claims as a JWT signed with `seed`.
 std::string sign_token(const base::Json& claims, std::string_view seed);
 
-// Returns the token in a decorated file (between two lines of dashes), or the whole text if it is
-// not decorated.
+// Returns the token between two dashed marker lines, as in a .creds file, or the whole text if
+// there are no markers.
 std::string token_in(std::string_view text);
 
 }  // namespace broker

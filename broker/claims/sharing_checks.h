@@ -9,7 +9,8 @@ namespace broker {
 void check_exports(const AccountClaims& account, Issues& issues);
 void check_imports(const AccountClaims& account, Issues& issues);
 
-// Validates the activation token of an import by `importer`, except its times.
+// Validates the activation token for one of `importer`'s imports, ignoring the token's validity
+// period.
 void check_activation(const ClaimedImport& import, const Claims& importer, Issues& issues);
 
 // Returns true if `subject` is contained in `other`, by the literal comparison of the NATS JWT

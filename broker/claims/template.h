@@ -8,7 +8,7 @@
 
 namespace broker {
 
-// The account of the user that a template is applied to.
+// Account details that can be substituted into a scoped signing key's permission template.
 struct TemplateAccount {
   std::string name = {};
   std::string key = {};

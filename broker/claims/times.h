@@ -15,7 +15,7 @@ bool is_time_zone(const std::string& name);
 
 void check_time_range(const TimeRange& range, Issues& issues);
 
-// Returns how long a user with these time ranges may stay connected; nothing if `now` is outside
+// Returns how long a user with these time ranges may stay connected; nullopt if `now` is outside
 // all of them, the max duration if there are none. A range that ends before it starts extends to
 // the next day; as in nats-server, only ranges that start today are considered. Source: nats-server
 // server/jwt.go (validateTimes)

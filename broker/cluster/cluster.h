@@ -59,7 +59,7 @@ class Cluster {
 
   ClusterState state() const;
 
-  // REQUIRES: start() was not called yet.
+  // REQUIRES: start() has not been called yet.
   void set_gateways(GatewayHooks hooks) { mesh_.set_gateways(std::move(hooks)); }
 
   // Sends a protocol line to one peer.

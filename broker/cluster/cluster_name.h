@@ -7,10 +7,10 @@
 
 namespace broker {
 
-// The name of this server's cluster. A configured name is fixed. Without one, the server generates
-// a dynamic name and replaces it by a peer's name if that is configured, or if both are dynamic and
-// the peer's is greater. Servers without a configured name thus converge after a few connection
-// attempts, regardless of the dialing side. Source: nats-server server/route.go (processRouteInfo)
+// The name of this server's cluster. A configured name is fixed. Otherwise the server generates a
+// dynamic name, and adopts a peer's name if that name is configured, or is dynamic and sorts
+// higher. Servers without a configured name therefore converge after a few connection attempts,
+// regardless of which side dials. Source: nats-server server/route.go (processRouteInfo)
 // Thread-safe.
 class ClusterName {
  public:

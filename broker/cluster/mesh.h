@@ -30,7 +30,7 @@ struct ServerContext {
   std::atomic<std::uint64_t>& ids;  // shared counter of route and client IDs
 };
 
-// INFO fields of this server. Plain data, filled by the server from its options.
+// This server's INFO fields. Populated from the server options.
 struct ClusterIdentity {
   std::string server_id = {};
   std::string server_name = {};
@@ -52,7 +52,7 @@ struct RouteTarget {
   std::string account = {};    // account of a dedicated route; empty: pooled route
 };
 
-// Result of a route, reported when it closes.
+// Describes a route that has closed, and why it closed.
 struct ClosedRoute {
   enum class Cause {
     lost,       // may be dialed again
@@ -79,24 +79,26 @@ struct GatewayHooks {
       {};  // INFO about a remote cluster received
 };
 
-// Thread-safe once the hooks are set, unless noted otherwise.
+// State shared by all of a server's routes. Thread-safe after set_hooks(), unless noted otherwise.
 class Mesh {
  public:
   Mesh(ServerContext context, ClusterIdentity identity, ClusterSettings settings);
 
-  // Must be set before the first route. Called on any worker's thread.
+  // Callbacks for route events. They must be set before the first route connects and may run on any
+  // worker thread.
   struct Hooks {
     std::function<void()> changed;                  // cluster name, peers or their addresses
     std::function<void(const ClosedRoute&)> ended;  // a route has closed
     std::function<void(const nats::ServerInfo&)>
         gossip_received;  // gossip about an unconnected server
-    // The pool to this server lacks connections.
+    // Called when the route pool to the target server is missing connections.
     std::function<void(const RouteTarget&)> incomplete;
   };
 
   void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
 
-  // Must be called before the first route. Null functions: no gateways are configured.
+  // Must be called before the first route connects. The callbacks are null if no gateways are
+  // configured.
   void set_gateways(GatewayHooks hooks) { gateways_ = std::move(hooks); }
 
   const GatewayHooks& gateways() const { return gateways_; }
@@ -116,7 +118,7 @@ class Mesh {
   // With an empty ID, returns the configured pool.
   std::shared_ptr<const RoutePool> pool(std::string_view server_id = {}) const;
 
-  // Returns the connections that the pool to that server still lacks.
+  // Returns the slots in the route pool to `server_id` that have no connection yet.
   std::vector<PoolSlot> missing(std::string_view server_id) const {
     return table_.missing(server_id, *pool(server_id));
   }
@@ -147,7 +149,7 @@ class Mesh {
   nats::RouteConnect connect(const RouteTarget& target) const;
 
   // Compares the cluster name with a peer's. If the peer's name is adopted, closes every route
-  // except those to `server_id`; these servers reconnect and receive the new name.
+  // except those to `server_id`, so that the other servers reconnect and learn the new name.
   ClusterName::Verdict reconcile_name(std::string_view remote_name,
                                       bool dynamic,
                                       std::string_view server_id);

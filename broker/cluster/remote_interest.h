@@ -28,8 +28,9 @@ class RemoteInterest {
     std::string_view origin = {};  // cluster of the subscribed leaf nodes; empty: none
   };
 
-  // Sets whether the peer names the origin in LS- ("lnocu"). If not, origins are ignored and there
-  // is one entry per subject and queue. Must be called before the first add().
+  // Sets whether the peer includes the origin cluster in LS- (the "lnocu" capability). If not,
+  // origins are ignored and there is one entry per subject and queue. Must be called before the
+  // first add().
   void set_peer_sends_origins(bool named) { peer_sends_origins_ = named; }
 
   // Adds an entry. If it exists, only its weight is updated.

@@ -35,11 +35,12 @@ class RouteConnector {
 
   void on_gossip(const nats::ServerInfo& info);
 
-  // Dials the server of `target` again if its pool lacks a connection.
+  // Dials the target server again if the route pool to that server is missing a connection.
   void complete(const RouteTarget& target);
   void on_route_closed(const ClosedRoute& closed);
 
-  // Applies reloaded routes: dials added ones, gives up removed ones and closes their connections.
+  // Applies the reloaded route list: dials new routes, and disconnects and stops dialing removed
+  // ones.
   void reload(const ClusterSettings& before);
 
  private:

@@ -40,8 +40,8 @@ class RouteInterestSender final : public InterestListener, public InterestSender
   // longer permitted.
   void set_import(const RoutePermission& import);
 
-  // Changes the accounts that this route carries. Sends the interest of added accounts; that of
-  // removed accounts is not withdrawn, because the peer clears it itself.
+  // Changes the accounts that this route carries, and sends interest for the added accounts.
+  // Interest for removed accounts is not withdrawn, because the peer clears it on its own.
   void set_accounts(RouteAccounts accounts);
 
   void stop();

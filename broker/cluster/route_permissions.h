@@ -9,8 +9,8 @@
 
 namespace broker {
 
-// Subjects that may cross a route in one direction. No rules allow everything; deny rules take
-// precedence.
+// Subjects that may cross a route in one direction. If there are no rules, everything is allowed.
+// Deny rules take precedence.
 // Source: nats-server server/route.go (setRoutePermissions, canImport, canExport)
 class RoutePermission {
  public:

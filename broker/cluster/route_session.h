@@ -53,10 +53,11 @@ class RouteSession final : public Session {
                             std::optional<RouteTarget> dialed);
   ~RouteSession() override;
 
-  // Returns nothing before the peer is registered. `with_subscriptions` fills the session's list.
+  // Returns the route's state, or nullopt until the peer is registered. Includes the subscription
+  // list if `with_subscriptions` is true.
   std::optional<RouteState> route_state(bool with_subscriptions) const;
 
-  // Applies a reload: authorization, permissions, carried accounts and compression.
+  // Applies reloaded authorization, permission, account assignment and compression settings.
   void apply_reload(const ClusterSettings& previous);
 
   // Endpoint
@@ -125,15 +126,15 @@ class RouteSession final : public Session {
   Timer auth_timer_;
   const std::shared_ptr<const TlsContext> tls_;  // null: no TLS
   Timer tls_timer_;
-  Timer handshake_timeout_;             // of the compression negotiation; no PING may be sent
+  Timer handshake_timeout_;             // limits compression negotiation (no PINGs allowed)
   Account* message_account_ = nullptr;  // account of the last message
   const base::Time start_time_;
   ClosedRoute::Cause cause_ = ClosedRoute::Cause::lost;
   bool authorized_ = false;  // CONNECT was accepted, or authentication is not required
   bool registered_ = false;
-  bool peer_sends_origins_ = false;  // the peer names the leaf nodes' cluster in LS-
-  // Opens the next connection of the pool on the next PONG, which confirms that the peer accepted
-  // this route.
+  bool peer_sends_origins_ = false;  // the peer includes the origin cluster in LS-
+  // If true, the next PONG, which confirms that the peer accepted this route, triggers dialing the
+  // next pool connection.
   bool needs_pool_completion_ = false;
   std::string compression_ = {};  // negotiated mode; empty: not negotiated yet
 };

@@ -51,8 +51,8 @@ class RouteTable {
     already_connected,
   };
 
-  // Registers a connection. Assigns `peer.place` if this server dialed it. If the result is
-  // `already_connected`, the configured routes of `peer` are still added to its server.
+  // Registers a connection, and assigns `peer.slot` if this server dialed it. Even if the result is
+  // `already_connected`, the URLs in `peer.configured` are recorded for the remote server.
   Outcome add(Peer& peer, int pool_size);
 
   struct RemovedPeer {
@@ -60,18 +60,18 @@ class RouteTable {
     bool server_left = false;  // no pooled connection to the server is left
   };
 
-  // Removes a connection and returns its peer. Returns nothing if it was never registered.
+  // Removes a connection and returns its peer. Returns nullopt if it was never registered.
   std::optional<RemovedPeer> remove(const ConnectionHandle& connection);
 
   // Returns the pool slots without a connection. Empty if the server has no pool or is not
   // connected.
   std::vector<PoolSlot> missing(std::string_view server_id, const RoutePool& pool) const;
 
-  // Records that `account` uses a dedicated route to that server.
+  // Records that `account` uses a dedicated route to `server_id`.
   void remove_from_pool(std::string_view server_id, const std::string& account);
   std::vector<std::string> dedicated_accounts(std::string_view server_id) const;
 
-  // Returns `account` to the pool of every server.
+  // Moves `account` from its dedicated routes back to the pooled routes, for all servers.
   void return_to_pool(const std::string& account);
 
   bool has(std::string_view server_id) const;
@@ -80,10 +80,10 @@ class RouteTable {
   std::vector<Peer> connections() const;
   std::size_t size() const;  // number of servers
   std::size_t connection_count() const;
-  bool has_accepted_connection(std::string_view server_id) const;  // one that it has dialed
+  bool has_accepted_connection(std::string_view server_id) const;  // dialed by the peer
 
-  // Marks the peer's server as being in lame duck mode, which excludes its addresses from INFO.
-  // Returns false if it was marked before.
+  // Marks the peer as being in lame duck mode, which excludes its addresses from INFO. Returns
+  // false if the peer was already marked.
   bool mark_lame_duck(const ConnectionHandle& connection);
 
   bool ever_had_peer() const;

@@ -11,12 +11,12 @@
 // Applies the exports, imports and subject mappings of account rules (accounts/account_rules.h).
 namespace broker {
 
-// Replaces the rules of the given accounts; other accounts keep theirs. Unchanged imports are not
-// interrupted. Imports that the exporter does not allow are skipped; parsing the rules reports
-// them.
+// Replaces the rules of the given accounts, leaving other accounts unchanged. Unchanged imports are
+// not interrupted. Imports that the exporter does not allow are skipped here; they are reported
+// when the rules are parsed.
 //
-// Connected clients are updated separately, by ClientSession::update_account(). Thread-safe, but
-// calls must not overlap.
+// Connected clients are updated separately, by ClientSession::update_account(). May be called from
+// any thread, but calls must not overlap.
 void apply_rules(Dispatcher& dispatcher,
                  AccountTable& accounts,
                  const std::vector<AccountRules>& rules);

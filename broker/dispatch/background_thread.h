@@ -23,10 +23,11 @@ class BackgroundThread {
 
   ~BackgroundThread();  // finishes running tasks, drops queued ones
 
-  // Origins are served round-robin, so that an origin with many tasks delays only itself.
+  // Queues a task. Tasks are grouped by `origin` and the groups are served round-robin, so that one
+  // busy submitter cannot starve the others.
   void submit(std::function<void()> task, const std::string& origin = {});
 
-  // Like the destructor. Tasks submitted later are dropped.
+  // Waits for running tasks and drops queued ones. Tasks submitted afterwards are also dropped.
   void stop();
 
  private:
@@ -37,7 +38,8 @@ class BackgroundThread {
   const unsigned max_threads_;
   std::mutex mutex_;
   std::condition_variable_any task_available_;
-  // Queued tasks by origin; no queue is empty. Guarded by mutex_, as everything below.
+  // Queued tasks by origin; no queue is empty. This and all following members are guarded by
+  // mutex_.
   std::unordered_map<std::string, std::queue<std::function<void()>>> tasks_;
   std::queue<std::string> ready_origins_;  // origins with queued tasks, in round-robin order
   std::size_t queued_ = 0;                 // number of queued tasks

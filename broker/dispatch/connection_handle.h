@@ -27,11 +27,12 @@ class ResponsePermissions {
  public:
   explicit ResponsePermissions(ResponseRules rules) : rules_(rules) {}
 
-  // Replaces the rules and revokes all permits; without rules, nothing is permitted.
+  // Replaces the rules and revokes all granted reply subjects. If `rules` is nullopt, no replies
+  // are allowed.
   void set_rules(const std::optional<ResponseRules>& rules);
 
   void grant(std::string_view reply, base::Time now);
-  // Counts one response; false without a permit.
+  // Counts one response on `reply`. Returns false if the client may not publish to that subject.
   bool use(std::string_view reply, base::Time now);
 
  private:
@@ -69,7 +70,8 @@ class ConnectionHandle {
  public:
   enum class Kind : std::uint8_t { client, route, leaf, gateway, internal };
 
-  // `log_label` is the prefix of its log lines; `worker_count` is the number of workers.
+  // `log_label` prefixes the connection's log lines; `worker_count` is the number of worker
+  // threads.
   ConnectionHandle(Kind handle_kind,
                    unsigned worker_index,
                    std::uint64_t handle_id,
@@ -95,10 +97,11 @@ class ConnectionHandle {
   std::atomic<std::int64_t> rtt{0};         // gateways only, in nanoseconds; 0: not measured yet
   std::atomic<bool> trace{false};           // log "->> [MSG ...]"
   std::atomic<bool> supports_tracing{false};  // the peer is a server that supports message traces
-  // the peer is a route that supports the origin cluster of leaf node messages
+  // Whether the peer is a route that accepts an origin cluster on leaf node messages.
   std::atomic<bool> supports_origins{false};
 
-  // Thread-safe. Null: the connection never needed a permit to respond.
+  // The reply subjects this connection may publish to, or null if allow_responses has never applied
+  // to it. Thread-safe.
   std::atomic<ResponsePermissions*> reply_permits{nullptr};
 
   // Sets the response permissions. Worker thread only.
@@ -114,7 +117,8 @@ class ConnectionHandle {
   // Set before the first subscription of a leaf connection; null for other connections.
   std::shared_ptr<const LeafPeerInfo> leaf = {};
 
-  // Set before the first subscription: a dedicated route, whose protocol lines omit the account.
+  // Whether this is a route dedicated to one account, whose protocol lines omit the account name.
+  // Set before the first subscription.
   bool is_dedicated = false;
 
   // One element per worker, accessed by that worker only: the position of this connection in the
@@ -124,8 +128,9 @@ class ConnectionHandle {
   // Worker thread only; null once the connection is closed.
   Endpoint* endpoint = nullptr;
 
-  // Returns whether `bytes` pending bytes exceed max_pending. Always false for servers, which are
-  // closed only on the write deadline. Source: nats-server server/client.go (queueOutbound)
+  // Returns whether a backlog of `bytes` exceeds max_pending. Always false for connections to other
+  // servers, which are limited only by the write deadline. Source: nats-server server/client.go
+  // (queueOutbound)
   bool exceeds_pending_limit(std::size_t bytes) const {
     return bytes > max_pending.load(std::memory_order_relaxed) &&
            (kind == Kind::client || kind == Kind::internal);

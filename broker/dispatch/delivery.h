@@ -17,8 +17,8 @@ namespace broker {
 
 void trace_delivery(const ConnectionHandle& to, std::string_view outgoing);
 
-// Returns a buffer for `bytes` bytes to `to`: the connection's own on this worker, otherwise the
-// outbox's.
+// Returns an output buffer with room for `bytes`: the connection's own buffer if this worker owns
+// `to`, otherwise a buffer in the worker's outbox.
 inline Chunk* output_buffer_for(Worker& worker,
                                 const std::shared_ptr<ConnectionHandle>& to,
                                 std::size_t bytes) {
@@ -26,8 +26,8 @@ inline Chunk* output_buffer_for(Worker& worker,
   return to->endpoint != nullptr ? &to->endpoint->output_buffer(bytes) : nullptr;
 }
 
-// Appends the message that `writer(char*)` writes and counts it with `bytes` of headers and
-// payload.
+// Calls `write(char*)` to serialize a message into the connection's output buffer, and updates the
+// traffic counters. `bytes` is the size of the headers plus payload.
 template <class Writer>
 bool append(Worker& worker,
             const std::shared_ptr<ConnectionHandle>& to,

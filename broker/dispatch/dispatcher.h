@@ -73,13 +73,13 @@ class Dispatcher {
   void subscribe(Account& account, const SubscriptionPtr& subscription);
   void unsubscribe(Account& account, Subscription& subscription);
 
-  // Updates the number of members of a queue group behind a server.
+  // Updates the number of members that a queue group has on a remote server.
   void set_queue_weight(Account& account, Subscription& subscription, std::int32_t weight);
 
   // Enables forwarding to other clusters. Call before the workers start.
   void set_gateways(GatewaySender& gateways) { gateways_ = &gateways; }
 
-  // Connections for routed replies to other clusters.
+  // The connections used to forward gateway replies ("_GR_." subjects) to the requester.
   RoutedReplyTable& routed_replies() { return routed_replies_; }
 
   bool has_gateways() const { return gateways_ != nullptr; }

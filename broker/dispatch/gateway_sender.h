@@ -19,7 +19,8 @@ struct GatewayMessage {
   const OutgoingMessage& message;
   const std::vector<std::string_view>& served;  // queue groups that already received it
 
-  // Received from a leaf connection: only these queue groups, separated by spaces, may receive it.
+  // Set for messages from a leaf connection, which may go only to the queue groups listed in
+  // `named` (space-separated).
   bool only_named = false;
   std::string_view named = {};
 

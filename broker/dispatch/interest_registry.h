@@ -17,7 +17,7 @@ namespace broker {
 
 class ConnectionHandle;
 
-// The source of an interest.
+// Identifies where subscription interest came from.
 struct InterestSource {
   enum class Kind : std::uint8_t {
     client,   // local clients and the server itself
@@ -30,45 +30,45 @@ struct InterestSource {
 
   Kind kind = Kind::client;
   const ConnectionHandle* connection = nullptr;  // the connection; null for client and service
-  std::string origin = {};  // the cluster of the leaf nodes that it belongs to; empty: none
+  std::string origin = {};                       // originating leaf node cluster, if any
 
   bool operator==(const InterestSource&) const = default;
 };
 
-// Interest in a subject, or in a queue group on it, as propagated to routes: that of clients and
-// leaf nodes.
+// Client and leaf node interest in a subject or queue group, in the form propagated to routes.
 struct Interest {
   const Account* account = nullptr;
   std::string subject = {};
   std::string queue = {};    // empty: no queue group
   std::int32_t members = 0;  // number of subscriptions; 0: the last one was removed
-  // the cluster of the leaf nodes that it belongs to; empty: all other sources
+  // The leaf node cluster that the interest came from; empty for all other sources.
   std::string origin = {};
 
   bool operator==(const Interest&) const = default;
 };
 
-// Notified when plain interest starts (members 1) and ends (members 0), and whenever the number of
-// members of a queue group changes.
+// Notified when non-queue interest in a subject starts (members == 1) or ends (members == 0), and
+// whenever a queue group's size changes.
 //
-// Threads: called on the thread that made the change, in the order of the changes, with the
-// registry locked. Implementations must not block or call the registry; post to a worker instead.
+// Threads: called in order, on the thread that made the change, with the registry locked.
+// Implementations must not block or call the registry; post to a worker instead.
 class InterestListener {
  public:
   virtual ~InterestListener() = default;
   virtual void on_interest(const Interest& interest) = 0;
 };
 
-// A change of the interest of one source. Listeners keep their own counts.
+// A change in one source's subscription count. Listeners keep their own totals.
 struct InterestChange {
   const Account& account;
   std::string_view subject;
   std::string_view queue;  // empty: no queue group
   const InterestSource& source;
-  std::int32_t change;  // difference of members, never 0
+  std::int32_t change;  // change in member count; never 0
 };
 
-// Notified of every change in one account, or in all. Threads: as InterestListener.
+// Notified of every interest change in one account or in all accounts. Follows the same threading
+// rules as InterestListener.
 class ChangeListener {
  public:
   virtual ~ChangeListener() = default;
@@ -78,7 +78,7 @@ class ChangeListener {
 // Thread-safe; uses a single lock.
 class InterestRegistry {
  public:
-  // `members` is the difference.
+  // Increases or decreases the subscription count for a subject and queue group by `members`.
   void add(const Account& account,
            std::string_view subject,
            std::string_view queue,
@@ -90,8 +90,10 @@ class InterestRegistry {
               const InterestSource& source = {},
               std::int32_t members = 1);
 
-  // How the origin clusters of leaf nodes are reported: one interest per cluster; the cluster's
-  // name only if it is the only source, otherwise one interest without a name; or never a name.
+  // How interest from leaf node clusters is reported:
+  // - separate: one entry per origin cluster.
+  // - if_unique: one entry, which includes the origin cluster only if it is the sole source.
+  // - merged: one entry, with no origin cluster.
   enum class Origins : std::uint8_t { separate, if_unique, merged };
 
   // Calls `callback` with all current interests before it returns; the listener then receives every
@@ -149,7 +151,7 @@ class InterestRegistry {
     std::string before;  // the previous origin
   };
 
-  // Counts the members that are propagated to routes, of this origin or of all.
+  // Counts the subscriptions propagated to routes, for one origin cluster or for all origins.
   static std::int32_t count(const Entry& entry, std::string_view origin);
   static std::int32_t count_all(const Entry& entry);
   static std::string only_origin(const Entry& entry);  // empty: there are other sources

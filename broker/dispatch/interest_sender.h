@@ -32,7 +32,7 @@ class InterestSender : public std::enable_shared_from_this<InterestSender> {
 
   ~InterestSender() = default;
 
-  // Call one of them after lines were added to the buffer.
+  // Call flush_now() or flush_soon() after adding lines to the buffer.
   bool flush_now();
   void flush_soon();
 

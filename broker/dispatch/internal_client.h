@@ -26,7 +26,7 @@
 // Destroy it after the workers have stopped.
 namespace broker {
 
-// A delivered message. Valid during the call.
+// A delivered message. The views are valid only until the handler returns.
 struct Received {
   std::string_view subject = {};
   std::string_view reply = {};
@@ -52,7 +52,7 @@ class InternalClient final : public Endpoint, private DeferredTask {
   InternalClient(Worker& worker, Dispatcher& dispatcher, std::uint64_t id);
   ~InternalClient() override;
 
-  // With a queue, each message is delivered to one of its members.
+  // Subscribes `handler` to `subject`, as a member of the queue group `queue` if one is given.
   void subscribe(
       Account& account, std::string subject, Reach reach, Handler handler, std::string queue = {});
 

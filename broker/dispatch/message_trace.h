@@ -33,9 +33,9 @@ struct TraceOptions {
   bool only = false;  // trace only, without delivery
 };
 
-// Parses the trace headers of a message; empty if it is not traced. A W3C traceparent is used if
-// `account` has a trace destination; such messages are sampled: `random_percent`, below 100, must
-// be less than the account's percentage.
+// Parses a message's trace headers. Returns nullopt if the message is not traced. A W3C traceparent
+// header triggers a trace only if `account` has a trace destination and `random_percent` (0 to 99)
+// is below the account's sampling rate.
 std::optional<TraceOptions> parse_trace_options(std::string_view headers,
                                                 const TraceRules& account,
                                                 std::uint64_t random_percent);
@@ -69,7 +69,7 @@ class MessageTrace {
 
   const std::string& to() const { return options_.to; }
 
-  // Records events, in order. `reason` is the reason of a failure; empty on success.
+  // These methods append a trace event. `reason` describes a failure and is empty on success.
   void refused(std::string reason);
   void mapped(std::string_view to);
   void exported(const std::string& account, std::string_view to);
@@ -78,9 +78,9 @@ class MessageTrace {
                  const std::string& account,
                  std::string_view reason);
 
-  // Records a delivery to another server and sets the header with its hop number: "2.1" is the
-  // first server that received it from hop 2. `body` holds the new body. Returns
-  // false if the message must not be sent, because the peer does not support a trace-only message.
+  // Records a delivery to another server and sets the hop header; "2.1" is the first server that
+  // hop 2 forwarded to. `body` stores the rewritten message. Returns false if the message must not
+  // be sent because it is trace-only and the peer does not support tracing.
   bool forwarded(const ConnectionHandle& to, OutgoingMessage& message, MessageBody& body);
 
   // Returns the events as JSON, without "server".

@@ -9,15 +9,15 @@
 #include <memory>
 #include <vector>
 
-// Deliveries of one worker to connections of other workers, staged until the end of the iteration.
-// Connections of the same worker are written to directly, so that the reply to a PING follows all
+// Buffers one worker's messages for connections owned by other workers until the end of the event
+// loop iteration. The worker's own connections are written to directly, so that a PONG follows all
 // earlier deliveries.
 //
-// At the end of an iteration, all deliveries for another worker are posted as one batch, which
-// wakes it at most once. Messages of one publisher to one destination keep their order.
+// Each receiving worker gets one batch per iteration and so is woken at most once. Messages from
+// one publisher to one destination stay in order.
 //
-// Staged bytes count as pending of the destination. Beyond max_pending nothing more is staged and
-// the destination is closed as a slow consumer. Worker thread only.
+// Buffered bytes count toward the destination's max_pending. Beyond that limit, nothing more is
+// buffered and the destination is closed as a slow consumer. Worker thread only.
 namespace broker {
 
 class Worker;
@@ -33,15 +33,16 @@ class Outbox : private DeferredTask {
  public:
   Outbox(Worker& worker, unsigned workers) : worker_(worker), batches_(workers) {}
 
-  // Returns a buffer for `bytes` bytes to `to`, a connection of another worker; null if it exceeds
-  // its pending limit. Valid until the next call.
+  // Returns a buffer with room for `bytes` of output for `to`, a connection owned by another
+  // worker. Returns null if the connection is over its pending limit. The buffer is valid until the
+  // next call.
   Chunk* stage(const std::shared_ptr<ConnectionHandle>& to, std::size_t bytes);
 
   // Posts all staged deliveries. Called at the end of the iteration, and before any earlier write
   // to a socket.
   void flush();
 
-  // Called when a destination is so full that the producer should be stalled.
+  // Called when a destination's backlog is large enough that the producer should be stalled.
   void report_congestion() { congested_ = true; }
 
   // Returns whether report_congestion() was called since the last call.

@@ -44,7 +44,7 @@ class Reconnector {
 
   virtual std::string failure_text(const nats::Url& url, const base::Error& error) const = 0;
 
-  // Returns the delay after a failed attempt; none: ends the attempts.
+  // Returns the delay before the next attempt, or nullopt to stop retrying.
   virtual std::optional<base::nanoseconds> retry_delay() = 0;
 
   // Called when the attempts have ended, successful or not. May destroy this object.
@@ -57,8 +57,8 @@ class Reconnector {
 
   bool is_reported() const;  // whether this attempt logs at error level
 
-  // The delay of routes and gateways: one second, with `backoff` doubled for each attempt, up to 30
-  // seconds.
+  // Returns the retry delay for routes and gateways: one second. If `backoff` is true, the delay
+  // doubles with each attempt, up to 30 seconds.
   base::nanoseconds default_delay(bool backoff) const;
 
  private:

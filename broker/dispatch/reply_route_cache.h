@@ -13,16 +13,17 @@
 
 namespace broker {
 
-// Maps reply subjects of requests from other clusters, as received by one client, to their routed
-// replies (routed_reply_table.h). Entries expire after a few seconds; by then the remote cluster's
-// interest has arrived. Source: nats-server server/gateway.go (trackGWReply)
+// Per-client cache that maps the reply subject of a request from another cluster to its
+// "_GR_."-prefixed form (see routed_reply_table.h). Entries expire after a few seconds, by which
+// time the remote cluster's interest has arrived. Source: nats-server server/gateway.go
+// (trackGWReply)
 //
-// Thread-safe; takes no lock while it is empty.
+// Thread-safe. No lock is taken while the cache is empty.
 class ReplyRouteCache {
  public:
   void remember(std::string_view reply, std::string_view routed, base::Time now);
 
-  // Returns the routed reply for `subject`, if any.
+  // Returns the "_GR_."-prefixed form of the reply subject, if cached.
   std::optional<std::string> find(std::string_view subject, base::Time now);
 
  private:

@@ -12,11 +12,11 @@
 #include <string_view>
 #include <vector>
 
-// Follows each request to a service of another account until it is answered, canceled or expired, and
-// publishes its latency if the exporter samples it. If the responder is connected to another server, each
-// server measures one half of the sample, and that of the requester merges them.
+// Tracks each cross-account service request until it is answered, is canceled or expires, and
+// publishes its latency if the export has sampling enabled. If the responder is connected to
+// another server, each server measures its own half and the requester's server merges the two.
 //
-// Threads: each method runs on the thread of the worker that it is given. Workers run concurrently.
+// Threads: each method runs on the thread of the worker passed to it. Workers run concurrently.
 // Source: nats-server server/accounts.go (addRespServiceImport, sendTrackingLatency)
 namespace broker {
 
@@ -26,12 +26,14 @@ class RequestTracker {
  public:
   explicit RequestTracker(Dispatcher& dispatcher) : dispatcher_(dispatcher) {}
 
-  // Returns the reply subject in the exporting account, by which the next three find the request.
+  // Registers a request and returns its reply subject in the exporting account. That subject
+  // identifies the request in later calls.
   std::string add_pending_response(Worker& worker,
                                    Account& exporter,
                                    PendingResponses::Request request);
 
-  // Returns the request that the message answers. It stays pending if more responses may follow.
+  // Returns the request that the message answers. The request stays pending if more responses may
+  // follow.
   std::optional<PendingResponses::Request> take_answered(const PublishContext& context);
 
   static std::optional<PendingResponses::Request> remove_pending_response(Account& exporter,
@@ -49,18 +51,20 @@ class RequestTracker {
     system_ = &system;
   }
 
-  // Returns null if the request is not sampled, or if it has no reply subject, which is reported to
-  // the exporter as a failure.
+  // Starts a latency measurement. Returns null if the request is not sampled or has no reply
+  // subject; a missing reply subject is reported to the exporter as a failure.
   std::shared_ptr<const LatencySample> start_latency_sample(
       const PublishContext& context, const ActiveServiceImport& service_import);
 
-  // Records a request that another server samples.
+  // Records a request whose latency another server is measuring.
   void record_remote_sample(const PublishContext& context);
 
-  // Sends this server's half of the sample, if the message answers a recorded request.
+  // Sends this server's half of a latency measurement if the message answers a request seen by
+  // record_remote_sample().
   void send_latency_half(const PublishContext& context);
 
-  // Handles the half from the responder's server, {"account","req_id","m2"}. `account` is the one that it names.
+  // Handles the half of a latency measurement sent by the responder's server,
+  // {"account","req_id","m2"}. `account` is the account named in that message.
   void on_remote_latency(Worker& worker, Account& account, const base::Json& half);
 
  private:
@@ -81,9 +85,9 @@ class RequestTracker {
   std::string hash_;  // empty: service latency is disabled
   Account* system_ = nullptr;
   std::mutex mutex_;
-  // guarded by mutex_; accounts that ever had pending responses
+  // Accounts that have ever had pending responses. Guarded by mutex_.
   std::vector<Account*> accounts_with_pending_;
-  // Guarded by mutex_; by reply subject of requests sampled by other servers.
+  // Requests whose latency another server is measuring, keyed by reply subject. Guarded by mutex_.
   std::map<std::string, base::WallTime, std::less<>> remote_samples_;
 };
 

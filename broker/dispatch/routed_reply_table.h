@@ -31,10 +31,11 @@ struct RoutedReply {
   std::string_view subject = {};  // the original reply subject
 };
 
-// Returns nothing if `subject` is not a routed reply.
+// Splits a gateway reply subject ("_GR_.<cluster>.<server>.<reply>") into its parts. Returns
+// nullopt for any other subject.
 std::optional<RoutedReply> parse_routed_reply(std::string_view subject);
 
-// Connections that forward routed replies. Thread-safe, except set_up().
+// The connections used to forward gateway replies ("_GR_." subjects). Thread-safe, except set_up().
 class RoutedReplyTable {
  public:
   // Enables routed replies on a server with gateways. Call before the workers start.
@@ -53,7 +54,7 @@ class RoutedReplyTable {
 
   bool is_this_server(const RoutedReply& reply) const { return reply.server == server_; }
 
-  // Returns null if there is none.
+  // Returns the connection to the cluster or server with this hash, or null if there is none.
   std::shared_ptr<ConnectionHandle> cluster(std::string_view hash) const;
   std::shared_ptr<ConnectionHandle> server(std::string_view hash) const;
 

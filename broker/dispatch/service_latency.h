@@ -20,42 +20,46 @@
 // server/accounts.go (ServiceLatency, shouldSample, sendTrackingLatency)
 namespace broker {
 
-// Decides whether a request is sampled: at random, or because its headers request it. Returns these
-// headers as JSON, an empty string for a random sample, and nothing if it is not sampled.
+// Decides whether to measure a request's latency. Returns the tracing headers as JSON if they
+// triggered the measurement, an empty string if the request was sampled at random, or nullopt if it
+// is not sampled.
 std::optional<std::string> sampled(const LatencySampling& latency,
                                    std::string_view headers,
                                    std::minstd_rand& random);
 
-// Returns the hash of the server name, "k8sT2mQ0", which addresses the halves of samples to it.
+// Returns the server name hash, such as "k8sT2mQ0", used in the subject on which that server
+// receives latency measurements.
 std::string latency_hash(const std::string& server_name);
 
-// Returns whether `reply` belongs to a sampled request: it ends with the hash and ".T".
+// Returns whether `reply` ends with a server hash and ".T", which marks a request sampled for
+// latency.
 bool is_sampled_reply(std::string_view reply);
 
-// Fast check for is_sampled_reply(); also true for routed replies.
+// Cheap pre-check for is_sampled_reply(). Also matches reply subjects with a gateway prefix.
 inline bool may_be_sampled(std::string_view reply) {
   return reply.ends_with(".T");
 }
 
-// Returns "$SYS.LATENCY.M2.<hash>" for such a reply subject.
+// Returns "$SYS.LATENCY.M2.<hash>" for the reply subject of a sampled request.
 std::string latency_subject(std::string_view reply);
 
-// Returns the message for a request with a response. `responder` is the JSON of the responder,
-// empty if it is connected to another server.
+// Builds the latency event for an answered request. `responder` is the responder's client info as
+// JSON, or empty if the responder is connected to another server.
 base::Json latency_answered(const LatencySample& request,
                             std::string_view responder,
                             base::WallTime now);
 
-// Returns the message for a failed request. Status: 400 no reply subject, 408 the requester is
-// gone, 503 no responders, 504 timeout.
+// Builds the latency event for a failed request. `status` is 400 (no reply subject), 408 (requester
+// gone), 503 (no responders) or 504 (timeout).
 base::Json latency_failed(const LatencySample& request, int status, base::WallTime now);
 
-// Merges the sample of the requester's server with the responder's half.
+// Merges the latency measurements taken on the requester's and the responder's servers.
 base::Json latency_merged(const base::Json& requester_half,
                           const base::Json& half,
                           base::WallTime now);
 
-// Returns the half of the responder's server: {"account","req_id","m2":{…}}.
+// Builds the partial latency measurement that the responder's server sends:
+// {"account","req_id","m2":{…}}.
 base::Json latency_half(const std::string& account,
                         std::string_view reply,
                         std::string_view responder,

@@ -42,7 +42,7 @@ class Workers;
 struct ServerDelivery {
   const std::shared_ptr<ConnectionHandle>* to;
   std::string queues = {};
-  // For leaf nodes: the translation of the stream's subject.
+  // For leaf nodes, the stream import used to translate the message's subject.
   const ImportedStream* imported = nullptr;
 };
 
@@ -82,9 +82,9 @@ class Worker {
     return match;
   }
 
-  // Adds to the work done for the current connection, in units of one short operation. Reading the
-  // clock costs as much as one unit, so needs_time_check(), called once per operation, reports when
-  // to read it.
+  // Records work done for the current connection; one unit is about one short operation. Reading
+  // the clock costs a unit too, so callers check needs_time_check() after each operation and read
+  // the clock only when it returns true.
   void count_work(std::size_t units) { work_ += units; }
 
   bool needs_time_check() {
@@ -96,9 +96,8 @@ class Worker {
 
   static constexpr std::size_t kWorkPerTimeCheck = 256;
 
-  // Increments a counter and returns its new value. Only workers modify these counters; a single
-  // worker avoids the atomic addition, which costs as much as the rest of a delivery to a
-  // subscription.
+  // Increments a counter that only workers modify, and returns the new value. If there is only one
+  // worker, skips the atomic add, which would double the cost of a delivery.
   std::int64_t count(std::atomic<std::int64_t>& counter) const {
     if (!is_single_) return counter.fetch_add(1, std::memory_order_relaxed) + 1;
     const std::int64_t number = counter.load(std::memory_order_relaxed) + 1;
@@ -106,10 +105,10 @@ class Worker {
     return number;
   }
 
-  // Buffer for data to closed connections, which is discarded.
+  // Scratch buffer that absorbs output for closed connections.
   Chunk& discard() { return discard_; }
 
-  // Schedule of the dispatcher's sweep for requests without a response.
+  // Timer for the next sweep of unanswered service requests.
   struct Sweep {
     Timer timer;
     base::Time at = {};
@@ -125,9 +124,9 @@ class Worker {
   void post(std::function<void(Worker&)> task);
   void deliver(std::vector<Delivery> batch);
 
-  // Calls `next` repeatedly until it returns false, some hundred times per iteration, so that a
-  // long list delays other connections by milliseconds only. The rest is dropped when the worker
-  // stops.
+  // Calls `next` until it returns false, a few hundred times per event loop iteration, so that a
+  // long job delays other connections by only milliseconds. Remaining work is dropped when the
+  // worker stops.
   void run_in_slices(std::function<bool()> next);
 
   // Runs `function` on this worker and returns a future for its result. Must not be waited for on a
@@ -147,9 +146,10 @@ class Worker {
     return promise->get_future();
   }
 
-  // Connections of this worker.
+  // Takes ownership of a connection.
   Endpoint& add_endpoint(std::unique_ptr<Endpoint> endpoint);
-  // Destroyed in a later iteration, since it may be on the call stack.
+  // Schedules `endpoint` for destruction in a later loop iteration, since it may still be on the
+  // call stack.
   void release(Endpoint& endpoint);
 
   // Returns the connections of one kind. They remain valid during the current task, even if the
@@ -185,7 +185,7 @@ class Worker {
   std::thread thread_;
 };
 
-// All workers of a server, which creates, starts and stops them.
+// The server's pool of worker threads. The server creates, starts and stops the pool.
 class Workers {
  public:
   explicit Workers(unsigned count);  // at least 1
@@ -195,7 +195,7 @@ class Workers {
 
   Worker& at(unsigned index) { return *workers_[index]; }
 
-  // Limits of the message content in trace logs. Set by the server; thread-safe.
+  // Limits on how much of each message appears in trace logs. Set by the server; thread-safe.
   struct TraceLimits {
     std::atomic<std::size_t> max_bytes{0};  // 0: all of it
     std::atomic<bool> headers_only{false};
@@ -203,8 +203,8 @@ class Workers {
 
   TraceLimits& trace_limits() { return trace_limits_; }
 
-  // Calls `open(Worker&, Socket)` on the worker that is next in turn, for a new connection.
-  // Thread-safe.
+  // Assigns a new connection to the next worker in round-robin order and calls `open(Worker&,
+  // Socket)` on that worker. Thread-safe.
   template <class Open>
   void open_connection(Socket socket, Open open) {
     // std::function requires copyable captures; the socket is moved out once.
@@ -216,7 +216,8 @@ class Workers {
   void start();
   void stop();  // closes all connections and joins the threads
 
-  // Threads for blocking work. Tasks may post to workers, so it is stopped before them.
+  // Thread pool for blocking work. The pool is stopped before the workers, because its tasks may
+  // post to them.
   BackgroundThread& background() { return background_; }
 
   // Separate threads for work that waits for other servers.

@@ -21,7 +21,7 @@
 // clusters.
 namespace broker {
 
-// INFO fields of this server. Plain data, filled by the server from its options.
+// This server's INFO fields. Populated from the server options.
 struct GatewayIdentity {
   std::string server_id = {};
   std::string server_name = {};
@@ -44,12 +44,13 @@ struct GatewayTls {
   }
 };
 
-// Thread-safe once the hooks are set, unless noted otherwise.
+// State shared by all gateway connections. Thread-safe after set_hooks(), unless noted otherwise.
 class GatewayContext final : public GatewaySender {
  public:
   GatewayContext(ServerContext context, GatewayIdentity identity, GatewaySettings settings);
 
-  // Must be set before the first connection. Called on any worker's thread.
+  // Callbacks for gateway events. They must be set before the first connection and may run on any
+  // worker thread.
   struct Hooks {
     std::function<void(const std::string& cluster)> found;  // new cluster to dial
     std::function<void(const std::string& cluster)> lost;   // outbound connection closed
@@ -101,8 +102,8 @@ class GatewayContext final : public GatewaySender {
   // `reject_unknown`.
   void on_gossip(const nats::ServerInfo& info);
 
-  // INFO lines with gossip about the known clusters.
-  // For a server of `cluster`, which is omitted.
+  // Returns INFO lines that announce the known clusters to a server in `cluster`, omitting that
+  // server's own cluster.
   std::vector<std::string> gossip_for(std::string_view cluster) const;
   std::vector<std::string> gossip_for_route();
   std::string gossip_of(const std::string& cluster, const std::vector<std::string>& urls) const;

@@ -13,10 +13,10 @@
 
 namespace broker {
 
-// Interest of the remote clusters: one sublist per account, whose subscriptions deliver to outbound
-// gateway connections.
+// Subscription interest of remote clusters: one sublist per account, whose subscriptions deliver to
+// outbound gateway connections.
 //
-// Threads: tree() is thread-safe; at() must be called on the given worker's thread.
+// Threads: sublist() is thread-safe; at() must be called on the given worker's thread.
 class GatewayInterest {
  public:
   explicit GatewayInterest(unsigned workers) : worker_states_(workers) {}

@@ -14,7 +14,7 @@
 // Sends the interest of the local cluster (its clients, routes and leaf nodes) to one server of a
 // remote cluster. Unlike on routes, the size of a queue group is not sent.
 //
-// Queue subscriptions are sent immediately. Plain subscriptions of an account are sent as a
+// Queue subscriptions are sent immediately. An account's non-queue subscriptions are sent as a
 // complete list, between two INFO commands that mark its start and end, as soon as the account is
 // known on this server. From then on, every change is sent.
 // Source: nats-server server/gateway.go (gatewayUpdateSubInterest, sendSubsToGateway,
@@ -46,7 +46,7 @@ class GatewayInterestSender final : public ChangeListener, public InterestSender
   struct AccountEntry {
     std::string name;
     std::map<Key, std::int32_t> members;
-    bool list_sent = false;  // the list of plain subscriptions was sent
+    bool list_sent = false;  // the non-queue subscriptions have been sent
   };
 
   void append(const AccountEntry& entry, const Key& key, bool has_interest);

@@ -33,13 +33,13 @@ struct GatewayState {
 
 class GatewaySession : public Session {
  public:
-  // Returns nothing before the peer is registered.
+  // Returns the connection's state for /gatewayz, or nullopt until the peer is registered.
   virtual std::optional<GatewayState> gateway_state() const = 0;
 
   // Notifies the session of a new account on this server.
   virtual void account_added(Account& account) = 0;
 
-  // Remote interest has no message limit.
+  // No-op: subscriptions from other servers have no auto-unsubscribe limit.
   void on_max_delivered(const SubscriptionPtr&) override {}
 
  protected:

@@ -11,7 +11,7 @@
 
 namespace broker {
 
-// A gateway connection dialed by a server of a remote cluster, on which its messages are received.
+// A gateway connection accepted from a remote cluster, used to receive that cluster's messages.
 // Loop thread only.
 class InboundGateway final : public GatewaySession {
  public:

@@ -26,13 +26,13 @@ struct KnownCluster {
 // Thread-safe.
 class KnownClusters {
  public:
-  // Ignores the local cluster among the remotes.
+  // Starts with the clusters in `settings.remotes`, skipping the local cluster if it is listed.
   explicit KnownClusters(const GatewaySettings& settings);
 
   // Handles gossip about a cluster. Returns true if it is new and must be dialed.
   bool on_gossip(const std::string& name, const std::vector<std::string>& urls);
 
-  // Replaces the learned addresses of a cluster by those that one of its own servers has sent.
+  // Replaces a cluster's discovered addresses with the list sent by one of its own servers.
   void update(const std::string& name, const std::vector<std::string>& urls);
 
   void remove(const std::string& name);  // no effect on configured clusters

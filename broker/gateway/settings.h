@@ -22,7 +22,7 @@ struct RemoteCluster {
   bool operator==(const RemoteCluster&) const = default;
 };
 
-// The gateway block. Plain data, filled by the server from its options.
+// The gateway block. Populated from the server options.
 // Source: nats-server server/opts.go (GatewayOpts)
 struct GatewaySettings {
   std::string name = {};  // name of the local cluster; empty: no gateways

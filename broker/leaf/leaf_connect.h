@@ -10,7 +10,8 @@
 
 namespace broker {
 
-// CONNECT message of a server that dials a leaf node port. Fields unknown to a release are absent.
+// The CONNECT message sent by a server that dials a leaf node port. Older versions omit the fields
+// they do not support.
 // Source: nats-server server/leafnode.go (leafConnectInfo), 2.9 to 2.15
 struct LeafConnect {
   std::string version = {};

@@ -19,12 +19,13 @@
 // State shared by all leaf node connections of a server.
 namespace broker {
 
-// INFO fields of this server. Plain data, filled by the server from its options.
+// This server's INFO fields. Populated from the server options.
 struct LeafIdentity {
   std::string server_id = {};
   std::string server_name = {};
   std::string version = {};
-  // Advertised host of the listener. If it is bound to all addresses, one address of the host.
+  // The host advertised for the leaf node listener. If the listener is bound to all interfaces,
+  // this is one of the machine's addresses.
   // Source: nats-server server/leafnode.go (setLeafNodeInfoHostPortAndIP)
   std::string host = {};
 };
@@ -40,12 +41,12 @@ struct HubTarget {
   std::string password = {};
 };
 
-// Returns the name of the local account that is connected to the hub's.
+// Returns the name of the local account that this hub connection is bound to.
 inline std::string own_account(const HubTarget& dialed) {
   return dialed.settings.account.empty() ? nats::kGlobalAccount : dialed.settings.account;
 }
 
-// Result of an outbound connection, reported when it closes.
+// Identifies a closed hub connection and any extra delay before reconnecting.
 struct ClosedHubConnection {
   std::size_t remote = 0;
   base::nanoseconds delay{0};  // added to the reconnect delay
@@ -65,17 +66,19 @@ struct LeafTls {
   std::vector<std::shared_ptr<const TlsContext>> remotes = {};  // one per remote, never null
 };
 
-// Thread-safe once the hooks are set.
+// State shared by all leaf node connections. Thread-safe after set_hooks().
 class LeafContext {
  public:
   LeafContext(Workers& workers, Clients& clients, LeafIdentity identity, LeafSettings settings);
 
-  // Must be set before the first connection. Called on any worker's thread.
+  // Callbacks for leaf node events. They must be set before the first connection and may run on any
+  // worker thread.
   struct Hooks {
     std::function<void(const ClosedHubConnection&)> ended;
-    // The hub sent the addresses of its cluster.
+    // Called when the hub sends the addresses of the servers in its cluster.
     std::function<void(std::size_t remote, const std::vector<std::string>& urls)> discovered;
-    // A connection was bound to its account, or a bound connection was closed.
+    // Called when a connection is bound to its account, and when a bound connection closes,
+    // respectively.
     std::function<void(const SessionState&)> connected;
     std::function<void(const SessionState&)> closed;
   };

@@ -45,7 +45,7 @@ class LeafInterestSender final : public ChangeListener, public InterestSender {
   // regardless of subscribers.
   void start(const Account& account, const std::vector<std::string>& permanent);
 
-  // Replaces the `permanent` subjects. REQUIRES: start() was called.
+  // Replaces the subjects advertised even without subscribers. REQUIRES: start() has been called.
   void set_permanent_interest(const std::vector<std::string>& permanent);
 
   void stop();

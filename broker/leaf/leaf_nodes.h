@@ -29,8 +29,8 @@ class LeafNodes {
 
   using StateListener = std::function<void(const SessionState&)>;
 
-  // Add a callback for each connection that is bound to its account, or for each bound connection
-  // that is closed. Callbacks run on the connection's worker. Must be called before listen().
+  // These register callbacks for when a connection is bound to its account and when a bound
+  // connection closes. Callbacks run on the connection's worker. Register them before listen().
   void on_connected(StateListener listener) { connected_.push_back(std::move(listener)); }
 
   void on_closed(StateListener listener) { closed_.push_back(std::move(listener)); }
@@ -68,8 +68,8 @@ class LeafNodes {
 
   LeafContext context_;
   Worker& control_worker_;                               // runs the listener and the connectors
-  std::vector<std::unique_ptr<LeafConnector>> remotes_;  // used on home_'s thread only
-  std::unique_ptr<Listener> listener_;                   // used on home_'s thread only
+  std::vector<std::unique_ptr<LeafConnector>> remotes_;  // control_worker_ thread only
+  std::unique_ptr<Listener> listener_;                   // control_worker_ thread only
   std::vector<StateListener> connected_;
   std::vector<StateListener> closed_;
   int port_ = 0;

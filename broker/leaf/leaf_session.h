@@ -47,8 +47,8 @@ class LeafSession final : public Session, private Requester {
                            std::optional<HubTarget> dialed);
   ~LeafSession() override;
 
-  // Returns nothing before the connection is bound to its account. `with_subscriptions` fills the
-  // session's list.
+  // Returns the connection's state, or nullopt until it is bound to an account. Includes the
+  // subscription list if `with_subscriptions` is true.
   std::optional<LeafState> leaf_state(bool with_subscriptions) const;
 
   // Applies changed imports, exports and subject mappings of the account.
@@ -67,7 +67,7 @@ class LeafSession final : public Session, private Requester {
   Chunk& allocate_output(std::size_t bytes) override;
   void deliver(Chunk chunk) override;
 
-  // Remote interest has no message limit.
+  // No-op: subscriptions from other servers have no auto-unsubscribe limit.
   void on_max_delivered(const SubscriptionPtr&) override {}
 
  private:

@@ -49,7 +49,7 @@ struct LeafRemoteSettings {
   bool operator==(const LeafRemoteSettings&) const = default;
 };
 
-// The leafnodes block. Plain data, filled by the server from its options.
+// The leafnodes block. Populated from the server options.
 // Source: nats-server server/opts.go (LeafNodeOpts)
 struct LeafSettings {
   std::string host = nats::kDefaultHost;
@@ -59,7 +59,7 @@ struct LeafSettings {
 
   // Authentication of inbound leaf nodes. Without users, the rules for clients apply.
   std::vector<User> users = {};  // includes a single `user` or `nkey`
-  bool single = false;           // `users` is such a single user
+  bool single = false;           // `users` came from a single `user` or `nkey`
   std::string account = {};      // account without authentication; empty: $G
   base::nanoseconds auth_timeout = nats::kAuthTimeout;
 

@@ -10,12 +10,12 @@
 
 #include <fmt/core.h>
 
-// The log of the broker. Write one fact per line, and start with its subject.
+// The broker's log. Write one fact per line, starting with what the line is about.
 //
 //   log::warn("cid:{} - slow consumer", cid);
 //   log::debug("route to {}", url);     // one atomic load and no formatting if debug is off
 //
-// The line format is that of nats-server, so that log filters work for both programs:
+// The line format matches nats-server's, so that log filters work for both programs:
 //   [pid] YYYY/MM/DD HH:MM:SS.uuuuuu [INF] text
 //
 // Thread-safe, including configure(), reopen(), set_debug() and set_trace().
@@ -34,7 +34,8 @@ struct Settings {
   int keep_files = 0;  // 0: keep all
   bool color = false;
   bool syslog = false;  // log to the local syslog daemon instead of stderr
-  // log to this remote syslog daemon, see syslog.h. `file` takes precedence over both
+  // URL of a remote syslog daemon (see syslog.h). `file` takes precedence over local and remote
+  // syslog.
   std::string remote_syslog = {};
 };
 

@@ -21,7 +21,7 @@ class Syslog {
   enum class Severity { critical = 2, error = 3, warning = 4, notice = 5, debug = 7 };
 
   // `target` is "udp://host:port", "tcp://host:port" or "unix:///path"; empty selects the local
-  // daemon. Error texts match nats-server's.
+  // daemon. Error messages match nats-server's.
   static base::Result<Syslog> open(const std::string& target);
 
   void write(Severity severity, std::string_view text);

@@ -29,10 +29,12 @@ struct CommandLine {
 // exits with 0; ErrorCode::refused for an unknown command word, after which it exits with 1.
 base::Result<CommandLine> read_command_line(const std::vector<std::string>& arguments);
 
-// Flags override the config file: call this after reading it.
+// Applies command-line flags to `options`. Call after reading the config file, so that flags
+// override it.
 base::Result<void> apply_flags(const CommandLine& line, Options& options);
 
-// The given nats-server flags that have no effect in this broker, e.g. "-js"; reported to the user.
+// Returns the nats-server flags on the command line that this broker ignores, such as "-js", so
+// that they can be reported.
 std::vector<std::string> unsupported_flags(const CommandLine& line);
 
 }  // namespace broker

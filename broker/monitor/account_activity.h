@@ -37,7 +37,8 @@ class ClosedConnectionActivity {
   ActivityByAccount accounts_;  // guarded by mutex_
 };
 
-// Combines open and closed connections. Blocks; not to be called on a worker thread.
+// Returns per-account traffic, summed over open and closed connections. Blocks, so do not call it
+// on a worker thread.
 base::Result<ActivityByAccount> activity_by_account(
     Workers& workers, const ClosedConnectionActivity& closed_activity);
 

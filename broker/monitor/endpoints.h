@@ -12,7 +12,7 @@
 #include <string_view>
 
 // The monitoring endpoints of nats-server 2.10, each a function from a query to a response. Field
-// names, types and error texts are nats-server's.
+// names, types and error messages are nats-server's.
 // Source: nats-server 2.10 server/monitor.go;
 // docs.nats.io/running-a-nats-service/nats_admin/monitoring
 //

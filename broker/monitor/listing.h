@@ -13,16 +13,17 @@ namespace broker {
 
 enum class Detail { none, subjects, full };
 
-// The time between both, e.g. "3s".
+// Formats the time from `since` to `until`, such as "3s".
 std::string age(base::WallTime since, base::WallTime until);
 
-// "129µs"; empty if not measured yet.
+// Formats a round-trip time, such as "129µs". Returns an empty string if it has not been measured
+// yet.
 std::string rtt_text(base::nanoseconds rtt);
 
 // The client's account; empty for the global account.
 std::string account_display_name(const SessionState& state);
 
-// {"rack": "7"}
+// Returns the server's metadata as a JSON object, such as {"rack": "7"}.
 base::Json metadata_of(const Options& options);
 
 // The fields common to all connections, without type and subscriptions.

@@ -11,8 +11,8 @@
 
 namespace broker {
 
-// The query parameters of a request. Missing and empty parameters have their default value; an
-// invalid one is an Error in the wording of nats-server and Go.
+// The query parameters of a request. Missing or empty parameters take their default value. Invalid
+// ones produce the same error messages as nats-server.
 class Query {
  public:
   explicit Query(std::map<std::string, std::string> values) : values_(std::move(values)) {}

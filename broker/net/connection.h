@@ -74,17 +74,19 @@ class Connection : private TransportHandler, private DeferredTask {
   void write(std::string_view text);
   void push(Chunk chunk);
 
-  // Writes immediately instead of at the end of the iteration; for large amounts of output.
+  // Writes immediately instead of at the end of the event loop iteration. Use for large amounts of
+  // output.
   void flush();
 
   std::size_t pending_bytes() const { return queue_.bytes(); }
 
   std::size_t pending_chunks() const { return queue_.chunks(); }
 
-  // Sets how long pending output may wait for a socket that does not accept it.
+  // Sets how long pending output may wait for the socket to become writable.
   void set_write_deadline(base::nanoseconds deadline) { write_deadline_ = deadline; }
 
-  // Sets the reaction to a partial write within the deadline. Default: close.
+  // Sets what happens if output is only partly written by the write deadline. The default is to
+  // close the connection.
   void set_write_timeout(WriteTimeout timeout) { write_timeout_ = timeout; }
 
   base::nanoseconds write_deadline() const { return write_deadline_; }

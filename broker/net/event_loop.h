@@ -30,8 +30,8 @@ class Timer;
 
 using Task = std::function<void()>;
 
-// Work to run once at the end of an iteration. The owner must outlive its registration or withdraw
-// it.
+// Work to run once at the end of an event loop iteration. A scheduled task must stay alive until it
+// runs or is canceled.
 class DeferredTask {
  public:
   virtual ~DeferredTask() = default;
@@ -72,16 +72,17 @@ class EventLoop {
   // Returns true on the thread that runs this loop.
   bool is_current() const;
 
-  // Runs `task` at the end of this iteration, once, even if registered several times. Mail is sent
-  // before sockets are written: when a client reads its PONG, everything it sent before must
-  // already be on its way to the other clients.
+  // on_iteration_end() runs `task` once at the end of this iteration, even if it is registered
+  // several times. The `mail` phase (messages to other workers) precedes the `write` phase (socket
+  // writes), so that by the time a client reads a PONG, everything it published earlier is on its
+  // way to subscribers.
   enum class Phase { mail, write };
   void on_iteration_end(DeferredTask& task, Phase phase);
   void cancel(DeferredTask& task);
 
-  // Edge-triggered: the handler is called for new events only. A handler that stops reading before
-  // the socket is empty calls reschedule() to be called in the next iteration. Remove it before the
-  // descriptor is closed or the handler destroyed. For broker/net only, like everything below.
+  // Watches a descriptor in edge-triggered mode. A handler that stops reading before the socket is
+  // drained must call reschedule() to run again in the next iteration. Call unwatch() before
+  // closing the descriptor or destroying the handler. These methods are internal to broker/net.
   void watch(int descriptor, EventHandler& handler);
   void unwatch(int descriptor, EventHandler& handler);
   void reschedule(EventHandler& handler);
@@ -125,8 +126,9 @@ class EventLoop {
   std::vector<Task> posted_;  // guarded by mutex_
 };
 
-// A one-shot timer on an event loop. After it is stopped or destroyed, its task does not run. An
-// idle timer takes two words, since most timers of a connection are for errors only.
+// A one-shot timer on an event loop. Stopping or destroying the timer cancels its task. An idle
+// timer occupies only two machine words, since most of a connection's timers are needed only on
+// errors.
 class Timer {
  public:
   explicit Timer(EventLoop& loop);

@@ -16,7 +16,7 @@ struct HttpProxy {
   int port = 0;
   std::string user = {};  // empty: no authentication
   std::string password = {};
-  // None: the timeout of the connection that uses the proxy.
+  // If unset, the timeout of the proxied connection applies.
   std::optional<base::nanoseconds> timeout = {};
 
   bool operator==(const HttpProxy&) const = default;

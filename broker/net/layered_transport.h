@@ -20,8 +20,8 @@ class LayeredTransport : public Transport, protected TransportHandler, private D
 
   void start_read() final;
 
-  // Bytes count as written when their whole encoded form was written to the transport below; until
-  // then the caller passes them again, and they are skipped.
+  // Bytes are reported as written only once their entire encoded form has reached the underlying
+  // transport. Until then the caller keeps passing them in, but they are not encoded again.
   Written write(std::span<const iovec> pieces) final;
   void wait_writable() final;
 
@@ -39,7 +39,7 @@ class LayeredTransport : public Transport, protected TransportHandler, private D
                    std::size_t read_bytes,
                    std::string_view initial_input = {});
 
-  // Appends the encoded form of `pieces`, which have `bytes` bytes in total.
+  // Encodes `pieces` and appends the result to `out`. `bytes` is the total size of the pieces.
   virtual void encode(std::span<const iovec> pieces, std::size_t bytes, Chunk& out) = 0;
 
   // Decodes from the front of `input` into `room`, and returns the number of bytes written to it;

@@ -30,7 +30,8 @@ class ReadBuffer {
 
   static constexpr std::size_t kSharedBytes = 128 * 1024;
 
-  // Valid until the next room() of any buffer of this thread, unless consume() was called.
+  // Returns the unparsed input. Unless consume() is called first, the next room() call on any of
+  // this thread's buffers invalidates the data.
   std::string_view unconsumed() const { return unread_; }
 
   // Returns the buffer for the next read. `expected`: length of the operation at the start of
@@ -38,7 +39,8 @@ class ReadBuffer {
   std::span<char> room(std::size_t expected);
   void filled(std::size_t bytes);  // number of bytes read into room()
 
-  // Removes the first `bytes` of unconsumed() and keeps the rest; `expected` as above.
+  // Discards the first `bytes` of unconsumed() and keeps the rest. `expected` is the length of the
+  // next operation, or 0 if unknown.
   void consume(std::size_t bytes, std::size_t expected = 0);
 
  private:

@@ -24,7 +24,7 @@ struct TlsCertificate {
 // Source: nats-server server/certidp/certidp.go
 struct PeerStatusRules {
   base::nanoseconds timeout = std::chrono::seconds(2);  // per request
-  // Accepted difference to the responder's clock.
+  // Maximum tolerated clock skew between this server and the OCSP responder.
   base::nanoseconds clock_skew = std::chrono::seconds(30);
   base::nanoseconds ttl_without_end = std::chrono::hours(1);  // for responses without an expiry
   bool warn_only = false;
@@ -38,10 +38,10 @@ struct PeerStatusRules {
 struct TlsSettings {
   std::string cert_file = {};
   std::string key_file = {};
-  // Replaces the certificate above: selected by the name that the client requests, the first one by
-  // default.
+  // Alternative to cert_file and key_file. The certificate is selected by SNI and defaults to the
+  // first.
   std::vector<TlsCertificate> certificates = {};
-  std::string ca_file = {};                             // empty: the host's authorities
+  std::string ca_file = {};                             // empty: the system's CAs
   bool verify = false;                                  // clients must present a valid certificate
   bool insecure = false;                                // skips verification of servers; for tests
   base::nanoseconds timeout = std::chrono::seconds(2);  // for the handshake
@@ -79,11 +79,11 @@ struct TlsPeer {
   bool is_pinned(const std::vector<std::string>& pins) const;
 };
 
-// Immutable, except for the staple. Connections keep their context, so that a reload does not close
-// them. Thread-safe.
+// Loaded TLS certificates and settings. Immutable except for the OCSP staple. Each connection keeps
+// the context it started with, so a reload does not close connections. Thread-safe.
 class TlsContext {
  public:
-  // Loads the files. Errors name the file and the cause.
+  // Loads the certificate, key and CA files. Errors include the file name and the cause.
   static base::Result<std::shared_ptr<const TlsContext>> load(const TlsSettings& settings);
   ~TlsContext();
   TlsContext(const TlsContext&) = delete;

@@ -26,8 +26,8 @@ struct OcspSubject {
 // The first certificate of a tls block; `issuer` is empty if not found.
 base::Result<OcspSubject> ocsp_subject(const TlsSettings& settings);
 
-// The certificates of a peer's chain (PEM, its own first), without the last one, which has no
-// issuer in the chain.
+// Returns the certificates to check in a peer's chain (PEM, leaf first). The last certificate is
+// skipped because its issuer is not in the chain.
 std::vector<OcspSubject> ocsp_subjects(const std::vector<std::string>& chain);
 
 enum class OcspStatus : std::uint8_t { good, revoked, unknown };

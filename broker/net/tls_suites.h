@@ -12,12 +12,13 @@ namespace broker {
 bool is_cipher_suite(const std::string& name);
 bool is_curve(const std::string& name);
 
-// Returns a list for OpenSSL; nats-server's defaults if `names` is empty. Omits suites of TLS 1.3,
-// which are always enabled, and those that OpenSSL removed, so that the result may be empty.
+// Converts `names`, or nats-server's defaults if none are given, to an OpenSSL list. The result may
+// be empty, because it omits TLS 1.3 suites (always enabled) and suites that OpenSSL has removed.
 std::string openssl_ciphers(const std::vector<std::string>& names);
 std::string openssl_groups(const std::vector<std::string>& names);
 
-// nats-server's name of a suite, given the standard one; two of them differ.
+// Converts a standard cipher suite name to nats-server's name. The names differ for only two
+// suites.
 std::string suite_name(std::string standard);
 
 }  // namespace broker

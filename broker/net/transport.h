@@ -46,8 +46,8 @@ class Transport {
 
   virtual ~Transport() = default;  // closes; no handler call follows
 
-  // Starts one read of available or future input, up to the size of the handler's buffer. Completes
-  // in a later iteration.
+  // Starts an asynchronous read into the handler's buffer. The read completes in a later event loop
+  // iteration, once input is available.
   virtual void start_read() = 0;
   virtual Written write(std::span<const iovec> pieces) = 0;  // does not block
   virtual void wait_writable() = 0;

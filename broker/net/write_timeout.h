@@ -12,7 +12,7 @@ namespace broker {
 // Source: nats-server 2.12 server/client.go (WriteTimeoutPolicy)
 enum class WriteTimeout : std::uint8_t { close, retry };
 
-// The value in config and /varz; empty: default.
+// Returns the policy name used in config files and /varz, or an empty string for the default.
 constexpr std::string_view to_string(const std::optional<WriteTimeout>& timeout) {
   if (!timeout) return "";
   return *timeout == WriteTimeout::close ? "close" : "retry";

@@ -17,7 +17,7 @@ struct HttpReply {
 };
 
 // Fetches "http://host[:port]/path" or "https://...". Blocks for at most `timeout`. Redirects are
-// returned, not followed. Without `tls`, the host's authorities are used.
+// returned, not followed. If `tls` is null, the system's CAs are trusted.
 base::Result<HttpReply> http_get(const std::string& url,
                                  base::nanoseconds timeout,
                                  std::shared_ptr<const TlsContext> tls = {});

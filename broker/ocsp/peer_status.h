@@ -14,8 +14,8 @@ namespace broker {
 
 class PeerStatus {
  public:
-  // Checks all certificates of `chain` (PEM, the peer's own first) that name a responder. Blocks
-  // during requests to responders; logs the reason of a failure.
+  // Checks every certificate in `chain` (PEM, leaf first) that lists an OCSP responder. Blocks
+  // while querying responders, and logs the reason for any failure.
   bool is_good(const std::vector<std::string>& chain, const PeerStatusRules& rules);
 
   // If set, a cached revocation stays valid while the responder is unreachable.

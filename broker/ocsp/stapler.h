@@ -12,8 +12,8 @@
 #include <thread>
 #include <vector>
 
-// OCSP stapling: fetches the status of this server's own certificates, which is sent in every TLS
-// handshake. Fetched at start, and again after half of its validity.
+// OCSP stapling: fetches the status of this server's certificates to send in every TLS handshake.
+// Each response is fetched at startup and renewed halfway through its validity period.
 // Source: nats-server server/ocsp.go
 namespace broker {
 
@@ -39,7 +39,8 @@ base::Result<bool> needs_staple(const std::optional<OcspSettings>& settings,
 // Not thread-safe. Responses are renewed on a separate thread.
 class Stapler {
  public:
-  // Called on the renewal thread if a certificate is no longer good and the mode requires it.
+  // Called on the renewal thread if a certificate's status is no longer "good" and the OCSP mode
+  // requires the server to stop.
   using StopCallback = std::function<void()>;
 
   Stapler(std::optional<OcspSettings> settings, StopCallback on_bad_status);

@@ -28,8 +28,9 @@ std::string rs_minus_line(std::string_view account,
                           std::string_view subject,
                           std::string_view queue);
 
-// The same for leaf nodes of the cluster `origin`: "LS+ origin account subject[ queue weight]\r\n",
-// "LS- [origin ]account subject[ queue]\r\n".
+// Format leaf node interest from the cluster `origin` for sending over a route:
+//   "LS+ origin account subject[ queue weight]" or "LS- [origin ]account subject[ queue]"
+// Each line ends with CRLF.
 std::string routed_ls_plus_line(std::string_view origin,
                                 std::string_view account,
                                 std::string_view subject,

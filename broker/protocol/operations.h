@@ -55,31 +55,32 @@ struct Operation {
   std::string_view sid = {};      // sub unsub
   std::string_view account = {};  // rs± ls± rmsg hmsg lmsg a±
   std::string_view origin = {};   // ls± lmsg: the leaf node's cluster
-  // rmsg hmsg lmsg: queue groups to serve, separated by spaces; see scan.h.
+  // For RMSG, HMSG and LMSG: the space-separated queue groups to deliver to (see scan.h).
   std::string_view queues = {};
   std::string_view text = {};  // info connect: the JSON; err: the text without quotes
 
-  // unsub: max number of messages, 0 for "now". rs+ ls+ with a queue: its weight.
+  // For UNSUB: the auto-unsubscribe limit, or 0 to unsubscribe immediately. For RS+ and LS+ with a
+  // queue: the queue weight.
   std::int64_t number = 0;
 
-  // pub hpub rmsg hmsg lmsg: headers, then payload.
+  // For PUB, HPUB, RMSG, HMSG and LMSG: the headers followed by the payload.
   std::string_view body = {};
   std::size_t header_bytes = 0;  // size of the headers in body; 0: none
 
-  // pub hpub rmsg hmsg lmsg: everything after the subject and its space, "[reply] 5\r\nhello\r\n",
+  // For messages: everything after the subject and its space, "[reply] 5\r\nhello\r\n",
   // which can be forwarded unchanged. Empty if the line does not have the usual format.
   std::string_view tail = {};
 
-  // pub hpub rmsg hmsg lmsg: the previous operation in the same input was a message with the same
-  // subject (and account), so lookups for that one can be reused.
+  // For messages: true if the previous operation in the same input was a message with the same
+  // subject and account, so its lookup results can be reused.
   bool same_subject = false;
 
   // The control line without CRLF, for trace logs.
   std::string_view line = {};
 };
 
-// Corrects an LS- from a peer that sends the origin, which the parser cannot distinguish from one
-// with a queue.
+// Reassigns the fields of an LS- from a peer that includes the origin cluster. The parser cannot
+// tell that form apart from an LS- with a queue name.
 void move_origin(Operation& lost_interest);
 
 }  // namespace broker

@@ -10,7 +10,8 @@ namespace broker {
 
 // Sizes of the parts of a message.
 struct PlainMessage {
-  // Including CRLF; 0: not a plain message, or an incomplete line.
+  // Length of the control line including CRLF, or 0 if the line is incomplete or needs the general
+  // parser.
   std::size_t line_bytes = 0;
   std::size_t head_bytes = 0;  // size of the line up to the subject and its space
   std::size_t body_bytes = 0;
@@ -26,7 +27,7 @@ struct PlainMessage {
 //   RMSG subject [reply] size                  on a dedicated route
 //
 // Publishers often repeat a subject. If the line starts like that of `op`, the previous message,
-// the result is `alike` and only the rest is parsed.
+// `op.same_subject` is set and only the rest is parsed.
 //
 // Sets all members of `op` except line, tail and body; `op` is undefined if the line has another
 // format.

@@ -15,7 +15,7 @@ struct VerbMatch {
   std::size_t length;
 };
 
-// Finds the verb of a complete line (without CRLF), ignoring case. Returns nothing if the dialect
+// Finds the verb of a complete line (without CRLF), ignoring case. Returns nullopt if the dialect
 // does not have it.
 std::optional<VerbMatch> find_verb(Dialect dialect, std::string_view line);
 

@@ -18,7 +18,7 @@ namespace broker {
 
 // An outgoing message. `body` contains headers and payload.
 struct OutgoingMessage {
-  // Returns a received message for forwarding.
+  // Wraps a received message for forwarding.
   static OutgoingMessage of(const Operation& operation) {
     return {
         operation.subject, operation.reply, operation.body, operation.header_bytes, operation.tail};
@@ -29,8 +29,9 @@ struct OutgoingMessage {
   std::string_view body = {};
   std::size_t header_bytes = 0;
 
-  // Reply, sizes and body as received, see Operation::tail; empty: they are serialized. Must match
-  // the members above, so modify those only through the functions below.
+  // The raw reply subject, sizes and body as received (see Operation::tail). If empty, they are
+  // serialized from the members above. Change those members only through the functions below, to
+  // keep `tail` consistent.
   std::string_view tail = {};
 
   void set_reply(std::string_view other) {

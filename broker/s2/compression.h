@@ -22,17 +22,18 @@ inline constexpr std::string_view kS2Fast = "s2_fast";
 
 struct ServerCompression {
   std::string mode = std::string(kAcceptCompression);
-  // For s2_auto: max round-trip times for uncompressed, fast, ...
+  // For s2_auto: the maximum round-trip time for each compression level, starting with
+  // uncompressed.
   std::vector<base::nanoseconds> thresholds = {};
 
   bool operator==(const ServerCompression&) const = default;
 };
 
-// Returns the default for leaf nodes.
+// Returns the default compression settings for leaf node connections.
 ServerCompression default_leaf_compression();
 
-// Normalizes a `compression` config block: "on" is `on`, "fast" is s2_fast. Errors have
-// nats-server's text.
+// Converts a `compression` config block to canonical mode names: "fast" becomes s2_fast, for
+// example, and "on" becomes the mode passed as `on`. Error messages match nats-server's.
 base::Result<ServerCompression> normalize_compression(const ServerCompression& given,
                                                       std::string_view on = kS2Fast);
 
@@ -57,7 +58,7 @@ std::string advertised_mode(const ServerCompression& own, const std::string& neg
 // Returns whether a connection must be renegotiated when one server changes its mode to `mode`.
 bool needs_renegotiation(std::string_view negotiated, std::string_view mode);
 
-// Returns the level of the encoder, which is the same for fast, better and best.
+// Returns the encoder level for a compression mode. s2_fast, s2_better and s2_best share one level.
 S2Level level_of(std::string_view mode);
 
 }  // namespace broker

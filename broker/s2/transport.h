@@ -18,7 +18,8 @@ std::unique_ptr<Transport> s2_transport(EventLoop& loop,
                                         S2Level level,
                                         std::string_view initial_input);
 
-// The same, for an existing connection; see Connection::change_transport().
+// Like s2_transport(), but adds compression to an existing connection. See
+// Connection::change_transport().
 Connection::Layer s2_layer(EventLoop& loop, S2Level level);
 
 }  // namespace broker

@@ -8,16 +8,17 @@
 
 #include <vector>
 
-// Loads the claims that a server in operator mode needs without a login. The first three functions may block
-// on the resolver, so do not call them on a worker.
+// Loads the account claims that an operator-mode server needs outside of client authentication. All
+// functions except claimed_rules() may block on the resolver, so do not call them on a worker.
 namespace broker {
 
-// Loads the system account. If the resolver can receive its claims later, it starts without them.
+// Loads the system account. If its claims are missing but the resolver can receive them later, the
+// server starts without them.
 base::Result<void> find_system_account(AccountTable& accounts,
                                        const Options& options,
                                        OperatorAccounts& trusted);
 
-// Fetches the unknown claims of the accounts from which `account` imports. Failures are logged.
+// Fetches any missing claims for the accounts that `account` imports from. Failures are logged.
 void find_exporters(AccountTable& accounts, const Account& account, OperatorAccounts& trusted);
 
 // Updates the claims of all accounts in use, and removes those that the resolver no longer has.

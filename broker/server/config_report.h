@@ -30,8 +30,8 @@ struct ConfigReport {
   // Reports "unknown field "foo"", unless the field is used as a variable.
   void unknown(const nats::ConfigField& field);
 
-  // Return the value of a field. On a type mismatch, they report an error in nats-server's wording
-  // and return no value.
+  // These methods return a field's value. On a type mismatch, they report the same error as
+  // nats-server and return nullopt.
   std::optional<std::string> text(const nats::ConfigField& field);
   std::optional<std::int64_t> integer(const nats::ConfigField& field);
   std::optional<int> small_integer(const nats::ConfigField& field);  // clamped to the range of int
@@ -60,10 +60,10 @@ struct ConfigReport {
 // Parses the URL of a server. As in Go, negative ports are invalid.
 base::Result<nats::Url> read_server_url(std::string_view text);
 
-// Go's name of the value's type, for error texts: "string", "int64", "map[string]interface {}".
+// Go's name of the value's type, for error messages: "string", "int64", "map[string]interface {}".
 std::string go_type(const nats::ConfigValue& value);
 
-// The value in Go's format, for error texts.
+// The value in Go's format, for error messages.
 std::string go_value_text(const nats::ConfigValue& value);
 
 }  // namespace broker

@@ -7,8 +7,9 @@
 
 #include <cstdint>
 
-// Closes the connections that a new limit or a new config no longer admits. Each function waits for the
-// workers, so call it on the control thread while they run. The choice of connections is nats-server's.
+// Closes connections that a new limit or config no longer allows, choosing them as nats-server
+// does. Each function waits for the workers, so call it on the control thread while the workers are
+// running.
 namespace broker {
 
 // Closes routes and leaf nodes whose certificate keys are no longer pinned. Clients stay connected.

@@ -7,14 +7,14 @@
 
 namespace broker {
 
-// Returns free heap memory to the system after a burst. malloc does so by itself only at the top of
-// its heaps, where one small live allocation keeps everything below it.
+// Returns free heap memory to the OS after a burst. On its own, malloc releases memory only from
+// the top of a heap, so one small live allocation pins everything below it.
 //
-// Trims when memory has grown since the last trim, and about every ten seconds in any case. Free
-// memory is not measured first: for that, malloc walks through every free chunk while it blocks
-// other threads, which took a second after a client with 400,000 subscriptions. A trim examines
-// whole pages only, and the longer one takes, the later the next one follows. Loop thread only;
-// that loop serves no connections.
+// Trims when memory use has grown since the last trim, and about every ten seconds regardless. Free
+// memory is not measured first, because malloc would block other threads while walking every free
+// chunk; that took a second after a client with 400,000 subscriptions. A trim examines only whole
+// pages, and a slow trim postpones the next one. Use only on the thread of `loop`, which serves no
+// connections.
 class HeapTrimmer {
  public:
   explicit HeapTrimmer(EventLoop& loop) : timer_(loop) {}

@@ -20,8 +20,9 @@ struct LameDuckPace {
   bool operator==(const LameDuckPace&) const = default;
 };
 
-// Distributes closing `clients` clients over `window`, with a delay of at most one second, so that
-// a few clients do not take the whole window. Source: nats-server server/server.go (lameDuckMode)
+// Computes a pace that spreads client disconnects over `window`. The delay between batches is
+// capped at one second, so that closing a few clients does not take the whole window. Source:
+// nats-server server/server.go (lameDuckMode)
 LameDuckPace lame_duck_pace(base::nanoseconds window, std::size_t clients);
 
 // Closes all clients in lame duck mode: waits for the grace period, then closes them one by one in

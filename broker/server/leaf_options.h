@@ -13,8 +13,8 @@ void read_leaf_remotes(const nats::ConfigField& field, LeafSettings& leaf, Confi
 // Rejects duplicate users.
 base::Result<void> check_leaf_users(const LeafSettings& leaf);
 
-// Checks that involve several keys of the leafnodes block, e.g. that accounts exist and that the
-// URLs of a remote have the same type.
+// Validates constraints that span several keys in the leafnodes block: for example, accounts must
+// exist and all of a remote's URLs must be of the same type.
 // Source: nats-server server/leafnode.go (validateLeafNode)
 base::Result<void> validate_leafs(const Options& options);
 

@@ -91,19 +91,21 @@ struct Options {
   WebsocketOptions websocket = {};
 };
 
-// Checks that involve several options, after config file and command line were combined.
+// Validates constraints that span several options, after the config file and command line have been
+// merged.
 // Source: nats-server server/server.go (validateOptions)
 base::Result<void> validate(const Options& options);
 
-// Checks that `advertise` is "host[:port]" or empty; used by validate(). `what` is nats-server's
-// name for it: "route INFO with Cluster.Advertise".
+// Checks that `advertise` is "host[:port]" or empty. `what` names the setting in the error message,
+// as nats-server does: "route INFO with Cluster.Advertise".
 base::Result<void> validate_advertise(std::string_view what, const std::string& advertise);
 
 // Checks that `user` is allowed as no_auth_user; used by validate().
 base::Result<void> validate_no_auth_user(const Options& options, const std::string& user);
 
-// The account rules, including exports and imports, and which accounts have JetStream on other
-// servers: those that enable it, or the global account if no others exist.
+// Returns each account's rules, including exports, imports and whether it may use JetStream on
+// other servers. JetStream is allowed for accounts that enable it, or for the global account if
+// there are no other accounts.
 // Source: nats-server server/server.go (Start)
 std::vector<AccountRules> account_rules(const Options& options);
 

@@ -31,10 +31,10 @@ void apply_authorization(const nats::ConfigField& block, Options& options, Confi
 void apply_accounts(const nats::ConfigField& block, Options& options, ConfigReport& report);
 void apply_mappings(const nats::ConfigField& block, Options& options, ConfigReport& report);
 
-// Checks that involve several keys of the gateway block; used by validate().
+// Validates constraints that span several keys in the gateway block. Called by validate().
 base::Result<void> validate_gateway(const Options& options);
 
-// permissions { publish, subscribe, allow_responses }.
+// Parses a `permissions { publish, subscribe, allow_responses }` block.
 PermissionRules read_permissions(const nats::ConfigField& block, ConfigReport& report);
 
 // `listen`: a port or "host:port".

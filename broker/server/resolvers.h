@@ -46,7 +46,7 @@ class DirResolver final : public AccountResolver {
   using FetchFunction = std::function<base::Result<std::string>(const std::string& account)>;
   void set_remote_fetch(FetchFunction fetch_remote);
 
-  // Sets the function called when a JWT was changed or deleted, on the thread that did it.
+  // Callback for when a JWT is changed or deleted. Runs on the thread that made the change.
   using ChangeCallback = std::function<void(const std::string& account)>;
   void set_change_listener(ChangeCallback on_change);
 

@@ -42,7 +42,7 @@ struct ReadOptions {
 
 class Server {
  public:
-  // Reads config file and command line again for a reload. An Error is logged.
+  // Rereads the config file and command line for a reload. The server logs any error returned.
   using Reread = std::function<base::Result<ReadOptions>()>;
 
   Server(Options options, Reread reread);
@@ -60,7 +60,7 @@ class Server {
   void shut_down(int exit_code);
   void enter_lame_duck();
   void reload();
-  // `done` is called on the control thread.
+  // Reloads the configuration asynchronously, then calls `done` on the control thread.
   void reload(std::function<void(base::Result<void>)> done);
   void reopen_log();
   void on_signal(int number);
@@ -115,7 +115,8 @@ class Server {
   // The actual port; 0 before listen() or without WebSocket.
   int websocket_port() const { return websocket_port_; }
 
-  // The advertised host:port of the WebSocket listener; empty in the same cases.
+  // The advertised host:port of the WebSocket listener; empty before listen(), in lame duck mode,
+  // or if WebSocket is disabled.
   std::vector<std::string> own_websocket_urls() const;
 
   // The cluster; null if not configured, and before listen().
@@ -134,8 +135,8 @@ class Server {
   // before run().
   void before_lame_duck(Task task) { before_lame_duck_ = std::move(task); }
 
-  // `stop` runs on the control thread at shutdown, while the workers still respond: other threads
-  // must stop querying them now. Call before run().
+  // Registers `stop` to run on the control thread at shutdown, while the workers are still running.
+  // It must stop other threads from querying the workers. Call before run().
   void before_stopping(Task stop) { before_stopping_ = std::move(stop); }
 
  private:
@@ -169,7 +170,7 @@ class Server {
   base::Result<StapledTls> load_stapled_tls(const Options& options);
   void use_tls(StapledTls loaded, const Options& options);
 
-  // The config of a reload.
+  // The options and certificates that a reload is about to apply.
   struct NextConfig {
     ReadOptions read;
     StapledTls tls;
@@ -251,7 +252,7 @@ class Server {
   std::atomic<int> client_port_{0};
   std::atomic<int> websocket_port_{0};
 
-  // Prepares reloads, in order. Last, because its tasks use the other members.
+  // Prepares config reloads in order. Declared last because its tasks use the other members.
   BackgroundThread reloads_;
 };
 

@@ -15,7 +15,7 @@ namespace broker {
 // blocked signals.
 class Signals {
  public:
-  // `handler` is called on the waiting thread; it should post the work to another one.
+  // `handler` runs on the dedicated signal thread and should post any work to another thread.
   explicit Signals(std::function<void(int)> handler);
   ~Signals();  // handler() is not called afterwards
   Signals(const Signals&) = delete;

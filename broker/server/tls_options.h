@@ -25,11 +25,11 @@ struct ClientTlsOptions {
   bool operator==(const ClientTlsOptions&) const = default;
 };
 
-// The peers that connect to the listener: some keys are valid for one of them only.
+// Whether a tls block is for clients or for other servers. Some keys are valid for only one role.
 enum class TlsRole { clients, servers };
 
-// Stops at the first error, as in nats-server. Unsupported keys are rejected if ignoring them would
-// weaken security.
+// Parses a tls block, stopping at the first error as nats-server does. Unsupported keys are
+// rejected if ignoring them would weaken security.
 ClientTlsOptions read_tls_block(const nats::ConfigField& block,
                                 ConfigReport& report,
                                 TlsRole role = TlsRole::servers);

@@ -8,11 +8,11 @@
 
 namespace broker {
 
-// Checks combinations of operator mode settings, with nats-server's texts and order.
+// Validates operator mode settings, reporting the same errors in the same order as nats-server.
 // Source: nats-server server/jwt.go (validateTrustedOperators)
 base::Result<void> validate_trust(const Options& options);
 
-// The log lines at start about operators and preloaded accounts.
+// Returns the startup log lines that describe trusted operators and preloaded accounts.
 std::vector<std::string> trust_lines(const TrustOptions& trust);
 
 struct PreloadIssues {

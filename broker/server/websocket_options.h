@@ -54,10 +54,11 @@ void apply_websocket(const nats::ConfigField& block, Options& options, ConfigRep
 
 base::Result<void> validate_websocket(const Options& options);
 
-// Whether settings other than certificates differ; these cannot be reloaded.
+// Returns whether any setting other than the certificates differs. Only certificates can be
+// reloaded.
 bool differ(const WebsocketOptions& one, const WebsocketOptions& other);
 
-// One line for error texts, without passwords.
+// Formats the options on one line for error messages, omitting passwords.
 std::string format_value(const WebsocketOptions& websocket);
 
 // The effective settings for WebSocket clients: the server's, overridden by the websocket block.

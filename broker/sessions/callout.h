@@ -18,7 +18,8 @@
 // Source: nats-server server/auth_callout.go
 namespace broker {
 
-// The service is configured in the config file or, in operator mode, in the claims of an account.
+// A request to an auth callout service, which is defined in the config file or, in operator mode,
+// in an account's claims.
 struct CalloutRequest {
   std::optional<CalloutRules> rules = {};
   Account* account = nullptr;
@@ -27,16 +28,16 @@ struct CalloutRequest {
   base::nanoseconds timeout{0};
 };
 
-// Creates the request for a client with the credentials `credentials`, whose identity without a
-// callout would be `identity`. The request describes both and this server. Returns nothing if no
-// callout is configured for the client.
+// Builds an auth callout request that describes the client and this server. `identity` is the
+// identity that the client would have without a callout. Returns nullopt if no callout applies to
+// the client.
 std::optional<CalloutRequest> make_callout_request(const Credentials& credentials,
                                                    const std::optional<Identity>& identity,
                                                    const Authenticator& authenticator,
                                                    const ClientRules& rules);
 
-// Returns the result for a client without a callout. A failure is reported to the service's account
-// if there is one, otherwise to `own`.
+// Returns the authentication result for a client that is not subject to auth callout. Failures are
+// reported to the callout service's account if one is configured, otherwise to the account `own`.
 Admission admit_without_callout(const std::optional<Identity>& identity,
                                 const Authenticator& authenticator,
                                 AccountTable& accounts,
@@ -53,8 +54,8 @@ class Callout {
           nats::NkeyPair server,
           nats::NkeyPair curve);
 
-  // Called on any thread and must not block. Not called if the server shuts down first. A timeout
-  // is a failure without a reason.
+  // Receives the callout result. May run on any thread and must not block. Not called if the server
+  // shuts down first. A timeout is reported as a failure with no reason text.
   using Done = std::function<void(Admission)>;
 
   void authenticate(CalloutRequest request, Done done);

@@ -54,7 +54,7 @@ class ClientSession final : public Session, private Requester {
 
   SessionState snapshot() const override;
 
-  // Returns snapshot() with subscription_list.
+  // Like snapshot(), but also fills in `subscription_list`.
   SessionState snapshot_with_subscriptions() const;
 
   // Applies new rules: updates the limits, closes clients that are no longer authenticated, and
@@ -68,12 +68,13 @@ class ClientSession final : public Session, private Requester {
   // longer authorized.
   void on_account_changed(const Account& account);
 
-  // Sends the INFO of `rules` if the client supports asynchronous INFO. Before the first PONG, it
-  // is deferred until after that PONG.
+  // Sends `rules->info` if the client supports asynchronous INFO, deferring it until after the
+  // first PONG if necessary.
   void send_info(std::shared_ptr<const ClientRules> rules);
 
   // Sends a lame duck notification to this client only, so that it reconnects to another server.
-  // Returns false if the client does not support it, or not yet.
+  // Returns false if the client does not support asynchronous INFO or is not yet ready to receive
+  // it.
   bool send_lame_duck_info();
 
   const Identity& identity() const { return identity_; }
@@ -156,10 +157,11 @@ class ClientSession final : public Session, private Requester {
   using PermissionCache = std::unordered_map<std::string, bool, TextHash, std::equal_to<>>;
   std::unique_ptr<PermissionCache>
       publish_permissions_;  // cached permission checks; null: no checks yet
-  // The previous message passed all checks, and they depend on its subject only, so they are
-  // skipped if the next message has the same subject.
+  // True if the previous message passed all checks and the result depended only on its subject. The
+  // checks are then skipped if the next message has the same subject.
   bool skips_subject_checks_ = false;
-  // The subject of the previous message has no subscribers while the sublist has this generation.
+  // The sublist generation at which the previous message's subject was found to have no
+  // subscribers.
   std::uint64_t no_interest_generation_ = 0;
   std::int64_t max_subscriptions_ = -1;  // negative: no limit
   std::size_t max_payload_;              // bytes; lowest of all limits

@@ -40,8 +40,8 @@ Permissions::SubscribeAccess subscribe_permission(const Identity& identity,
                                                   std::string_view subject,
                                                   std::string_view queue);
 
-// The subscriptions of one client. It keeps the dispatcher informed of them, and of their shadows in the
-// accounts whose streams the client's account imports. Use it on the client's worker only.
+// One client's subscriptions. Registers them with the dispatcher, along with a shadow subscription
+// in the exporting account for each matching stream import. Use only on the client's worker.
 class ClientSubscriptions {
  public:
   explicit ClientSubscriptions(Dispatcher& dispatcher) : dispatcher_(dispatcher) {}
@@ -57,14 +57,15 @@ class ClientSubscriptions {
   void add(Account& account, const SubscriptionPtr& subscription);  // its sid must be unused
   void remove(Worker& worker, Account& account, const SubscriptionPtr& subscription);
 
-  // Takes several turns of the event loop, during which this object may be destroyed. Requires !empty().
+  // Removes all subscriptions over several event loop iterations. This object may safely be
+  // destroyed in the meantime. Requires !empty().
   void remove_all(Worker& worker, Account& account);
 
-  // Applies a new identity, which may have another account. Removes and returns the subscriptions that it
-  // does not permit. Unchanged ones are not interrupted.
+  // Applies a new identity, possibly in a different account. Removes and returns the subscriptions
+  // that are no longer permitted. Unchanged subscriptions are not interrupted.
   std::vector<SubscriptionPtr> authorize(const Identity& identity, Account& previous);
 
-  // Applies changed stream imports. Unchanged shadows are not interrupted.
+  // Applies changed stream imports, without interrupting delivery from unchanged imports.
   void update_imports(Account& account);
 
  private:
@@ -75,7 +76,7 @@ class ClientSubscriptions {
   // A flat table, because with ten thousand subscriptions the cache misses of a node-based table took a
   // third of the time of a SUB.
   boost::unordered_flat_set<SubscriptionPtr, SidHash, SameSid> table_;
-  // Only for subscriptions that have some.
+  // Shadow subscriptions in exporting accounts, keyed by client subscription. No list is empty.
   std::unordered_map<const Subscription*, std::vector<ShadowSubscription>> shadows_;
 };
 

@@ -23,7 +23,7 @@ namespace broker {
 
 class Callout;
 
-// Set by the server from its options. The defaults are nats-server's.
+// Limits for client connections, taken from the server options. The defaults match nats-server's.
 struct ClientLimits {
   std::size_t max_payload = nats::kMaxPayloadBytes;
   std::size_t max_control_line = nats::kMaxControlLineBytes;
@@ -60,7 +60,8 @@ struct ClientRules {
   ClientLimits limits = {};
   std::shared_ptr<const Authenticator> authenticator = {};
   std::shared_ptr<const ClientTls> tls = {};  // null: none
-  // The session sets client_id, client_ip and auth_required.
+  // Template for the INFO sent to clients. Each session fills in client_id, client_ip and
+  // auth_required.
   nats::ServerInfo info = {};
   std::vector<std::string> tags = {};  // server tags, for auth callout services
   // OCSP checks for connections whose TLS handshake is already complete.
@@ -68,8 +69,7 @@ struct ClientRules {
   bool proxy_protocol = false;  // accept a PROXY header from load balancers (proxy_header.h)
 };
 
-// Reason of an authentication failure, and the account that is notified in addition to the system
-// account.
+// Why authentication failed, and which account to notify in addition to the system account.
 struct AuthFailure {
   Account* account = nullptr;  // null: none
   std::string message = {};
@@ -81,7 +81,7 @@ inline AuthFailure proxy_auth_failure(Account* account, CloseReason reason) {
   return {account, std::string(to_string(reason)), reason};
 }
 
-// Result of an authentication: an identity or the reason of the failure.
+// The result of authentication: an identity, or the reason for the failure.
 struct Admission {
   std::optional<Identity> identity = {};
   AuthFailure failure = {};  // only without an identity
@@ -98,8 +98,8 @@ class Clients {
 
   std::uint64_t next_id() { return ++ids_; }
 
-  // Settings for new clients of a listener. WebSocket clients use the standard ones unless they
-  // have their own.
+  // Returns the settings for new clients of the given connection type. WebSocket clients fall back
+  // to the standard settings if none are set for them.
   std::shared_ptr<const ClientRules> rules(
       ConnectionType connection_type = ConnectionType::standard) const;
   void set_rules(std::shared_ptr<const ClientRules> rules,

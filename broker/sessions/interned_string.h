@@ -10,8 +10,8 @@
 #include <string_view>
 #include <utility>
 
-// Interned values, which save memory when thousands of connections have equal ones: CONNECT
-// options, account names, client names.
+// Interning saves memory when thousands of connections share the same CONNECT options, account name
+// or client name.
 namespace broker {
 
 // Returns a shared copy of `value`, reusing an equal one if it is still cached. The cache is per

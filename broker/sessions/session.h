@@ -54,8 +54,8 @@ class Session : public Endpoint, private ConnectionHandler, private KeepaliveHan
   // name once they are known.
   std::string label() const { return destination_->label + program_.text(); }
 
-  // Sends `err` (without quotes and -ERR; empty: nothing), closes the connection and calls
-  // on_close(). Idempotent.
+  // Sends "-ERR '<err>'" unless `err` is empty, closes the connection and calls on_close().
+  // Idempotent.
   void close(CloseReason reason, std::string_view err = {});
 
   // Queues a complete protocol line. It is sent at the end of the loop iteration.
@@ -94,7 +94,8 @@ class Session : public Endpoint, private ConnectionHandler, private KeepaliveHan
   void begin();
 
   virtual void on_operation(const Operation& operation) = 0;
-  // Closes the connection; by default with the errors of routes and gateways.
+  // Closes the connection after a parse error. The default implementation uses the error messages
+  // for routes and gateways.
   virtual void on_parse_error(ParseError error);
 
   virtual void on_batch_end() {}  // called after all complete operations of a read
@@ -135,7 +136,8 @@ class Session : public Endpoint, private ConnectionHandler, private KeepaliveHan
   // if the certificate is revoked. No operation is processed in the meantime. Call in on_tls().
   void check_revocation(PeerStatus& status, const PeerStatusRules& rules, Task then);
 
-  // Stops reading for a few milliseconds, because a receiver of its messages is congested.
+  // Stops reading for a few milliseconds because a recipient of this connection's messages is
+  // falling behind.
   void stall_reads();
 
   // Stops processing operations until resume(), including those already received.

@@ -17,7 +17,7 @@ struct MatchedGroup {
   std::string queue = {};
   std::vector<SubscriptionPtr> local = {};
   std::vector<SubscriptionPtr> routed = {};
-  // Behind leaf nodes of this server or of others.
+  // Group members reached through leaf nodes, whether attached to this server or to another.
   std::vector<SubscriptionPtr> leafs = {};
 };
 
@@ -25,14 +25,14 @@ struct MatchedGroup {
 // `Subscription::closed` tells whether one has been removed since.
 struct Match {
   std::vector<SubscriptionPtr> plain = {};  // local
-  // Routes with plain interest, without duplicates.
+  // Routes with non-queue interest, without duplicates.
   std::vector<std::shared_ptr<ConnectionHandle>> routes = {};
-  std::vector<SubscriptionPtr> leafs = {};  // plain interest of leaf connections
+  std::vector<SubscriptionPtr> leafs = {};  // non-queue interest of leaf connections
   std::vector<MatchedGroup> groups = {};
   std::vector<SubscriptionPtr> service_imports = {};
 
-  // What matched in addition to plain local subscriptions, so that publishers need not check each
-  // list. Set by the sublist.
+  // Summarizes what matched besides local non-queue subscriptions, so that publishers need not
+  // check each list. Set by the sublist.
   enum class MatchScope : std::uint8_t { nothing, routes, more };
   MatchScope scope = MatchScope::nothing;
 

@@ -41,7 +41,7 @@ struct Mapping {
 // Thread-safe after setup: only add() modifies it.
 class SubjectMappings {
  public:
-  // Adds a mapping or replaces the one with the same source. Errors have nats-server's text.
+  // Adds a mapping or replaces the one with the same source. Errors match nats-server's.
   base::Result<void> add(const Mapping& mapping);
 
   bool empty() const { return rules_.empty(); }

@@ -26,8 +26,8 @@ class SubjectTransform {
   // requires. Imports must be reversible.
   enum class Kind : std::uint8_t { any, reversible };
 
-  // Errors have nats-server's text: "invalid mapping destination: wildcard index out of range in
-  // $2: [2]".
+  // Creates a transform. Error messages match nats-server's, such as "invalid mapping destination:
+  // wildcard index out of range in $2: [2]".
   static base::Result<SubjectTransform> make(std::string_view source,
                                              std::string_view destination,
                                              Kind kind);

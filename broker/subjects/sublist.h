@@ -31,8 +31,8 @@ class Sublist {
   void insert(const SubscriptionPtr& subscription);
   bool remove(const Subscription& subscription);
 
-  // Accepts any text: subjects with empty tokens match nothing; wildcard tokens match only
-  // themselves and wildcards.
+  // Returns the subscriptions that match `subject`, which need not be valid. A subject with an
+  // empty token matches nothing, and wildcard tokens in `subject` are treated as literals.
   Match match(std::string_view subject) const;
 
   // Incremented by every change. A match obtained after reading a generation is valid until the
@@ -40,7 +40,7 @@ class Sublist {
   std::uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
 
   std::size_t size() const {
-    // Read first: every removed subscription was inserted before.
+    // Read removes() before inserts(), so that the difference cannot be negative.
     const std::size_t removed = removes();
     return inserts() - removed;
   }

@@ -29,12 +29,13 @@ struct Subscription {
   };
 
   std::string subject = {};  // may contain wildcards
-  std::string queue = {};    // empty: a plain subscription
+  std::string queue = {};    // empty: not a queue subscription
   std::string sid = {};      // the client's subscription ID; empty for routes
   Kind kind = Kind::local;
   std::shared_ptr<ConnectionHandle> to = {};
 
-  // Matching messages are forwarded to another account instead of a connection; `to` is null then.
+  // If set, matching messages are forwarded to another account instead of a connection, and `to` is
+  // null.
   std::shared_ptr<const ActiveServiceImport> service_import = {};
 
   // For shadow subscriptions, which are in the sublist of the exporting account: translates the
@@ -44,11 +45,12 @@ struct Subscription {
   // Subjects that match a wildcard subscription but that the client may not receive; null: none.
   std::shared_ptr<const SubjectSet> except = {};
 
-  // For interest of other servers: the cluster of the leaf nodes that it belongs to; empty: none.
+  // For subscriptions from other servers: the leaf node cluster they originated in, if any.
   std::string origin = {};
 
-  // Number of group members behind this route or leaf connection; for a client that disconnects,
-  // the number of members removed together with this one. May change without a new generation.
+  // The number of queue group members behind this route or leaf connection. When a client
+  // disconnects, holds the number of members removed together with this subscription. Changing it
+  // does not increment the sublist's generation.
   std::atomic<std::int32_t> weight{1};
 
   std::uint32_t list_index = 0;  // index in the sublist's list; guarded by the sublist's lock

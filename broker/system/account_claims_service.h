@@ -21,13 +21,14 @@ namespace broker {
 // a server without a JWT directory. Updates the account only if it is in use.
 Reply update_claims(const ServiceContext& context, const ServiceRequest& request);
 
-// JWT services of a server with a JWT directory, and its lookups at other servers.
+// Serves account JWT requests on a server with a directory resolver, and looks up missing JWTs on
+// other servers.
 //
 // Threads: request handlers run on the system service thread. request_jwt() blocks and must not run
 // on a worker. The other functions run on the control thread.
 class AccountClaimsService {
  public:
-  // Subscribes; must be called before the workers run.
+  // Creates the service's subscriptions, so it must be constructed before the workers start.
   AccountClaimsService(const ServiceContext& context, std::shared_ptr<OperatorAccounts> trusted);
   ~AccountClaimsService();
 

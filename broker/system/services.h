@@ -36,7 +36,7 @@ struct ServiceRequest {
   std::string payload = {};
 };
 
-// Nothing: the request is for another server; no response is sent.
+// A service's response, or nullopt to send none because the request is for another server.
 using Reply = std::optional<base::Json>;
 
 // A monitoring endpoint as a system service.
@@ -58,19 +58,20 @@ Reply serve_page(const ServiceContext& context,
                  const ServiceRequest& request,
                  const std::string& account = {});
 
-// Returns the statistics of the accounts named in the payload, or of all with clients. No response
-// if there are none.
+// Returns statistics for the accounts named in the payload, or by default for all accounts with
+// clients. Returns nullopt (no response) if there are no such accounts.
 Reply serve_account_statistics(const ServiceContext& context,
                                const ServiceRequest& request,
                                const std::string& account = {});
 
-// Close the client {"cid":9}, or send it a lame duck notification.
+// These disconnect a client or send it a lame duck notification. The payload identifies the client:
+// {"cid":9}.
 Reply kick_client(const ServiceContext& context, const ServiceRequest& request);
 Reply notify_lame_duck(const ServiceContext& context, const ServiceRequest& request);
 
-// Reports the requester's own {"user","account","permissions"}. Called on the internal client's
-// worker. Passes the response to the callback on a worker, without using the system service thread:
-// leaf nodes respond as well, and the requester uses the first response.
+// Responds with the requester's own {"user","account","permissions"}. Called on the internal
+// client's worker. `respond` also runs on a worker, bypassing the system service thread, because
+// leaf nodes answer too and the requester takes the first response.
 void send_user_info(const ServiceContext& context,
                     const ServiceRequest& request,
                     const std::function<void(base::Json)>& respond);

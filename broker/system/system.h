@@ -20,7 +20,7 @@
 
 // System account of the broker: responds to service requests and publishes events.
 //
-//   System system(server, seen);   // after announce(), before listen()
+//   System system(server, state);  // after announce(), before listen()
 //   server.run();                  // hooks: system.publish_lame_duck(), system.stop()
 //
 // Threads: constructed, stopped and destroyed on the control thread; requests are handled on the
@@ -35,7 +35,7 @@ class System {
   void publish_lame_duck();
 
   // Publishes the shutdown event, unless in lame duck mode, and stops all services and events. The
-  // workers must still run.
+  // workers must still be running.
   void stop();
 
  private:
@@ -92,7 +92,7 @@ class System {
 // Returns true if the account has no local clients or leaf nodes.
 bool is_unused(Account& account);
 
-// Imports the system services that an account may request about itself.
+// Imports into `account` the system services that let it query information about itself.
 void import_system_services(Dispatcher& dispatcher, Account& account, Account& system);
 
 }  // namespace broker

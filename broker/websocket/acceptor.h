@@ -21,7 +21,7 @@ namespace broker {
 struct AcceptorSettings {
   UpgradeSettings upgrade = {};
   std::shared_ptr<const TlsContext> tls = {};  // null: no TLS
-  // From accepting the connection to the response; 0: unlimited.
+  // Time allowed from accepting the connection to sending the upgrade response; 0 means no limit.
   base::nanoseconds timeout{0};
 };
 

@@ -26,8 +26,9 @@ std::unique_ptr<Transport> websocket_transport(EventLoop& loop,
                                                TransportHandler& handler,
                                                const WebsocketMode& mode);
 
-// The same for outgoing connections: performs the client handshake first. If it fails, reading
-// fails, and on_failure_reason() reports the cause. Do not write before the first successful read.
+// Like websocket_transport(), but for outgoing connections: performs the client handshake first. A
+// failed handshake surfaces as a read error, and on_failure_reason() reports the cause. Do not
+// write before the first successful read.
 std::unique_ptr<Transport> websocket_client_transport(EventLoop& loop,
                                                       std::unique_ptr<Transport> below,
                                                       TransportHandler& handler,

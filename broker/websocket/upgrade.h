@@ -20,7 +20,7 @@ struct Origin {
   std::string host = {};  // in lower case
   std::string port = {};  // the scheme's default if not specified
 
-  // Errors have nats-server's wording.
+  // Parses an origin URL. Error messages match nats-server's.
   static base::Result<Origin> parse(std::string_view text);
 
   bool operator==(const Origin&) const = default;

@@ -48,7 +48,8 @@ struct Context {
   bool has_node_failed = false;     // the step is recovering a failed node, so skip the drain
   // Adds a note to the step's result. Notes appear in the journal and in the report.
   std::function<void(const std::string& sentence)> add_note = [](const std::string&) {};
-  // Reports the conditions that the action is waiting for, like a health gate does.
+  // Reports the health conditions that the action is waiting for, in the same format as a health
+  // gate.
   std::function<void(const std::vector<gates::ConditionResult>&)> report_conditions =
       [](const auto&) {};
   // Journals findings that the operator should see but that do not stop the run, such as a leaf
@@ -57,9 +58,10 @@ struct Context {
   // Cached state of the node's host, as of the start of the step; see facts_of() in server.h.
   std::optional<platform::Facts> facts = {};
   std::optional<base::ProcessId> started = {};  // the server process that this step started
-  // Waits until fresh monitoring data shows that the step's server is safe to stop. Call it
-  // immediately before stopping the server: since the last health gate, another server may have
-  // failed, or a stream may have been created on this one. On error, leave the server running.
+  // Waits until fresh monitoring data shows that the step's server is safe to stop. Call this
+  // immediately before stopping the server, because another server may have failed, or a stream may
+  // have been placed on this server, since the last health gate. On error, leave the server
+  // running.
   std::function<base::Result<void>()> wait_until_safe_to_stop = [] { return base::Result<void>(); };
   // Whether and how the tested application reconnected. Set by the test-reconnect action, and
   // written to the journal when the step finishes.

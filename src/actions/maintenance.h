@@ -7,8 +7,8 @@
 // server's host and reboot the host.
 namespace actions {
 
-// Reported when a maintenance command installs an unexpected nats-server version. The finding's
-// subject is that version.
+// Reported when a maintenance command installs an unexpected nats-server version. That version is
+// stored in Finding::subject.
 extern const findings::Kind kReleaseChanged;
 
 }  // namespace actions

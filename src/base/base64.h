@@ -11,10 +11,10 @@ namespace base {
 
 std::string to_base64(std::string_view bytes);  // with padding
 
-// URL-safe alphabet without padding, as used by JWTs and their signatures.
+// Encodes with the URL-safe alphabet and no padding, as used by JWTs and their signatures.
 std::string to_base64url(std::string_view bytes);
 
-// Accepts both alphabets, with or without padding.
+// Decodes standard or URL-safe base64, with or without padding.
 Result<std::string> from_base64(std::string_view text);
 
 }  // namespace base

@@ -18,17 +18,20 @@ std::string random_bytes(std::size_t count);
 
 std::string box_public_key(std::string_view private_key);
 
-// Returns the public key of an Ed25519 private key, like ed25519_public_key(), but without
-// initializing OpenSSL. Saves memory in a server that only derives its own ID.
+// Returns the public key for an Ed25519 private key. Unlike ed25519_public_key(), this does not
+// initialize OpenSSL, which saves memory in a server that needs Ed25519 only to generate its server
+// ID.
 std::string signing_public_key(std::string_view private_key);
 
-// `nonce` must be kBoxNonceBytes long and must never be reused.
+// Encrypts `message` for the public key `recipient`. `nonce` must be kBoxNonceBytes long and must
+// never be reused.
 Result<std::string> seal_box(std::string_view message,
                              std::string_view nonce,
                              std::string_view recipient,
                              std::string_view private_key);
 
-// Fails if the message was sealed by another sender or for another recipient, or was modified.
+// Decrypts the output of seal_box(). Fails if the sender or recipient key does not match, or if the
+// message was modified.
 Result<std::string> open_box(std::string_view sealed,
                              std::string_view nonce,
                              std::string_view sender,

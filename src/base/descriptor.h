@@ -7,7 +7,7 @@
 
 namespace base {
 
-// Owns a file descriptor and closes it on destruction. A negative value means none.
+// Owns a file descriptor and closes it on destruction. A negative value means no descriptor.
 class Descriptor {
  public:
   explicit Descriptor(int number = -1) : number_(number) {}

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-// Crash-safe file operations. Errors name the file and the reason. All descriptors are opened
-// close-on-exec, so that started servers do not inherit locks.
+// Crash-safe file operations. Error messages include the path and the reason. All files are opened
+// close-on-exec, so that servers started by natsctl do not inherit file locks.
 namespace base {
 
 namespace fs = std::filesystem;
@@ -22,7 +22,7 @@ Result<std::string> read_file(const fs::path& file);  // regular files, and file
 // Like read_file(), but returns an empty string on any error.
 std::string read_or_empty(const fs::path& file);
 
-// Returns whether `file` is `directory` or inside it. Compares the paths only.
+// Returns whether `file` equals `directory` or is inside it. Does not access the file system.
 bool is_below(const fs::path& file, const fs::path& directory);
 
 // Replaces the file atomically and durably: writes a temporary file in the same directory, syncs
@@ -36,7 +36,7 @@ Result<void> write_file(const fs::path& file,
 // Copies a binary to `to` with the same guarantees as write_file().
 Result<void> copy_file(const fs::path& from, const fs::path& to, FileMode mode);
 
-// Removes temporary files that write_file() left behind in processes that have since exited.
+// Removes temporary files left behind by processes that exited in the middle of write_file().
 void remove_stale_files(const fs::path& directory);
 
 Result<void> create_directory(const fs::path& directory);

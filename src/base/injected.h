@@ -5,10 +5,10 @@
 
 namespace base {
 
-// Overrides a process-wide interface, such as the clock or the network, for the lifetime of this
-// object. Only cli::EnvironmentScope creates these objects, and only the interface's entry point
-// calls get(). Thread-safe, but all threads must stop using the replacement before this object is
-// destroyed.
+// Replaces the process-wide implementation of an interface, such as the clock or the network, for
+// the lifetime of this object. Only cli::EnvironmentScope creates instances. Call get() only from
+// the function that selects the implementation, such as current_clock(). Thread-safe, but all
+// threads must stop using the replacement before this object is destroyed.
 template <class Interface>
 class Injected {
  public:

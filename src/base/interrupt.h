@@ -23,7 +23,7 @@ class Interrupt {
  public:
   static constexpr const char* kHowToStop = "Press Ctrl-C again to stop immediately.";
 
-  explicit Interrupt(int exit_code);  // exit code used in step 4
+  explicit Interrupt(int exit_code);  // used if the process is forced to exit
   // Creates an instance that does not handle signals and is triggered only by request_stop(). Any
   // number of these may exist.
   Interrupt();
@@ -31,15 +31,15 @@ class Interrupt {
   Interrupt(const Interrupt&) = delete;
   Interrupt& operator=(const Interrupt&) = delete;
 
-  // Escalates to the next of steps 1 to 3 above.
+  // Escalates by one level per call: graceful stop, immediate stop, then cancellation of cleanup.
   void request_stop();
 
   std::stop_token graceful() const;
   std::stop_token immediate() const;
   std::stop_token cleanup() const;
 
-  // Returns true exactly once after the first signal. The caller is then responsible for printing
-  // an acknowledgment.
+  // Returns true exactly once after the first signal. The caller must then tell the user that the
+  // signal was received.
   bool take_acknowledgment() const;
 
  private:

@@ -17,8 +17,8 @@ struct PipedProcess {
   Descriptor output = Descriptor();  // the command's stdout, non-blocking
 };
 
-// Starts a command in its own process group. Appends its stderr to `errors`. `environment` is added
-// to the inherited variables.
+// Starts a command in a new process group, with stderr redirected to the file descriptor `errors`.
+// `environment` is added to the inherited environment variables.
 Result<PipedProcess> start_piped(
     const std::vector<std::string>& argv,
     int errors,

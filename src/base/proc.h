@@ -18,21 +18,23 @@ namespace base {
 // Identifies a process by PID and start time, because PIDs are reused.
 struct ProcessId {
   int pid = 0;
-  // Field 22 of /proc/PID/stat. For a container, the start time in nanoseconds since the Unix
-  // epoch.
+  // Process start time in clock ticks since boot (field 22 of /proc/PID/stat). For a container, the
+  // start time in nanoseconds since the Unix epoch.
   std::uint64_t start_ticks = 0;
 
   bool operator==(const ProcessId&) const = default;
 };
 
-// Returns the current process with this PID. Ignores zombies.
+// Identifies the process that currently has this PID. Returns nullopt if there is no such process
+// or it is a zombie.
 std::optional<ProcessId> identify(int pid);
 
-// Returns whether this process is running. Detects reused PIDs.
+// Returns whether the process is still running. Returns false if another process has reused the
+// PID.
 bool is_alive(const ProcessId& id);
 
-// Returns the path of the executable. If the file was deleted, returns its former path;
-// copy_binary() still works.
+// Returns the path of the process's executable, even if the file has since been deleted. Use
+// copy_binary() to recover a deleted executable.
 std::filesystem::path read_binary_path(int pid);
 
 // Copies the executable of a running process, even if its file was deleted or replaced.

@@ -34,11 +34,12 @@ struct Command {
   nanoseconds timeout = std::chrono::seconds(30);
   // Added to the inherited environment.
   std::vector<std::pair<std::string, std::string>> environment = {};
-  std::string input = {};        // text for stdin,
-  fs::path input_file = {};      // or a file for stdin,
-  std::uint64_t input_at = 0;    // starting at this offset
+  std::string input = {};        // text to send to stdin
+  fs::path input_file = {};      // file to send to stdin instead of `input`
+  std::uint64_t input_at = 0;    // offset at which to start reading `input_file`
   bool separate_stderr = false;  // returns stderr in CommandResult::errors
-  // If true, Executor::run() uses the environment and working directory of the node's server.
+  // If true, Executor::run() runs the command with the same environment and working directory as
+  // the NATS server.
   bool as_server = false;
   std::string progress = {};   // shown while the command runs; see Wait::progress
   std::string logged_as = {};  // logged instead of the command line; must not contain secrets
@@ -68,12 +69,13 @@ struct Detached {
   std::optional<std::vector<std::string>> environment;  // "NAME=value"; inherited if unset
 };
 
-// Starts a process that outlives natsctl: with its own session, empty stdin and no inherited
-// descriptors. Returns the PID. If the process exits first, it remains a zombie until it is reaped.
+// Starts a process that can outlive natsctl, and returns its PID. The process has its own session,
+// an empty stdin and no inherited descriptors. If it exits while natsctl is running, it remains a
+// zombie until reaped.
 Result<int> start_detached(const Detached& server);
 
-// A child process tied to the lifetime of this object. The command must exit on EOF on stdin, as
-// cat does. This ensures that it also stops if natsctl is killed, which closes the stdin pipe.
+// A child process tied to the lifetime of this object. The command must exit when its stdin is
+// closed, as `cat` does, so that the child also stops if natsctl is killed.
 class ScopedProcess {
  public:
   // Starts the command and waits until it prints a line containing `marker`. Earlier output, such
@@ -86,7 +88,7 @@ class ScopedProcess {
   ScopedProcess(const ScopedProcess&) = delete;
   ScopedProcess& operator=(const ScopedProcess&) = delete;
 
-  // The text after the marker.
+  // Returns the text that the command printed after the `marker` passed to start().
   const std::string& answer() const { return answer_; }
 
   bool is_alive();
@@ -100,7 +102,7 @@ class ScopedProcess {
   std::string answer_;
 };
 
-// Reaps a child process. Returns whether it had exited.
+// Reaps a child process if it has exited, and returns true in that case.
 bool reap(int pid);
 
 // Reaps exited processes that were started by start_detached(), and no other children. Thread-safe.

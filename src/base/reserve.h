@@ -7,7 +7,8 @@
 // without reservation (NFS before 4.2) this only checks that the space is currently free.
 namespace base {
 
-// Reserves space to append `bytes` more to the file. The reservation outlives this process.
+// Reserves disk space for appending `bytes` bytes to the file. The reservation persists after this
+// process exits.
 Result<void> reserve_space(const fs::path& file, std::uint64_t bytes);
 
 }  // namespace base

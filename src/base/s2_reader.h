@@ -21,7 +21,7 @@ inline constexpr unsigned kS2CompressedChunk = 0x00;
 inline constexpr unsigned kS2UncompressedChunk = 0x01;
 inline constexpr std::size_t kS2ChecksumBytes = 4;
 
-// Returns the checksum of a chunk with this uncompressed content.
+// Computes the checksum of an S2 chunk from its uncompressed content.
 std::uint32_t s2_checksum(std::string_view bytes);
 
 class S2Reader {

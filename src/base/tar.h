@@ -16,8 +16,9 @@ struct TarFile {
   std::string link = {};  // target, if the entry is a symbolic link
 };
 
-// Returns the first file or symbolic link in the archive, or the first with this name. Returns
-// ErrorCode::protocol if there is none, for example for a directory or invalid data.
+// Returns the first file or symlink in the archive, restricted to entries called `name` if a name
+// is given. Returns ErrorCode::protocol if no entry matches, for example if the archive is invalid
+// or contains only a directory.
 Result<TarFile> read_tar(const std::string& archive, const std::string& name = {});
 
 // Returns the archive entry for a world-readable file. `path` must be relative and at most 99 bytes

@@ -25,17 +25,17 @@ std::string join(const std::vector<std::string>& pieces, std::string_view separa
 // Replaces each occurrence of `from`, which must not be empty.
 std::string replace_all(std::string text, std::string_view from, std::string_view to);
 
-// Converts ASCII letters only. This suffices for everything NATS compares case-insensitively
-// (protocol verbs, config keys).
+// Converts ASCII letters to lowercase. ASCII is sufficient for everything NATS compares
+// case-insensitively (protocol verbs, config keys).
 std::string lower(std::string_view text);
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 
-// Parses the whole text as a decimal integer. Errors quote the text.
+// Parses the entire string as a decimal integer. Error messages include the input.
 Result<std::int64_t> parse_int(std::string_view text);
 Result<double> parse_float(std::string_view text);
 
-// Returns the most similar known word ("nodes" for "node"), or an empty string if none is similar
-// enough.
+// Returns the word in `known` that is closest to `word`, for "did you mean" suggestions. Returns an
+// empty string if there is no close match.
 std::string nearest(std::string_view word, const std::vector<std::string>& known);
 
 // Adds double quotes without escaping: a -> "a".

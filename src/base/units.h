@@ -14,8 +14,9 @@ namespace base {
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
 
-// Parses Go durations (time.ParseDuration): "2m30s", "1.5h", "250ms"; units ns us µs ms s m h.
-// Rejects numbers without a unit; callers handle the NATS options that accept them as seconds.
+// Parses a duration like Go's time.ParseDuration: "2m30s", "1.5h", "250ms". Valid units are ns, us,
+// µs, ms, s, m and h. A number without a unit is an error, so callers must special-case NATS
+// options that treat a bare number as seconds.
 Result<nanoseconds> parse_duration(std::string_view text);
 
 // Formats for display, with millisecond precision: "2m30s", "250ms", "0s".
@@ -37,8 +38,8 @@ inline double to_seconds(nanoseconds duration) {
 // Formats for display: "64MiB", "8 KiB", "812 B".
 std::string format_bytes(std::uint64_t bytes);
 
-// A point in time. format_time() and parse_time() use RFC 3339 in UTC; like Go, format_time() omits
-// trailing zeros of the nanoseconds.
+// A wall-clock timestamp. format_time() and parse_time() use RFC 3339 in UTC. As in Go,
+// format_time() omits trailing zeros from the fractional seconds.
 using WallTime = std::chrono::sys_time<nanoseconds>;
 std::string format_time(WallTime time);
 Result<WallTime> parse_time(std::string_view text);

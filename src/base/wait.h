@@ -25,12 +25,13 @@ namespace base {
 struct WaitContext {
   Clock* clock = nullptr;             // defaults to current_clock()
   std::stop_token stop = {};          // cancels waits, commands and requests
-  std::stop_token stop_cleanup = {};  // replaces `stop` in a CleanupScope
+  std::stop_token stop_cleanup = {};  // used instead of `stop` in a CleanupScope
   std::function<void(const std::string& sentence)> on_progress = [](const std::string&) {};
   std::function<void()> keep_alive = [] {};  // renews the leases that are due
 };
 
-// Returns the context of this thread's innermost WaitScope, or else the defaults.
+// Returns the context set by this thread's innermost WaitScope, or the default context if there is
+// no WaitScope.
 const WaitContext& wait_context();
 
 // Sets the current thread's context until the end of the scope. New threads start with the default
@@ -56,7 +57,7 @@ class CleanupScope {
   WaitScope scope_;
 };
 
-// A scope that changes only where progress is reported.
+// Redirects this thread's progress messages to `on_progress` until the end of the scope.
 class ProgressScope {
  public:
   explicit ProgressScope(std::function<void(const std::string& sentence)> on_progress);

@@ -20,14 +20,14 @@ class Workers {
   // Starts the work and returns immediately. The destructor waits for all calls to finish.
   Workers(std::size_t count, std::size_t max_threads, std::function<void(std::size_t)> work);
 
-  // Returns the number of calls that have returned.
+  // Returns the number of completed calls to `work`.
   std::size_t done() const { return done_; }
 
  private:
   const std::function<void(std::size_t)> work_;
   std::atomic<std::size_t> next_ = 0;
   std::atomic<std::size_t> done_ = 0;
-  std::list<Thread> threads_;  // last, so that the threads are joined first
+  std::list<Thread> threads_;  // declared last, so that the destructor joins the threads first
 };
 
 // Applies `work` to each item concurrently using Workers, and returns the results in input order.

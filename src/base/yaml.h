@@ -26,15 +26,17 @@ struct Place {
   bool operator==(const Place&) const = default;
 };
 
-// A value in a YAML document and its position. Cheap to copy; keeps the document alive.
+// A value in a YAML document, with its position. Cheap to copy; keeps the document alive.
 //
-// Type predicates report nothing. Conversions add a Problem and return a default if the value has
-// another type, so that the caller can continue and report further errors.
+// If the value has the wrong type, accessors such as text() and number() record a Problem and
+// return a default, so that the caller can continue and find further errors. Checking kind() never
+// records a Problem.
 class Yaml {
  public:
   enum class Kind { missing, null, scalar, list, map };
 
-  // Parses a document. On a syntax error, adds a Problem and returns a missing Yaml.
+  // Parses a document. On a syntax error, appends to `problems` and returns a value of
+  // Kind::missing.
   static Yaml read(const std::string& file, const std::string& text, Problems& problems);
 
   Yaml() = default;
@@ -43,16 +45,16 @@ class Yaml {
 
   explicit operator bool() const { return kind() != Kind::missing; }
 
-  // The path for messages: "nodes[1].client".
+  // Returns this value's key path for use in error messages, e.g. "nodes[1].client".
   const std::string& path() const { return path_; }
 
-  // The position of the key, or of the value if it has no key.
+  // Returns the line and column of this value's key, or of the value itself if there is no key.
   Place place() const;
 
-  // Adds a Problem for this value.
+  // Records an error at this value's position in the file.
   void add_problem(const std::string& what, const std::string& hint = "") const;
 
-  std::string text() const;  // a scalar; reports control characters
+  std::string text() const;  // scalar value; control characters are an error
   std::int64_t number() const;
   std::int64_t number_between(std::int64_t min, std::int64_t max) const;
   double fraction() const;
@@ -81,7 +83,7 @@ class YamlMap {
  public:
   explicit YamlMap(const Yaml& yaml);
 
-  Yaml required(const std::string& key);  // reports a missing key
+  Yaml required(const std::string& key);  // records an error if the key is missing
   Yaml optional(const std::string& key);  // a missing key yields a Yaml that converts to false
   void finish();
 

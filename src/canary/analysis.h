@@ -32,10 +32,11 @@ namespace canary {
 extern const findings::Kind kRegression;     // subject: an application, stream or consumer
 extern const findings::Kind kLoginRejected;  // subject: the node that rejects the clients
 
-// Returns whether an --accept entry refers to kRegression or kLoginRejected.
+// Returns whether a value passed to --accept names a problem found by canary analysis (kRegression
+// or kLoginRejected).
 bool is_regression(const std::string& risk);
 
-// A failure observed on a canary.
+// A failure observed on a canary (a server that has already been updated).
 struct Failure {
   findings::Finding finding;
   std::string stream = {};  // "ACCOUNT/STREAM", if its leaders may be the cause
@@ -48,7 +49,8 @@ struct Failure {
 // nodes of one kind probably share a config.
 std::string kind_of(const nats::LeafInfo& leaf);
 
-// Accumulates observations during a run and reports failures on canaries. Not thread-safe.
+// Accumulates observations during a run and reports failures on canaries (servers that have already
+// been updated). Not thread-safe.
 class Analysis {
  public:
   // Updates the analysis from a new snapshot. Servers that run version `release` count as canaries.
@@ -61,9 +63,9 @@ class Analysis {
   // stalled streams and consumers. Each connection must include its subscriptions.
   void add_connections(const clients::Connections& all);
   void add_stalls(const std::vector<cluster::Stall>& stalls);
-  // Queues a JetStream API call for analysis. The call is counted once observe() receives a newer
-  // sample from the server that handled it, because that sample shows whether the server was a
-  // canary at the time.
+  // Queues a JetStream API call for analysis. The call is not counted until observe() receives
+  // newer monitoring data from the server that handled the call. That data shows whether the server
+  // had already been updated.
   void add_call(ApiCall call);
 
   bool is_canary(const std::string& node) const { return canaries_.contains(node); }
@@ -73,27 +75,28 @@ class Analysis {
   const std::set<std::string>& old_servers() const { return old_servers_; }
 
   std::vector<Failure> failures() const;
-  // Discards the failures that were not confirmed as regressions, because moving the workload back
-  // to a server that has not been updated did not fix them.
+  // Discards the failures that persisted after the workload was moved back to a server that has not
+  // been updated. Such failures are not regressions.
   void dismiss_unconfirmed();
 
-  // Returns whether a JetStream API request has only just started failing on canaries. If so, the
-  // caller should wait for the application to retry before drawing a conclusion.
+  // Returns whether a JetStream API request has only just started failing on updated servers. If
+  // so, the caller should wait for the application to retry before drawing a conclusion.
   bool has_new_errors() const;
   // Returns whether it is worth waiting for more JetStream API requests. This is true if a frequent
-  // type of request has not yet been tested on an updated server and would now be routed to one.
+  // type of request has not yet been tested on an updated server, and an updated server would
+  // handle the next such request.
   bool expects_requests() const;
 
-  // Returns the keys of the active streams that no canary has led. Streams that receive API
-  // requests come first.
+  // Returns the keys of the active streams that have not yet had an updated server as their leader.
+  // Streams that receive API requests come first.
   std::vector<std::string> untested_streams() const;
 
   // Returns the connected applications and groups of similar leaf nodes that have not yet connected
   // to an updated server.
   const std::set<std::string>& untested_clients() const { return untested_clients_; }
 
-  // Returns the kinds of requests that only old servers have handled, e.g. "STREAM.INFO by
-  // console".
+  // Returns the kinds of JetStream API requests that no updated server has handled yet, as
+  // "<operation> by <application>", e.g. "STREAM.INFO by console".
   std::set<std::string> untested_requests() const;
 
  private:

@@ -8,8 +8,8 @@
 
 namespace canary {
 
-// The clients and leaf nodes whose authentication failures can only be explained by a server's
-// update.
+// The clients and leaf nodes that fail to authenticate with an updated server, where the update is
+// the only possible cause.
 struct LockedOut {
   std::vector<std::string> instances = {};  // client names, e.g. "orders-17 (10.0.0.7)"
   std::size_t tolerated = 1;                // how many may fail for unrelated reasons
@@ -18,9 +18,9 @@ struct LockedOut {
   bool is_significant() const { return instances.size() > tolerated || is_served_by_old_server; }
 };
 
-// Returns the clients that `node` has started to reject with authentication failures since the
-// baseline `before` was taken. The result is empty if there is no authentication data for the node.
-// No I/O.
+// Returns the clients that have started to fail authentication on `node` since the cluster state
+// `before` was recorded. The result is empty if there is no authentication data for the node. No
+// I/O.
 LockedOut find_locked_out(const cluster::Baseline& before,
                           const cluster::Snapshot& now,
                           const std::string& node);

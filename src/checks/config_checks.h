@@ -40,8 +40,7 @@ findings::Findings check_route_credentials(const Input& input);
 // file is used by a config.
 findings::Findings check_new_files(const Input& input);
 
-// Checks that each server will still be able to load its stored streams after it picks up an edited
-// config.
+// Checks that each server will still be able to load its stored streams with the edited config.
 findings::Findings check_stored_streams(const Input& input);
 
 // Reports differences between each config on disk and the settings that the running server exposes

@@ -49,13 +49,14 @@ findings::Findings check_staging(const Input& input);
 // Reports servers whose lame duck mode takes longer than the plan assumes.
 findings::Findings check_drain_time(const Input& input);
 
-// Checks that a server can listen on the addresses in its config after its restart.
+// Checks that each server will be able to bind to its configured addresses after restarting.
 findings::Findings check_new_addresses(const Input& input);
 
 // Checks that the plan's release.binary can be executed and reports the version in release.version.
 findings::Findings check_binary(const Input& input);
 
-// Checks that the temporary node's config can be created, that its binary runs, and that its ports are free.
+// Checks that the temporary node's config can be created, that its binary runs, and that its ports
+// are free.
 findings::Findings check_temp_node(const Input& input);
 
 }  // namespace checks

@@ -7,8 +7,8 @@
 // checks cannot query the JetStream API, so they assume that every account is accessible.
 namespace checks {
 
-// The note reported for each stream or consumer whose data the run will copy to other servers, in
-// order to keep it online, move it or repair it.
+// The note reported for each stream or consumer whose data will be copied to other servers, whether
+// to avoid downtime or as part of a move or repair.
 extern const findings::Kind kStreamCopied;
 
 // The risk of losing data that is stored only on a JetStream peer that is about to be removed.
@@ -35,7 +35,8 @@ findings::Findings check_repair(const Input& input);
 // streams that need a leader transfer that natsctl cannot perform.
 findings::Findings check_streams(const Input& input);
 
-// Reports the streams with messages that have reached max_deliver, if a restart would delete them.
+// Reports streams in which a restart would delete messages that have reached a consumer's
+// max_deliver limit.
 findings::Findings check_dead_letters(const Input& input);
 
 // Checks that the JetStream data of each node is stored outside its container or Pod.

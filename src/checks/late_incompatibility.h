@@ -9,8 +9,9 @@
 namespace checks {
 
 // Detects version incompatibilities that arose after the preflight checks because stream usage
-// changed. Returns a note for each mixed-version rule that, given the current streams, would have
-// blocked the upgrade from the versions in `before`. Skips streams whose content the run verifies.
+// changed. Re-evaluates the rules for mixed-version clusters against the current streams and the
+// original versions in `before`, and returns a note for each rule that would have blocked the
+// upgrade. Skips streams whose content the run verifies.
 findings::Findings find_late_incompatibilities(const plan::Plan& plan,
                                                const playbook::Steps& steps,
                                                const cluster::Snapshot& now,

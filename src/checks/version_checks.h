@@ -14,7 +14,8 @@ findings::Findings check_release_change(const Input& input);
 findings::Findings check_pending_release(const Input& input);
 
 // Evaluates the compatibility rules (src/rules) for the version change. Unless the change is itself
-// a rollback, also evaluates them for a rollback and validates each config with the current binary.
+// a rollback, also checks that it can be undone, by evaluating the rules in the reverse direction
+// and validating each config with the current binary.
 findings::Findings check_versions(const Input& input);
 
 }  // namespace checks

@@ -17,8 +17,8 @@ namespace CLI {  // NOLINT(readability-identifier-naming): the library's own
 class App;
 }
 
-// The command table of natsctl. Help, man pages, shell completion and dispatch are generated from it.
-// Each row has a function that registers the options and returns the action to run.
+// The table of natsctl commands, which drives help, man pages, shell completion and dispatch. Each
+// entry has a function that registers the command's options and returns the action to run.
 namespace cli {
 
 using Globals = upgrade::Settings;  // the values of the global options

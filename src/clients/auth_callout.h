@@ -18,8 +18,8 @@ namespace clients {
 
 inline constexpr std::string_view kAuthCalloutSubject = "$SYS.REQ.USER.AUTH";
 
-// The risk that a restart disconnects every instance of an auth callout service. The finding's
-// subject is the service's account.
+// The risk that a restart disconnects every instance of an auth callout service. Reported for the
+// account in which the service runs.
 extern const findings::Kind kAuthCallout;
 
 // The locations of an auth callout service's instances. Maps each node name to the connection ID of

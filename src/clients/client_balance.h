@@ -25,8 +25,8 @@ bool is_application(const nats::ConnInfo& client);
 base::Result<std::vector<nats::ConnInfo>> movable_clients(const cluster::Poller& poller,
                                                           const std::string& node);
 
-// Fetches the number of movable clients on each server in `cluster`. Returns an error if a server
-// does not respond.
+// Fetches the number of application connections on each server in `cluster`. Returns an error if a
+// server does not respond.
 base::Result<Load> clients_by_node(const cluster::Poller& poller,
                                    const plan::Plan& plan,
                                    const std::string& cluster);

@@ -15,8 +15,7 @@
 
 namespace clients {
 
-// Reported when all or most instances of an application fail to reconnect. The finding's subject is
-// the application name.
+// Reported for an application when all or most of its instances fail to reconnect.
 extern const findings::Kind kMissingClients;
 
 // Tracks the applications that a run has disconnected, and whether they have reconnected. No I/O.
@@ -32,9 +31,8 @@ class ExpectedClients {
  public:
   using Clients = std::vector<nats::ConnInfo>;
 
-  // Specifies whether an application counts as reconnected once any of its instances is back, or
-  // only once all of them are. Optional operations, such as rebalancing clients, require all
-  // instances.
+  // Specifies how many of an application's instances must reconnect: at least one, or all of them.
+  // Optional operations, such as rebalancing clients, require all instances.
   enum class Demand { application, every_instance };
 
   // Records that the clients in `leaving` are being disconnected, and starts expecting their
@@ -72,9 +70,9 @@ class ExpectedClients {
   // Call this only after the reconnect timeout, and only if the last update() covered every server.
   void note_lost_instances();
 
-  // Ends the wait for every application that has not reconnected yet. An application that owns a
-  // connection in `excused` is not reported as missing, unless it was added with
-  // Demand::every_instance.
+  // Stops waiting for the applications that have not reconnected yet. An application with a
+  // connection in `excused` is not reported as missing, unless all of its instances were required
+  // to reconnect (Demand::every_instance).
   void give_up(const Clients& excused = {});
 
   // Returns whether the client's application was disconnected and all its instances have
@@ -109,7 +107,8 @@ class ExpectedClients {
 
   bool empty() const { return count_by_state(State::untouched) == groups_.size(); }
 
-  // Returns whether any application added since the last give_up() has yet to reconnect.
+  // Returns whether natsctl is still waiting for any application to reconnect. Only applications
+  // added since the last give_up() call count.
   bool is_waiting() const { return count_by_state(State::awaited) > 0; }
 
   const std::set<std::string>& unlisted_nodes() const { return unlisted_nodes_; }

@@ -9,7 +9,8 @@
 // Classifies clients by their /connz entries. No I/O.
 namespace cluster {
 
-// Connection name prefix that distinguishes traffic probe clients from application clients.
+// Connection name prefix of the clients that send and receive natsctl's test traffic. It
+// distinguishes them from application clients.
 inline constexpr std::string_view kProbeName = "natsctl probe";
 // Connection name of the test subscribers that natsctl uses to mimic ordinary clients, which
 // reconnect only after losing their connection.

@@ -102,8 +102,8 @@ class ConsumerWatch {
 
   std::vector<LostPull> lost_pulls() const;
 
-  // Returns the consumers in lost_pulls() that are definitely stalled: they have no unacked
-  // messages, so their clients cannot simply be busy.
+  // Returns the consumers that have lost a pull request and are definitely stalled: they have no
+  // unacked messages, so their clients cannot simply be busy.
   std::vector<std::string> stalled_consumers() const;
 
   // Returns the longest delivery pause after a leader change, restart or replica count change,

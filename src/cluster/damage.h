@@ -25,13 +25,14 @@ Comparison compare_streams(const Snapshot& now, const RunKnowledge& run = {});
 // preferring the leader.
 std::string likely_good(const RaftGroupView& stream, const Damage& damage);
 
-// Converts a comparison into `stream-damaged` risks and `stream-not-compared` notes.
+// Reports a `stream-damaged` risk for each stream whose replicas differ, and `stream-not-compared`
+// notes for streams whose replicas could not be compared.
 findings::Findings to_findings(const Comparison& comparison);
 
 extern const findings::Kind kStreamNotCompared;
 
-// Builds the finding that warns that repairing a stream from the replica on node `kept` would drop
-// `count` messages. The finding's subject ends with the count, as in "APP/ORDERS/130". `which`
+// Builds a warning that repairing a stream from the replica on node `kept` would drop `count`
+// messages. The finding is identified by the stream and the count, as in "APP/ORDERS/130". `which`
 // optionally describes the messages.
 findings::Finding dropped_messages(const std::string& path,
                                    const std::string& kept,

@@ -81,8 +81,8 @@ class FlowWatch {
 
   ConsumerDelays consumer_delays() const;
 
-  // Returns the paths of the consumers that may have skipped messages during a stall (see
-  // Stall::may_skip_messages).
+  // Returns the paths of the consumers that may have skipped messages during a stall, because their
+  // server lacked messages that another replica of the interest stream held.
   std::set<std::string> consumers_in_doubt() const;
 
  private:

@@ -11,7 +11,8 @@
 // does not inherit pending pull requests, so leaders are moved as rarely as possible. No I/O.
 namespace cluster {
 
-// Maps a group key to the group's next leader. An empty name lets the servers choose.
+// Maps each Raft group's key to the name of the server that should become its leader. An empty name
+// leaves the choice to the election.
 using LeaderMoves = std::map<std::string, std::string>;
 
 // Returns whether clients would notice a leader change. This is true for every stream, and for a

@@ -14,8 +14,8 @@ struct MetaPeer {
   nats::RaftPeer peer;  // as reported by the meta leader
   std::string domain;
 
-  // Returns the peer's name, or else its ID. A restarted server does not know the names of peers
-  // that it has not heard from since the restart.
+  // Returns the peer's name, or its ID if the name is unknown. After a restart, a server knows only
+  // the names of the peers that it has heard from.
   const std::string& label() const { return peer.has_name() ? peer.name : peer.peer; }
 
   bool is_named(const std::string& name) const { return peer.name == name || peer.peer == name; }

@@ -28,9 +28,9 @@ struct ReplicaRequest {
 // capacity.
 class Placement {
  public:
-  // Creates a capacity checker for the servers in the snapshot `now`. The baseline `before` holds
-  // the server versions that a rollback would restore. The plan and the snapshot must outlive this
-  // object.
+  // Creates a capacity checker for the servers in the snapshot `now`. `before` records the server
+  // versions at the start of the run, which a rollback would restore. The plan and the snapshot
+  // must outlive this object.
   Placement(const plan::Plan& plan, const Snapshot& now, const Baseline& before = {});
 
   // Reserves capacity for the requested replicas. Returns an empty string on success, or the reason

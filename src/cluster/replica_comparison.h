@@ -68,8 +68,9 @@ struct ReplicaComparison {
   Verdict verdict() const;  // worst verdict of any replica; `equal` for an R1 stream
 };
 
-// The current run's accepted risks and baselines. The comparison uses them to recognize expected
-// differences between the replicas of work queues and interest streams.
+// The risks that the operator has accepted for this run, and the cluster state recorded before
+// servers were changed. Used to recognize expected differences between the replicas of work queues
+// and interest streams.
 struct RunKnowledge {
   const findings::Acceptances* accepted = nullptr;
   const Baseline* before = nullptr;
@@ -95,10 +96,10 @@ bool may_have_expired(const nats::StreamSettings& stream,
                       base::WallTime message,
                       base::WallTime clock);
 
-// Returns whether max_age can explain all the messages missing from the start of a replica: those
-// from the timestamp `oldest` up to `own_first`, the timestamp of the replica's first message.
-// Checking `oldest` alone is not enough: once a stream reaches max_age, its oldest message is
-// always about to expire.
+// Returns whether max_age can explain all the messages missing from the start of a replica.
+// `oldest` is the timestamp of the oldest missing message, and `own_first` is that of the first
+// message the replica still has. Checking `oldest` alone is not enough: once a stream reaches
+// max_age, its oldest message is always about to expire.
 bool may_have_expired_all(const nats::StreamSettings& stream,
                           base::WallTime oldest,
                           base::WallTime own_first,

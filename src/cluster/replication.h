@@ -18,8 +18,8 @@ namespace cluster {
 
 extern const findings::Kind kStaleReads;
 
-// The reason given for not scaling up a stream when the operator must choose between stale reads
-// and an outage (invariant I29).
+// The reason reported when a stream is not scaled up because new replicas could serve stale reads.
+// The operator must then accept either stale reads or an outage (invariant I29).
 inline constexpr const char* kStaleReadsObstacle =
     "adding replicas could cause direct gets to return stale values";
 

@@ -15,8 +15,8 @@ namespace cluster {
 extern const findings::Kind kSingleServer;         // subject: a node
 extern const findings::Kind kJetStreamApiOffline;  // no subject
 
-// The following findings each concern one stream or consumer, and use its path (e.g. "APP/ORDERS")
-// as their subject.
+// Each of the following findings concerns one stream or consumer, which is identified by its path
+// (e.g. "APP/ORDERS").
 extern const findings::Kind kStreamOffline;
 extern const findings::Kind kStreamLost;
 extern const findings::Kind kStoreLost;
@@ -48,8 +48,8 @@ bool has_only_old_voters(const plan::Plan& plan, const RaftGroupView& group, con
 // upgraded replica. If so, an upgraded replica cannot win an election.
 bool has_old_majority(const plan::Plan& plan, const RaftGroupView& group, const Snapshot& now);
 
-// Returns the kAcknowledgedMessages risk for a stream whose leader cannot be moved to an upgraded
-// server.
+// Builds the warning that upgraded replicas of a stream may retain acked messages
+// (kAcknowledgedMessages), because its leader cannot be moved to an upgraded server.
 findings::Finding queue_with_old_leader(const RaftGroupView& stream,
                                         const std::string& obstacle,
                                         std::string remedy = {});

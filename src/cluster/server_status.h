@@ -19,7 +19,7 @@ struct Leadership {
   bool operator==(const Leadership&) const = default;
 };
 
-// The subset of a sample that is shown to the operator during a run.
+// The subset of a server's monitoring data that is shown to the operator during a run.
 struct ServerStatus {
   std::string state = "unknown";  // e.g. "healthy"; see state_of()
   std::string version = {};       // empty if the server is not responding

@@ -8,11 +8,11 @@
 #include <set>
 #include <string>
 
-// Derives summary values from samples. No I/O.
+// Functions that summarize monitoring data. No I/O.
 namespace cluster {
 
-// Summarizes a snapshot as the ClusterView that compile() takes as input. The view contains every
-// node in the plan, plus the temporary node if it is responding.
+// Summarizes a monitoring snapshot as a ClusterView, which is used to compile a playbook into
+// steps. The view contains every node in the plan, plus the temporary node if it is responding.
 plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot);
 
 // Returns a node's current state, to be recorded before the node is changed. The server ID and
@@ -30,8 +30,8 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
 // connections.
 Clients summarize_clients(nats::Connz connz);
 
-// Returns the number of client connections, excluding natsctl's probe, or 0 if not reported. Some
-// probe connections may be counted if the server has more clients than a sample lists.
+// Returns the number of client connections, excluding natsctl's test clients, or 0 if the server
+// did not report it. Some test clients may be counted if the sample's connection list is truncated.
 int client_count(const Sample& sample);
 
 // Returns a summary such as "12 clients from billing, 10.0.0.7". Unnamed clients are identified by

@@ -47,7 +47,7 @@ class ConfigEditor {
   void remove_outputs();
 
   // Removes settings that would give the config's author access to anything on the host outside
-  // `directory` (see known_keys.h). If paths in the config need rewriting, do that first.
+  // `directory` (see known_keys.h). If paths need rewriting, call replace_paths() first.
   Confinement confine(const std::filesystem::path& directory, TlsFiles tls_files);
 
   // Rewrites the paths of certificates, keys, the JetStream store and the account resolver

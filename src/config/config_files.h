@@ -74,8 +74,8 @@ bool may_have_changed(const ServerOnHost& server,
                       const ServerConfig& config,
                       const plan::fs::path& file);
 
-// Returns whether the server has restarted or reloaded its config since the baseline was taken.
-// Uses only the server's own timestamps, so clock skew does not matter.
+// Returns whether the server has restarted or reloaded its config since the state in `before` was
+// recorded. Uses only the server's own timestamps, so clock skew does not matter.
 bool has_loaded_since(const cluster::NodeBaseline& before, const nats::Varz& varz);
 
 // Returns the digest of the config on disk, as printed by the server's binary with -t, or an empty

@@ -16,8 +16,8 @@ struct SuppliedFile {
   std::string name = {};             // path relative to the --config directory, if any
   std::string original_digest = {};  // drafts only: SHA-256 of the file when it was fetched
 
-  // Returns whether someone else changed the file on the host after it was fetched. `current` is
-  // the file's current content on the host.
+  // Returns whether someone else changed the file on the host after natsctl fetched a copy for
+  // editing. `current` is the file's current content on the host.
   bool conflicts_with(const std::string& current) const;
 };
 
@@ -46,8 +46,8 @@ enum class DraftState {
 
 DraftState compare_draft(const plan::fs::path& directory, const FilesByNode& current);
 
-// Writes editable copies of the `current` files to `directory`, and returns their paths. If the
-// directory already holds a draft, its copies are kept, and `current` becomes the new baseline for
+// Writes editable copies of the `current` config files to `directory`, and returns their paths.
+// Copies left by an earlier editing session are kept, and `current` becomes the new baseline for
 // detecting conflicts.
 base::Result<std::vector<std::string>> write_draft(const plan::fs::path& directory,
                                                    const FilesByNode& current);

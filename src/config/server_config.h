@@ -120,8 +120,8 @@ class ServerConfig {
   // are no new files or the current config is unreadable.
   const ServerConfig* replaced() const { return replaced_.get(); }
 
-  // Returns the files in the --config directory, each with a flag that is true if this config uses
-  // the file.
+  // Returns the files in the directory passed to `natsctl reload --config`, each mapped to whether
+  // this config uses the file.
   const std::map<std::string, bool>& supplied_files() const { return supplied_files_; }
 
   // The configured server and cluster names. Empty if the server generates the name at startup.
@@ -179,7 +179,8 @@ class ServerConfig {
   std::vector<std::string> accounts() const;  // account names in definition order
   std::string system_account() const;
 
-  // Returns an account for ordinary clients: the first one with users, or else the global one.
+  // Returns an account suitable for application clients: the first account that has users or,
+  // failing that, the global account.
   std::string client_account() const;
 
   bool has_no_auth_user() const;

@@ -45,8 +45,8 @@ class Evictions {
   // Returns whether a new eviction has started since the last call.
   bool take_new_eviction_flag();
 
-  // Merges in the eviction state that other replicas stored for the Pod. Returns the merged state
-  // to store, or null if there is none.
+  // Merges in the eviction state that other controller replicas stored for the Pod. Returns the
+  // merged state to store, or null if there is none.
   base::Json merge(const std::string& uid, const base::Json& stored);
 
  private:

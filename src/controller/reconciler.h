@@ -23,7 +23,8 @@ class Reconciler {
     std::function<decltype(ChildRun::start)> start_run = ChildRun::start;
   };
 
-  // Creates a Reconciler for the namespace of `kubectl`. `kubectl` and `evictions` must outlive it.
+  // Creates a Reconciler for the namespace that `kubectl` is configured to use. `kubectl` and
+  // `evictions` must outlive the Reconciler.
   Reconciler(platform::Kubectl& kubectl, Evictions& evictions, Settings settings)
       : kubectl_(kubectl), evictions_(evictions), settings_(std::move(settings)) {}
 

@@ -20,7 +20,8 @@ struct Workload {
   std::optional<run::RunRecord> record = {};  // set if a run is unfinished
   std::string other_user = {};  // owner of the unfinished run or lease, if not the controller
 
-  // Returns the reason why the controller is not managing this StatefulSet, or "" if it is.
+  // Returns why the controller is not managing this StatefulSet, or an empty string if the
+  // StatefulSet is managed.
   std::string unmanaged_reason() const;
 
   std::vector<std::string> outdated_pods() const;

@@ -56,9 +56,9 @@ plan::Address client_address(const DiscoveredServer& server);
 // container's own address.
 plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server);
 
-// Returns whether the server looks like a temporary node, based on its tags or, if those are
-// unknown, its name. Any server can fake both, so use this only to exclude a server from the member
-// list.
+// Returns whether the server looks like a temporary node, based on its tags or, if the tags are
+// unknown, its name. Any server can fake its tags and name, so use this only to exclude a server
+// from the member list.
 bool is_temp_node(const DiscoveredServer& server);
 bool is_temp_node(const nats::RoutePeer& peer);
 
@@ -82,7 +82,7 @@ struct DiscoveryOptions {
 struct DiscoveredPlan {
   plan::Plan plan;
   std::map<std::string, std::string> comments;  // for write_plan()
-  // Notes about anything that was skipped or unreadable. They do not make the plan unusable.
+  // Notes about anything that discovery skipped or could not read. The plan is still usable.
   std::vector<std::string> notes;
   // Error messages for missing information that makes the plan unusable. Each suggests a fix that
   // does not involve writing a plan file.

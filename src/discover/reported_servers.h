@@ -6,8 +6,7 @@
 
 #include <vector>
 
-// Finds and describes servers that natsctl knows about only because they appear in their peers'
-// monitoring data.
+// Finds and describes servers that are known only from their peers' monitoring data.
 namespace discover {
 
 // Returns the route peers of `servers` that have not been discovered yet. Spends up to a few

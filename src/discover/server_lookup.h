@@ -24,7 +24,7 @@ base::Result<DiscoveredServer> query_system_account(cluster::SystemAccount& acco
                                                     const std::string& name);
 
 // Reads the config file given on a server's command line and applies the command-line overrides.
-// `listens` is any address that the server listens on.
+// The `listens` argument can be any address that the server listens on.
 base::Result<config::ServerConfig> read_config(const platform::Installation& installation,
                                                const plan::Address& listens);
 

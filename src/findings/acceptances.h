@@ -20,7 +20,7 @@ namespace findings {
 struct Acceptances {
   std::vector<std::string> entries;
 
-  // Returns whether the risk `id` is accepted for this subject.
+  // Returns whether the risk `id` is accepted for `subject`, such as a server or stream name.
   bool covers(std::string_view id, std::string_view subject = {}) const;
 
   // Returns whether the risk `id` is accepted for at least one subject (such as a server or
@@ -37,8 +37,8 @@ struct Acceptances {
   bool operator==(const Acceptances&) const = default;
 };
 
-// Returns the --accept entry ("ID:SUBJECT") that accepts this finding without accepting the same
-// risk for other subjects.
+// Returns the --accept entry ("ID:SUBJECT") that accepts this finding's risk only for the affected
+// server, stream or other resource.
 std::string entry_for(const Finding& finding);
 
 // Formats `entries` as an argument for --accept. If a risk ID has more than `max_subjects` entries,

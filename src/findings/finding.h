@@ -29,8 +29,8 @@ enum class Severity {
 std::string name_of(Severity severity);
 
 // An error, risk or note reported to the operator. `what`, `why` and `remedy` are short, complete
-// sentences. They avoid the subject's name, so that identical findings about different subjects can
-// be merged.
+// sentences. They should not mention the affected server or stream (`subject`), so that findings
+// that differ only in `subject` can be merged.
 struct Finding {
   std::string id;  // the ID of the finding's Kind
   Severity severity = Severity::error;
@@ -55,7 +55,8 @@ struct Description {
   std::string source = {};  // documentation, issue or source file of nats-server
 };
 
-// A kind of finding. Define each as a constant at namespace scope; it adds itself to all_kinds().
+// A kind of finding. Define each kind as a constant at namespace scope; the constructor registers
+// it with all_kinds().
 class Kind : public Description {
  public:
   explicit Kind(Description description);

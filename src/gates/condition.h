@@ -27,10 +27,10 @@ struct ConditionResult {
   std::string hint = {};  // overrides the condition's hint
   // True if waiting cannot fix the problem. The health gate then fails immediately.
   bool is_damage = false;
-  // The --accept entries that would make the condition pass.
+  // The risks that the operator would have to pass to --accept to override this result.
   std::vector<std::string> risks = {};
   // True if the problem is unlikely to clear on its own after the first few seconds. The health
-  // gate then fails after kPatience instead of waiting for its full timeout.
+  // gate then fails after a short grace period (kPatience) instead of waiting for its full timeout.
   bool is_lasting = false;
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"
@@ -56,8 +56,8 @@ struct Condition {
   std::string name;
   std::string meaning;
   std::function<std::vector<ConditionResult>(const GateContext&)> evaluate;
-  // The remedy to print if the health gate times out on this condition. Empty if it depends on the
-  // cause.
+  // The remedy to print if the health gate times out on this condition. Empty if there is no
+  // general remedy.
   std::string hint = {};
 };
 

@@ -41,9 +41,9 @@ struct Cause {
   std::string with_hint() const { return hint.empty() ? text : text + "\n" + hint; }
 };
 
-// Picks the most relevant unmet result: permanent damage if there is any, otherwise the most
-// frequently reported problem, with ties going to the first. The text is empty if all conditions
-// are met.
+// Picks the most relevant failure in `results`: permanent damage if there is any, otherwise the
+// most frequently reported problem (the earliest in case of a tie). The returned text is empty if
+// all conditions are met.
 Cause main_cause(const std::vector<ConditionResult>& results);
 
 // Returns `error` together with the --accept entries that would let the health gate pass. Returns

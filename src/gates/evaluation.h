@@ -20,8 +20,8 @@ struct FreshSample {
 
 FreshSample fresh_sample(const GateContext& context, const std::string& node);
 
-// Returns the nodes that a condition applies to: the step's node, or every cluster member (see
-// conditions.h).
+// Returns the nodes that a health condition applies to: the node that the current step acts on, or
+// every cluster member for a cluster-wide step (see conditions.h).
 std::vector<const plan::Node*> target_nodes(const GateContext& context);
 
 // Returns every server that should be running: the members of all clusters, monitored servers that
@@ -38,12 +38,12 @@ std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const s
 // so no further server is changed until it responds.
 bool is_ignored_node(const GateContext& context, const std::string& node);
 
-// Returns whether the health gate checks the routes between two nodes. A restart-node gate checks
-// only the restarted node's routes; see is_ignored_node().
+// Returns whether the health gate checks the routes between two nodes. The gate that follows a
+// restart checks only the restarted node's routes; see is_ignored_node().
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other);
 
-// Returns the servers that the health gate checks. Unresponsive servers are left out only in the
-// gate that follows another server's restart (see is_ignored_node()).
+// Returns the servers that the health gate checks. This normally includes unresponsive servers. The
+// gate that follows a restart omits them, except for the restarted server (see is_ignored_node()).
 std::vector<const plan::Node*> responsive_nodes(const GateContext& context);
 
 // Collects the results of one condition, node by node.

@@ -41,14 +41,14 @@ struct JetStreamContext {
   bool is_unavailable(const std::string& node) const { return unavailable.contains(node); }
 };
 
-// Collects the JetStream state of all expected nodes. Skips the node named by `without` if its
-// server is stopped.
+// Collects the JetStream state of every server that should be running. Skips the node named by
+// `without` if its server is stopped.
 JetStreamContext make_jetstream_context(const GateContext& context,
                                         const std::string& without = {});
 
-// A callback that adds the results of one JetStream condition. check_jetstream() calls it, and
-// reports the condition as met (with the text `expected`) if it adds nothing. The callback is
-// skipped if a node has no usable data (the result is `unknown`) or if no server uses JetStream
+// A callback that evaluates one JetStream health condition and adds the results. If the callback
+// adds none, check_jetstream() reports the condition as met, with the text `expected`. The callback
+// is skipped if a node has no usable data (the result is `unknown`) or if no server uses JetStream
 // (the condition is met).
 using JetStreamEvaluator = std::function<void(ConditionResults&, const JetStreamContext&)>;
 std::vector<ConditionResult> check_jetstream(ConditionResults results,
@@ -89,15 +89,15 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
                                                          const std::string& key,
                                                          const cluster::GroupReplica& replica);
 
-// Returns whether a missing leader or replica is normal for this group, because an application has
-// just created it, is deleting it, or will recreate it anyway.
+// Returns whether it is normal for this stream or consumer to lack a leader or replica, because an
+// application has just created it, is deleting it, or will recreate it anyway.
 bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key);
 
 // Returns the JetStream state recorded at the start of the run, or nullptr if there is none.
 const cluster::JetStreamBaseline* find_first_baseline(const GateContext& context);
 
-// Returns the JetStream state recorded before the step's node was changed, falling back to the
-// state at the start of the run. Returns nullptr if neither was recorded.
+// Returns the JetStream state recorded before changing the server that the current step acts on,
+// falling back to the state at the start of the run. Returns nullptr if neither was recorded.
 const cluster::JetStreamBaseline* find_jetstream_baseline(const GateContext& context);
 
 // An unmet condition that the operator can override by accepting a risk.

@@ -10,8 +10,8 @@
 
 namespace gates {
 
-// Reported for an account that has streams but that the servers cannot load. The finding's subject
-// is the account as shown by /healthz, which is the public key in operator mode.
+// Reported when the servers cannot load an account that has streams. The account is identified as
+// in /healthz, which uses the public key in operator mode.
 extern const findings::Kind kAccountUnhealthy;
 
 // Maps an account ID from /healthz to its name in /jsz. Returns `account` unchanged if no server
@@ -31,9 +31,9 @@ bool serves_clients(const nats::Healthz& health);
 // operator has allowed to be unhealthy.
 nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances& accepted);
 
-// For each unhealthy account in `found` that the operator has accepted as a risk, adds the
-// account's streams to `accepted`. Health gates use only these added entries, so an account that
-// becomes unhealthy later still stops the run.
+// If the operator has chosen to proceed despite an unhealthy account reported in `found`, adds that
+// account's streams to the `accepted` risks. Health gates tolerate only these streams, so an
+// account that becomes unhealthy later still stops the run.
 void accept_streams_of_unhealthy_accounts(findings::Acceptances& accepted,
                                           const findings::Findings& found,
                                           const cluster::Snapshot& now);

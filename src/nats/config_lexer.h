@@ -32,8 +32,8 @@ class ConfigLexer {
 
   // Skips spaces, newlines and comments.
   void skip_space_and_comments();
-  // These skip whitespace, excluding or including newlines. They do not skip comments, which would
-  // be part of a value.
+  // skip_space() skips all whitespace, whereas skip_blanks() stops at a newline. Neither skips
+  // comments, because a comment marker at the start of a value is part of that value.
   void skip_blanks();
   void skip_space();
 
@@ -85,7 +85,7 @@ class ConfigLexer {
   std::size_t line_start_ = 0;
 };
 
-// Returns the representation of a character in error messages.
+// Formats a character for use in an error message.
 std::string printable(int character);
 
 }  // namespace nats

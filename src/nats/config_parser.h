@@ -26,17 +26,19 @@ namespace nats {
 
 using Environment = std::function<std::optional<std::string>(const std::string&)>;
 
-// The environment of this process.
+// Returns a function that looks up this process's environment variables.
 Environment process_environment();
 
-// Resolves included files relative to the including file.
+// Reads and parses a config file. Include paths are relative to the file that contains the
+// `include` directive.
 base::Result<ConfigValue> read_config(const std::filesystem::path& file,
                                       const Environment& environment = process_environment());
 
-// Returns the text of a file, from the local or a remote host.
+// Callback that returns the contents of a file, which may be on a remote host.
 using ReadText = std::function<base::Result<std::string>(const std::filesystem::path&)>;
 
-// `file` is used in positions, and its directory to resolve includes.
+// Parses `text` as the contents of `file`. The path appears in error messages, and includes are
+// resolved relative to its directory.
 base::Result<ConfigValue> parse_config(std::string_view text,
                                        const std::filesystem::path& file,
                                        const Environment& environment = process_environment(),

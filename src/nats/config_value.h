@@ -45,7 +45,7 @@ class ConfigValue {
 
   bool is(Kind kind) const { return kind_ == kind; }
 
-  // Each accessor is valid only for its own kind.
+  // Call only the accessor that matches kind().
   const std::string& as_text() const { return text_; }  // also valid for a time
 
   std::int64_t as_integer() const { return integer_; }
@@ -66,7 +66,8 @@ class ConfigValue {
   const ConfigValue* find(std::string_view key) const;
   ConfigValue* find(std::string_view key);
 
-  // Replaces the value of a key, compared case-sensitively, or appends the key.
+  // Sets the value of `key`, appending a new field if needed. Unlike find(), this is
+  // case-sensitive.
   ConfigField& set(std::string_view key, ConfigValue value);
 
   // Removes a key, compared case-insensitively. Returns false if it does not exist.
@@ -84,7 +85,7 @@ class ConfigValue {
 
   void set_files(std::set<std::string> files) { files_ = std::move(files); }
 
-  // Compares contents and ignores positions.
+  // Compares values, ignoring their positions in the file.
   bool operator==(const ConfigValue& other) const;
 
  private:

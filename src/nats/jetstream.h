@@ -31,13 +31,13 @@ struct RaftPeer {
   std::uint64_t lag = 0;       // number of missing log entries
   std::string peer = {};       // peer ID; derived from the server name, so it survives restarts
 
-  // Returns false if the name is "Server name unknown at this time (peerID: X)". This happens after
-  // a restart, until the peer has been in contact.
+  // Returns false if `name` is the placeholder "Server name unknown at this time (peerID: X)",
+  // which a restarted server reports until it hears from the peer.
   bool has_name() const { return !name.starts_with("Server name unknown"); }
 };
 
-// The Raft group of a stream or consumer. With one replica, `replicas` is empty and the only server
-// is the leader.
+// The Raft group of a stream or consumer. For an R1 stream or consumer, `replicas` is empty and
+// `leader` is the server that hosts it.
 struct RaftGroup {
   std::string name = {};                // name of the cluster that hosts the group
   std::string raft_group = {};          // 2.10+
@@ -45,8 +45,8 @@ struct RaftGroup {
   std::vector<RaftPeer> replicas = {};  // the peers other than the reporting server
 };
 
-// The meta group, which stores the streams, the consumers and their placement. It spans all
-// clusters of a super-cluster.
+// The JetStream meta group, which stores the definitions and placement of all streams and
+// consumers. It spans all clusters in a super-cluster.
 struct MetaCluster {
   std::string name = {};
   std::string leader = {};
@@ -94,13 +94,13 @@ struct ConsumerDetail {
   bool paused = false;                    // 2.11+
 };
 
-// Replication state of a mirror or source relative to its origin stream. Only the leader reports it
-// reliably.
+// Replication state of a mirror or source relative to its origin stream. Reliable only when
+// reported by the stream leader.
 struct SourceInfo {
   std::string name = {};       // the origin stream
   std::uint64_t lag = 0;       // messages not yet received, as of the last received message
   base::nanoseconds active{};  // time since the last message or heartbeat; negative: never
-  // {"api": "$JS.hub.API", …} if the origin is in another domain or account
+  // Set if the origin stream is in another domain or account, e.g. {"api": "$JS.hub.API", …}.
   base::Json external = {};
   std::string filter_subject = {};
   base::Json error = {};
@@ -131,8 +131,8 @@ struct StreamSettings {
   bool allow_msg_schedules = false;  // 2.12+
   bool allow_direct = false;         // any replica answers get requests
   base::nanoseconds duplicate_window{};
-  // All fields in the response whose value is not false, 0 or empty. Populated when parsing, but
-  // never serialized.
+  // The stream config as the server reported it, without fields that are false, 0 or empty.
+  // Populated when parsing, but never serialized.
   base::Json reported = {};
 };
 
@@ -151,8 +151,8 @@ struct StreamState {
 
 struct StreamDetail {
   std::string name = {};
-  // Creation time as formatted by the server. After a restart, a server may report the later time
-  // at which it created its own replica.
+  // The stream's creation time, as formatted by the server. A restarted server may instead report
+  // when its local replica was created, which can be later.
   std::string created = {};
   StreamSettings config = {};
   StreamState state = {};
@@ -190,8 +190,8 @@ struct JetStreamConfig {
 struct Jsz {
   std::string server_id = {};
   base::WallTime now{};
-  // Whether JetStream is disabled. Also true in lame duck mode (2.10.2+) and after removal from the
-  // meta group.
+  // Whether JetStream is disabled. Also true if the server is in lame duck mode (2.10.2+) or has
+  // been removed from the meta group.
   bool disabled = false;
   std::uint64_t memory = 0;
   std::uint64_t storage = 0;
@@ -209,8 +209,8 @@ struct Jsz {
   static base::Result<Jsz> from_json(const base::Json& json);
 };
 
-// Returns the JetStream API level that a stream or consumer requires; 0 if every server supports
-// it.
+// Returns the JetStream API level that a stream or consumer requires, or 0 if there is no minimum
+// level.
 // Source: ADR-44.
 int required_level(const base::Json& metadata);
 
@@ -225,14 +225,15 @@ bool is_internal(const StreamDetail& stream);
 // Returns whether the stream's limits, if any, only ever remove the oldest messages.
 bool removes_oldest_only(const StreamSettings& stream);
 
-// Returns whether the stream has no limits that remove messages. If it has fewer messages than
-// before, they were deleted or lost.
+// Returns true if the stream has no limits that remove messages automatically. In such a stream, a
+// drop in the message count means that messages were explicitly deleted or lost.
 bool has_no_limits(const StreamSettings& stream);
 
 // Returns whether the stream rejects new messages once it reaches a size limit.
 bool rejects_when_full(const StreamSettings& stream);
 
-// Returns whether the stream received a message in the hour before `now`, or at an unknown time.
+// Returns true if the stream received a message in the hour before `now`, or if the time of its
+// last message is unknown.
 bool was_written_recently(const StreamDetail& stream, base::WallTime now);
 
 }  // namespace nats

@@ -24,13 +24,14 @@
 // Empty optionals are omitted. Times are written as RFC 3339, durations in nanoseconds.
 namespace nats {
 
-// Constrains describe_fields() to one type, which is const when writing.
+// Matches `Expected` or `const Expected`, so that one describe_fields() overload handles both
+// reading and writing.
 template <class T, class Expected>
 concept Is = std::is_same_v<std::remove_const_t<T>, Expected>;
 
 // ---- writing ----
 
-// Writes the described fields to a JSON object.
+// Writes the fields listed in a struct's describe_fields() to a JSON object.
 class FieldWriter {
  public:
   template <class T>
@@ -54,7 +55,8 @@ class FieldWriter {
     always(name, value);
   }
 
-  // Writes the fields of a nested struct into the same JSON object.
+  // Writes a nested struct's fields directly into the parent JSON object, like an embedded struct
+  // in Go.
   template <class T>
   void embedded(std::string_view, const std::optional<T>& value) {
     if (value) describe_fields(*this, *value);
@@ -119,7 +121,7 @@ class FieldWriter {
   base::Json json_ = base::Json::object();
 };
 
-// Returns the described fields of `value` as a JSON object.
+// Serializes `value` as a JSON object with the fields listed in its describe_fields().
 template <class T>
 base::Json write_all(const T& value) {
   FieldWriter writer;
@@ -129,8 +131,8 @@ base::Json write_all(const T& value) {
 
 // ---- reading ----
 
-// Reads the described fields from a JSON object. Skips fields that are missing or have the wrong
-// type.
+// Reads the fields listed in a struct's describe_fields() from a JSON object. Skips fields that are
+// missing or have the wrong type.
 class FieldReader {
  public:
   explicit FieldReader(const base::Json& json) : json_(json) {}
@@ -145,13 +147,15 @@ class FieldReader {
     always(name, value);
   }
 
-  // Reads a nested struct from the same JSON object if the field `required_field` exists.
+  // Reads a nested struct's fields directly from the parent JSON object. Does nothing if
+  // `required_field` is absent.
   template <class T>
   void embedded(std::string_view required_field, std::optional<T>& value) {
     if (json_.find(required_field) != nullptr) describe_fields(*this, value.emplace());
   }
 
-  // Copies every field that is set, including those not listed in describe_fields().
+  // Copies every JSON field that is not false, 0 or empty into `value`, including fields not listed
+  // in describe_fields().
   void reported(base::Json& value) {
     base::Json::Object fields;
     for (const auto& field : json_.fields()) {
@@ -233,7 +237,7 @@ class FieldReader {
   const base::Json& json_;
 };
 
-// Reads the described fields with JsonReader semantics: a value of the wrong type is an error.
+// Like FieldReader, but treats a value of the wrong type as an error instead of skipping it.
 class StrictFieldReader {
  public:
   explicit StrictFieldReader(JsonReader& in) : in_(in) {}

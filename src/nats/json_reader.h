@@ -48,7 +48,7 @@ class JsonReader {
     return *this;
   }
 
-  // Reads a nested object: calls `read` with a reader for it.
+  // Calls `read` with a JsonReader for the nested object at `key`, if present.
   template <std::invocable<JsonReader&> Read>
   JsonReader& with(std::string_view key, const Read& read) {
     if (const base::Json* field = find(key)) {
@@ -59,7 +59,7 @@ class JsonReader {
     return *this;
   }
 
-  // Reads a list of objects: calls `read` with a reader for each.
+  // Calls `read` with a JsonReader for each object in the array at `key`.
   template <std::invocable<JsonReader&> Read>
   JsonReader& each(std::string_view key, const Read& read) {
     const base::Json* field = find(key);
@@ -76,7 +76,7 @@ class JsonReader {
   // Returns the field, or nullptr if it is missing or null.
   const base::Json* find(std::string_view key) const;
 
-  // Records an error that the caller detected.
+  // Marks the field `key` as invalid, so that done() returns an error.
   void add_problem(std::string_view key);
 
   base::Result<void> done() const;

@@ -35,8 +35,8 @@ struct RoutePeers {
 struct Gatewayz {
   std::string server_id = {};
   std::string name = {};  // local cluster name
-  // Maps each remote cluster name to the ID of the server that receives outbound messages. Each
-  // server connects to one arbitrary server per remote cluster.
+  // Maps each remote cluster name to the ID of the server at the other end of the outbound gateway
+  // connection. Each server connects to one arbitrary server per remote cluster.
   std::map<std::string, std::string> outbound = {};
 
   static base::Result<Gatewayz> from_json(const base::Json& json);

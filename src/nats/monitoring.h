@@ -73,7 +73,8 @@ struct Varz {
   std::int64_t max_payload = 0;
   std::int64_t max_pending = 0;
   ClusterVarz cluster = {};
-  // this and the next four fields are {} if the feature is disabled
+  // `gateway`, `leaf`, `mqtt`, `websocket` and `jetstream` are empty objects if the corresponding
+  // feature is disabled.
   base::Json gateway = base::Json::object();
   base::Json leaf = base::Json::object();
   base::Json mqtt = base::Json::object();
@@ -92,7 +93,8 @@ struct Varz {
   std::optional<std::int64_t> connections = {};
   std::optional<std::int64_t> total_connections = {};
   std::optional<std::int64_t> routes = {};  // number of connections; a 2.10+ peer counts four times
-  // number of connected servers; use this to check a mesh
+  // Number of distinct servers connected by routes. Use this rather than `routes` to check for a
+  // full mesh.
   std::optional<std::int64_t> remotes = {};
   std::optional<std::int64_t> leafnodes = {};
   std::optional<std::int64_t> in_msgs = {};
@@ -194,7 +196,8 @@ struct Connz {
   static base::Result<Connz> from_json(const base::Json& json);
 };
 
-// A route connection in /routez. A 2.10+ peer has several with the same `remote_id`.
+// A route connection in /routez. With route pooling (2.10+), several connections share the same
+// `remote_id`.
 struct RouteInfo {
   std::uint64_t rid = 0;
   std::string remote_id = {};
@@ -235,7 +238,8 @@ struct Routez {
   static base::Result<Routez> from_json(const base::Json& json);
 };
 
-// The part of /subsz that 2.9 and 2.10 return only if subscriptions are requested.
+// The /subsz fields that nats-server 2.9 and 2.10 return only if the request asks for the
+// subscription list.
 struct SubszPage {
   std::string server_id = {};
   base::WallTime now{};

@@ -15,7 +15,7 @@
 // Source: github.com/nats-io/nkeys, crc16.go and strkey.go.
 namespace nats {
 
-// Returns the public key of a seed. Errors never contain the seed.
+// Derives the public key from a seed. Error messages never contain the seed.
 base::Result<std::string> public_nkey(std::string_view seed);
 
 // A key pair.
@@ -52,14 +52,15 @@ std::string nkey_text(NkeyKind kind, std::string_view key);
 // checksum.
 bool is_nkey(std::string_view text, NkeyKind kind);
 
-// Returns whether `signature` is valid for `message` and the public key. Accepts both base64
-// alphabets.
+// Returns whether `signature` is valid for `message` and the public key. The signature may be in
+// standard or URL-safe base64.
 bool nkey_verifies(std::string_view public_key,
                    std::string_view message,
                    std::string_view signature);
 
-// Encrypt `message` from the owner of `seed` to the public key `recipient`, and decrypt it. Both
-// keys must be curve keys. Format: "xkv1", a nonce, the box (base/box.h).
+// nkey_seal() encrypts `message` with the sender's seed and the recipient's public key; nkey_open()
+// decrypts the result. Both keys must be curve keys (xkeys). A sealed message consists of "xkv1", a
+// nonce and the NaCl box ciphertext (base/box.h).
 // Source: github.com/nats-io/nkeys, xkeys.go
 base::Result<std::string> nkey_seal(std::string_view seed,
                                     std::string_view recipient,

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-// Default settings and constants of nats-server. Sizes are in bytes where the name says so.
+// Default settings and constants of nats-server.
 // Source: nats-server server/const.go and server/opts.go (setBaselineOptions); identical in 2.9 to
 // 2.15 unless noted.
 namespace nats {
@@ -19,7 +19,7 @@ inline constexpr char kGlobalAccount[] = "$G";    // account of clients without 
 inline constexpr char kSystemAccount[] = "$SYS";  // account for communication between servers
 
 inline constexpr std::int64_t kMaxPayloadBytes = 1024 * 1024;
-// A larger max_payload setting logs a warning.
+// The server logs a warning if max_payload exceeds this value.
 inline constexpr std::int64_t kMaxPayloadWarnBytes = 8 * 1024 * 1024;
 inline constexpr std::int64_t kMaxPendingBytes = 64 * 1024 * 1024;  // per connection
 inline constexpr std::int64_t kMaxControlLineBytes =
@@ -49,8 +49,10 @@ inline constexpr base::nanoseconds kRouteDialTimeout = std::chrono::seconds(1);
 inline constexpr base::nanoseconds kLeafReconnectDelay = std::chrono::seconds(1);
 inline constexpr base::nanoseconds kLeafFirstInfoTimeout = std::chrono::seconds(1);
 inline constexpr base::nanoseconds kGatewayFirstDial =
-    std::chrono::seconds(1);  // delay after the start, so that the cluster forms first
-// How long a gateway treats a subscription as recent, and how long it keeps a reply mapping.
+    std::chrono::seconds(1);  // startup delay that lets the cluster form first
+// How long replies that cross a gateway are routed back explicitly while interest in a new
+// subscription propagates. Limits both the subscription's age and the lifetime of the reply subject
+// mapping.
 inline constexpr base::nanoseconds kGatewayReplyTime = std::chrono::seconds(2);
 inline constexpr int kConnectErrorReports = 3600;  // log every Nth failed attempt
 inline constexpr int kReconnectErrorReports = 1;

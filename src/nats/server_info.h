@@ -19,7 +19,7 @@
 // (connectInfo).
 namespace nats {
 
-// Subject permissions of a server's routes, for `import` and `export`.
+// The subjects that a server may import or export over its routes.
 struct SubjectPermissions {
   std::vector<std::string> allow = {};
   std::vector<std::string> deny = {};
@@ -45,7 +45,8 @@ struct ServerInfo {
   bool tls_available = false;
   std::int64_t max_payload = 0;
   bool jetstream = false;
-  // routes: "nats-route://host:port/", as advertised or as observed by the forwarding server
+  // Sent only on routes: the server's route URL, "nats-route://host:port/". This is either the
+  // advertised address or the address seen by the peer that forwards this INFO.
   std::string ip = {};
   std::uint64_t client_id = 0;
   std::string client_ip = {};
@@ -76,7 +77,8 @@ struct ServerInfo {
   std::optional<int> route_pool_size = {};  // 2.10+; absent: no pool
   int route_pool_idx = 0;
   std::string route_account = {};
-  // "route_acc_add_reqid": moves this account from the pool to its own route
+  // "route_acc_add_reqid": the ID of a request to move `route_account` from the route pool to a
+  // dedicated route.
   std::string route_account_request = {};
   int gossip_mode = 0;
   std::string xkey = {};
@@ -87,7 +89,7 @@ struct ServerInfo {
 base::Json to_json(const ServerInfo& info);
 base::Result<ServerInfo> read_server_info(std::string_view text);
 
-// CONNECT message of a client. The defaults apply to a client that sends "{}".
+// A client's CONNECT message. The default values apply to fields that the client omits.
 struct ClientConnect {
   bool verbose = true;
   bool pedantic = true;
@@ -109,7 +111,8 @@ struct ClientConnect {
   bool headers = false;
   bool no_responders = false;
 
-  // Set by peers that connected to the wrong port.
+  // Clients never send these fields. They reveal a gateway or leaf node that connected to the
+  // client port by mistake.
   std::string gateway = {};
   std::string remote_account = {};
 
@@ -122,7 +125,7 @@ base::Json to_json(const ClientConnect& connect);
 // state as `before`.
 base::Result<ClientConnect> read_client_connect(std::string_view text, ClientConnect before = {});
 
-// CONNECT message of a server that dials a cluster or gateway port.
+// The CONNECT message that a server sends when it opens a route or gateway connection.
 struct RouteConnect {
   bool echo = true;
   bool verbose = false;
@@ -139,7 +142,8 @@ struct RouteConnect {
 
   std::string gateway = {};  // cluster of the dialing server; invalid on a cluster port
 
-  // Set by peers that connected to the wrong port.
+  // Servers never send this field. It reveals a client that connected to a route or gateway port by
+  // mistake.
   std::string lang = {};
 
   bool operator==(const RouteConnect&) const = default;

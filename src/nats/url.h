@@ -13,9 +13,9 @@ struct HostPort {
   std::string host;  // an IPv6 address has no brackets
   int port = 0;      // 0 if neither the text nor the caller specified one
 
-  // Parses "host:port", "[::1]:4222", "host" and, with a default port, ":4222" (empty host).
-  // `default_port` replaces a missing port and, as in nats-server's advertise addresses, the ports
-  // -1 and 0.
+  // Parses "host:port", "[::1]:4222" or "host". If `default_port` is set, an empty host (":4222")
+  // is also accepted. `default_port` is used if the port is missing, -1 or 0, which matches how
+  // nats-server treats advertised addresses.
   static base::Result<HostPort> parse(std::string_view text, int default_port = 0);
 
   std::string text() const;  // "127.0.0.1:4222", "[::1]:4222"
@@ -35,7 +35,7 @@ struct Url {
   std::string user = {};  // a token, if a client URL has no password
   std::string password = {};
   std::string host = {};
-  int port = 0;           // 0 if the text has none
+  int port = 0;           // 0 if the URL has no port
   std::string path = {};  // "/a"; only in WebSocket URLs
 
   // Parses a URL. The default scheme is "nats://".

@@ -56,8 +56,8 @@ enum class Handshake { after_info, first };
 
 inline constexpr base::nanoseconds kHandshakeTimeout = std::chrono::seconds(3);
 
-// Starts a TLS handshake and returns what the listener presents, without verifying the certificate.
-// Returns ErrorCode::refused if the INFO line does not offer TLS.
+// Starts a TLS handshake and returns the listener's certificate, unverified, and the client CAs
+// that the listener accepts. Returns ErrorCode::refused if the INFO line does not offer TLS.
 base::Result<ServedTls> served_tls(const plan::Address& listener,
                                    Handshake handshake = Handshake::after_info,
                                    base::nanoseconds timeout = kHandshakeTimeout);

@@ -18,8 +18,9 @@ namespace net {
 
 std::string server_name(const plan::Address& address);
 
-// Learns the server's name from the certificate seen through its tunnel. Call this after a host
-// name mismatch. Returns whether server_name() now matches that certificate.
+// Fetches the server's certificate through the authenticated ssh or Kubernetes tunnel, and
+// remembers its host name for later TLS verification. Call this after a host name mismatch. Returns
+// whether server_name() now matches the certificate.
 bool learn_server_name(const plan::Address& address, Handshake handshake);
 
 // Describes a host name mismatch and how to fix it. Connects to the server to read the names in its

@@ -18,8 +18,9 @@ namespace net {
 
 class SshSocket {
  public:
-  // Returns the SshSocket that forwards to the socket path `destination` on spec.host, without
-  // connecting yet. Callers with the same destination share one object and its connection.
+  // Returns the SshSocket that forwards to the socket path `destination` on spec.host. Does not
+  // connect; call open() to do so. Callers with the same destination share one object and its
+  // connection.
   static std::shared_ptr<SshSocket> to(const plan::ExecutorSpec& spec,
                                        const std::string& destination);
 

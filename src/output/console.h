@@ -36,7 +36,8 @@ void print_line(const std::string& line);
 void print_error(const std::string& line);
 void print(const std::string& text);
 
-// Initializes output for a command. Until this is called, print() escapes color sequences.
+// Sets whether output may use color. Until this is called, print() escapes ANSI color codes like
+// any other control characters.
 void begin_output(UseColor use);
 
 // Returns whether print() has been called.
@@ -63,8 +64,8 @@ int fail(Output format, run::Reason reason, const std::string& text);
 std::string with_reason(const std::string& text, run::Reason reason);
 
 // After Ctrl-C, prints that nothing was changed and returns the exit code; otherwise returns 0.
-// Call this after a command's read-only phase, because interrupted reads are incomplete and must
-// not be used.
+// Call this once a command has inspected the cluster and before it makes changes, because data from
+// an interrupted inspection is incomplete and must not be used.
 int fail_if_interrupted(Output format);
 
 }  // namespace output

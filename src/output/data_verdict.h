@@ -16,8 +16,9 @@ namespace output {
 struct DataVerdict {
   std::size_t streams = 0;
   std::size_t remaining_streams = 0;
-  // The number of streams verified as intact: they were not recreated, are not covered by an
-  // accepted data loss risk, and had messages removed only by retention limits or acks.
+  // The number of streams verified as intact. A stream qualifies if it was not recreated, the
+  // operator did not accept a risk of losing its data, and retention limits or acks explain every
+  // removed message.
   std::size_t complete_streams = 0;
   std::size_t consumers = 0;
   std::size_t remaining_consumers = 0;

@@ -19,7 +19,8 @@
 //     hosts    apt installs nats-server 2.10.27-1
 namespace output {
 
-// Details for the overview that cannot be derived from the run's steps.
+// Additional details for the overview shown before the confirmation prompt. They cannot be derived
+// from the run's steps.
 struct RunDetails {
   std::vector<std::string> releases;     // target versions of this run and of later hops
   std::string omitted_hops;              // describes skipped intermediate versions

@@ -48,8 +48,8 @@ RunResult make_run_result(const std::vector<run::Event>& events);
 
 std::string step_status_name(StepStatus end);  // "succeeded", "failed" ...
 
-// Describes how the run ended, for example "step-failed (exit code 5)". If the journal records no
-// ending, returns "running, or natsctl was killed".
+// Describes how the run ended, for example "step-failed (exit code 5)". If the journal has no final
+// event, returns "running, or natsctl was killed".
 std::string describe_result(const run::RunState& state);
 
 // Returns the finding's severity label: "error", "risk" or "note", or "accepted" for a risk that

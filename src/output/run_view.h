@@ -43,10 +43,10 @@ class RunView {
     prompt_.emplace(std::move(send));
   }
 
-  // Updates the view's state with an event without printing it.
+  // Applies the event to the view's state without printing anything.
   void add(const run::Event& event);
 
-  // Updates the view's state with an event and prints it.
+  // Applies the event to the view's state, and prints the event.
   void show(const run::Event& event);
 
   // Prints new events from `reader` as they are written. Returns after an event that stops the run,

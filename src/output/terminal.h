@@ -25,7 +25,7 @@ struct Terminal {
 
   std::string paint(Color text_color, std::string_view text) const;
 
-  // Escapes control characters, which names and messages from other systems may contain. Color
+  // Escapes control characters, which may appear in names and messages from other systems. Color
   // sequences from paint() are preserved only if `color` is set.
   std::string escape(std::string_view text) const;
 };

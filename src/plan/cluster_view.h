@@ -79,8 +79,8 @@ struct ClusterView {
   std::int64_t verified_messages = 0;
   std::uint64_t verified_bytes = 0;
   LeftOver left_over = {};
-  // Whether the cluster's config allows one temporary node to accept both application clients and
-  // natsctl's own connections to the cluster's accounts.
+  // Whether the cluster's config allows a single temporary node to serve application clients and
+  // also define the extra users that natsctl needs to log in to the cluster's accounts.
   bool can_share_temp_node = true;
   // Whether all servers must reload at the same time. This is required if the route password may
   // change, because servers with different passwords cannot connect to each other.

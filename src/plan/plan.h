@@ -198,8 +198,8 @@ struct TempNode {
   // The cluster member from which accounts, users, permissions and TLS settings are copied.
   std::string copy_from;
   fs::path binary;  // empty: use the target release
-  // How long the temporary node may keep running without hearing from natsctl. After that, any run
-  // may remove the node.
+  // How long the temporary node may keep running without hearing from natsctl. After that, the node
+  // is considered abandoned, and any natsctl run may remove it.
   base::nanoseconds ttl = std::chrono::hours(4);
 
   fs::path config_file() const;  // path on the node's host; exists only while the node runs
@@ -301,7 +301,8 @@ struct Plan {
   std::vector<Node> nodes;  // in file order
   // Names of servers that are not upgraded; "WEST/*" excludes a whole cluster.
   std::vector<std::string> excluded_servers;
-  // Excluded servers that have an entry in the plan file. They are monitored but never changed.
+  // Servers that are described in the plan file but excluded from the upgrade. natsctl monitors
+  // these servers but never changes them.
   std::vector<Node> excluded_nodes;
   // Limits a restart to these servers (--only); empty means all. Not part of the plan file.
   std::vector<std::string> only;

@@ -18,7 +18,7 @@ struct Source {
   base::Yaml defaults;  // defaults that apply to every node
   std::string where;    // path of the current field: "nodes[1].executor"
 
-  // Returns the text with variables expanded.
+  // Returns the string value of `yaml`, with variables expanded.
   std::string text(const base::Yaml& yaml) const;
 
   // Expands the variables in `text`, reporting errors at the position of `yaml`.

@@ -65,8 +65,9 @@ class Deployment {
   // before the run unlocks the cluster, whether or not the run succeeded.
   virtual void end_change() {}
 
-  // Returns instructions for the operator to remove this server from its deployment. Returns
-  // nullopt if natsctl is responsible for shutting the server down permanently. Read-only.
+  // Returns instructions for the operator to remove this server from its deployment, for example by
+  // scaling down a StatefulSet. Returns nullopt if natsctl decommissions the server itself.
+  // Read-only.
   virtual base::Result<std::optional<Removal>> removal_by_owner() {
     return std::optional<Removal>();
   }

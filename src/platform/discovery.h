@@ -90,8 +90,8 @@ base::Result<std::vector<Candidate>> find_candidates(const Search& search);
 // name as the known server `model`. The unit must exist, but does not have to be running.
 base::Result<Installation> inspect_unit_like(Installation model, const std::string& host);
 
-// Describes the server that listens on an address. The result is empty if the address belongs to another
-// host, or if the process cannot be found.
+// Returns the installation details of the local server that listens on the given address. The
+// result is empty if the address belongs to another host, or if the process cannot be found.
 base::Result<Installation> inspect_local_server(const plan::Address& listens);
 
 // Returns the executor spec for reaching `host` with the ssh options in `search`. The spec does not

@@ -18,7 +18,8 @@ namespace platform {
 std::string find_command_blocker(const plan::Node& node);
 
 // Runs a shell command on the node's host (as root if the node uses sudo) and returns the tail of
-// its output. The command keeps running if natsctl dies, and the next call waits for it to finish.
+// the output. If natsctl dies, the command keeps running, and the next call to this function waits
+// for that command to finish.
 base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
                                                  const std::string& command,
                                                  base::nanoseconds timeout);

@@ -33,11 +33,11 @@ class Releases {
   // release is not used until activate() is called. Idempotent.
   virtual base::Result<void> stage(const plan::Release& release) = 0;
 
-  // Takes over a running server that natsctl did not start: saves its binary as release
+  // Takes over a running server that natsctl did not start: saves the server's binary as release
   // `running_version`, activates that release, and records the process, directory and environment.
-  // This enables rollback, and restarts use the old binary until activate() is called. Does nothing
-  // if no server is running or natsctl started it. Call this before stopping the server, because
-  // the binary may be unavailable afterwards.
+  // The saved binary is used for rollbacks, and for restarts until activate() selects another
+  // release. Does nothing if no server is running or if natsctl started the server. Call this
+  // before stopping the server, because the binary may be unavailable afterwards.
   virtual base::Result<void> adopt(const std::string& running_version) = 0;
 
   // Atomically selects the release that the server runs at its next start, regardless of who starts

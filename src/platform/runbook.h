@@ -65,8 +65,9 @@ std::unique_ptr<Runbook> make_runbook(const plan::Node& node, const plan::Releas
 // Returns the name of the node's Pod, container or systemd unit, or an empty string if it has none.
 std::string service_name(const plan::Node& node);
 
-// Stores in `node` how its server was last started, so that a runbook can start it the same way.
-// Does nothing if this cannot be determined or if a supervisor starts the server.
+// Records in `node` how the server was last started, so that the generated runbook can restart the
+// server the same way. Does nothing if that information is unavailable or if a supervisor starts
+// the server.
 void add_launcher(plan::Node& node, Executor& executor);
 
 }  // namespace platform

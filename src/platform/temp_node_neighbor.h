@@ -21,7 +21,7 @@ const plan::Node* neighbor_of_temp_node(const plan::Plan& plan);
 bool temp_node_runs_as(const plan::Plan& plan, const plan::Node& member);
 
 // Copies the binary of `process` into the node's state directory as release `version`. The process
-// must be running on the node's host, where the copy is made. Idempotent.
+// must be running on the node's host. Idempotent.
 base::Result<void> stage_binary_of_process(const plan::Node& node,
                                            const base::ProcessId& process,
                                            const std::string& version);

@@ -57,8 +57,8 @@ struct ActionType {
   // Whether the action can take down the node's host, including a temporary node running there.
   bool maintains_host = false;
 
-  // Returns whether natsctl must hold the node leases to run this action, because the action
-  // changes a server or moves clients.
+  // Returns whether natsctl must hold the node leases (per-server locks that keep out other runs)
+  // to run this action. True for actions that change a server or move clients.
   bool needs_leases() const {
     return effect != Effect::none && effect != Effect::moves_leaders &&
            effect != Effect::balances_leaders && effect != Effect::repairs_interest &&

@@ -36,8 +36,8 @@ struct OperationType {
   // Whether the operation may restore old messages, which invalidates the stream counters recorded
   // at the start of the run.
   bool restores_messages = false;
-  // Whether a failure on one server ends the run instead of pausing it, because the operator must
-  // correct the input before retrying. The failed server is recovered first.
+  // If true, a failure on one server triggers that server's recovery steps and then ends the run
+  // instead of pausing it. Set for operations whose input must be corrected before a retry.
   bool ends_on_failure = false;
   // Whether the operation is meant to apply pending config edits. If so, a server is restarted only
   // when an edit requires it.

@@ -33,8 +33,8 @@ struct RunbookInput {
   };
   // Definitions of additional shell functions that the commands call.
   std::string functions = {};
-  // Whether the commands log in to the cluster's accounts through a temporary node. If false, the
-  // runbook includes a temporary node only if it serves clients.
+  // Whether the runbook's commands authenticate as users defined on a temporary node. If false, the
+  // runbook starts a temporary node only when that node will serve application clients.
   bool needs_access = false;
   // The command that writes the plan file used by later commands; empty if no file is needed.
   std::string save_plan = {};

@@ -71,8 +71,8 @@ struct Steps {
   // The recovery steps to execute if a step fails on a node, keyed by node name.
   std::map<std::string, std::vector<Step>> recovery = {};
   std::vector<Skipped> skipped = {};
-  // The playbook's criteria for ordering the servers. Some are reapplied during the run
-  // (reorder_nodes.h).
+  // The playbook's criteria for ordering the servers, such as "meta-leader-last". Some criteria are
+  // re-evaluated during the run as the cluster changes (reorder_nodes.h).
   std::vector<std::string> order = {};
   // Explains why the temporary node is or is not used. Empty if the playbook has no temporary node.
   std::string temp_node = {};

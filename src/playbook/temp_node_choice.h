@@ -23,24 +23,24 @@ struct TempNodeChoice {
 // node that is already running is kept.
 TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether natsctl can log in to every account in the cluster by defining its own users in
+// Returns whether natsctl can access every account in the cluster by defining its own users in
 // the temporary node's config.
 bool can_give_access(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Returns whether the temporary node is started only so that natsctl can log in to the cluster's
-// accounts through it, in order to move clients and JetStream leaders. With `temp_node.use: auto`,
-// this is the case if natsctl has a use for those logins and the node will not serve clients. This
+// Returns whether the temporary node is started only to define users for natsctl, which needs
+// access to the cluster's accounts to move clients and JetStream leaders. With `temp_node.use:
+// auto`, this is the case if natsctl needs that access and the node will not serve clients. This
 // technique does not work in operator mode, where users cannot be added to a config file.
 bool only_gives_access(const plan::Plan& plan,
                        const plan::ClusterView& view,
                        bool may_take_clients);
 
-// Returns whether natsctl must log in to the system account through the temporary node in order to
+// Returns whether natsctl must access the system account through the temporary node in order to
 // rebalance clients. Applies to a temporary node that also serves clients.
 bool is_needed_for_balance(const plan::Plan& plan, const plan::ClusterView& view);
 
-// Decides what to do with the temporary node when no server needs an upgrade. The result has `use`
-// set only if the node is still running, so that the run removes it.
+// Decides what to do with the temporary node when no server needs an upgrade. Sets `use` only if a
+// temporary node is still running and therefore needs to be removed.
 TempNodeChoice choose_temp_node_without_upgrades(const plan::Plan& plan,
                                                  const plan::ClusterView& view);
 

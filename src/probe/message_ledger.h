@@ -74,9 +74,9 @@ class MessageLedger {
   void confirmed(std::int64_t number, base::Time now);
   void received(int subscriber, int connection, std::int64_t number, base::Time now);
 
-  // Records that a subscriber received an unnumbered test message (a greeting), which proves that
-  // it is reachable from the publisher's server. Subscriptions take a moment to propagate through a
-  // cluster, so a greeting that does not arrive is not counted as lost.
+  // Records that a subscriber received the test message `greeting`, which shows that the
+  // subscription has propagated to the publisher's server. Propagation takes a moment, so test
+  // messages that do not arrive are not counted as lost.
   void greeted(int subscriber, const std::string& greeting);
   // Returns whether every subscriber of the given kind has received the test message `greeting`.
   bool is_greeted_by_all(const std::string& greeting, Kind kind) const;

@@ -64,8 +64,8 @@ class JetStreamLoad {
   // this with the risks accepted in the plan.
   void avoid(const findings::Acceptances& risks);
 
-  // Makes finish() accept streams that have more replicas than they started with. Call this if the
-  // run scaled streams up and stopped before scaling them back down.
+  // Allows streams to have more replicas than they started with when finish() verifies the data.
+  // Call this if the run scaled streams up and stopped before scaling them back down.
   void allow_additional_replicas();
 
   // Restarts the traffic after finish(). The next finish() call reports on all traffic since

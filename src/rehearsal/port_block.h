@@ -9,8 +9,8 @@
 namespace rehearsal {
 
 // A range of consecutive ports reserved for one sandbox server, starting with the client port. No
-// other sandbox on this host can take them, even while the server is down. natsctl keys its lease
-// files by client port, so the destructor also removes any that were left behind for this port.
+// other sandbox on this host can take these ports, even while the server is down. The destructor
+// also removes any leftover lease files for the server, which are identified by the client port.
 class PortBlock {
  public:
   static constexpr int kSize = 7;

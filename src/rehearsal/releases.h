@@ -21,9 +21,9 @@ struct Releases {
 };
 
 // Specifies where to get a binary of the version that the cluster currently runs. In order of
-// preference, natsctl uses the `given` file, downloads the official release, or copies the binary
-// from a server. The operator must accept the risk of running a copied binary, unless that server
-// already runs on this host as the current user.
+// preference, natsctl uses the file supplied by the operator (`given`), downloads the official
+// release, or copies the binary from a server. The operator must accept the risk of running a
+// copied binary, unless the source server already runs on this host as the current user.
 struct BinarySources {
   std::filesystem::path given;           // used if its version matches
   const platform::Executors& executors;  // for copying binaries; empty without cluster access

@@ -35,8 +35,8 @@ struct SandboxServer {
   // The real server's storage limits. Used if the config sets none, because the defaults depend on
   // the host.
   config::StorageLimits jetstream_limits = {};
-  // Local ports for the gateway, leaf node, WebSocket and MQTT listeners, which plan::Node has no
-  // fields for.
+  // Local ports for the gateway, leaf node, WebSocket and MQTT listeners. They are stored here
+  // because plan::Node has no fields for them.
   int gateway_port = 0;
   int leaf_port = 0;
   int websocket_port = 0;

@@ -49,11 +49,13 @@ inline constexpr Change kClosesGlobalAccount{2, 10, 2};
 
 // ---- Elections
 
-// Raft votes carry the current election term. Older servers send the previous term.
+// From this version on, Raft votes carry the current election term. Older servers send the previous
+// term.
 // Source: server/raft.go, processVoteRequest.
 inline constexpr Change kVotesWithTerm{2, 10, 10};
-// A Raft candidate ignores votes from a different term, so votes from servers that predate
-// kVotesWithTerm do not count. Source: server/raft.go, runAsCandidate.
+// From this version on, a Raft candidate ignores votes from a different term. This includes votes
+// from servers older than 2.10.10, which send the previous term.
+// Source: server/raft.go, runAsCandidate.
 inline constexpr Change kIgnoresOldVotes{2, 10, 12};
 // From this version on, a leader step-down request can specify the preferred new leader.
 // Source: server/jetstream_api.go, getStepDownPreferredPlacement.
@@ -66,8 +68,9 @@ inline constexpr Change kKeepsRaftResponses{2, 11, 0};
 
 // ---- Replicas
 
-// A consumer leader starts replicating its state as soon as the consumer is scaled up. In older
-// versions, the next leader resumes from the state at the time of scaling.
+// From this version on, a consumer leader starts replicating its state as soon as the consumer is
+// scaled up. In older versions, the next leader change resets the consumer to its state at the time
+// of scaling.
 // Source: server/consumer.go, setLeader.
 inline constexpr Change kScaledConsumerReplicates{2, 9, 16};
 // A consumer confirms an ack only after replicating it. Older versions confirm immediately, so an
@@ -76,7 +79,7 @@ inline constexpr Change kAcknowledgmentIsReplicated{2, 10, 16};
 // From this version on, a replica of an in-memory consumer catches up with its leader after a
 // restart. Source: seen with 2.9.10 and 2.10.27.
 inline constexpr Change kMemoryConsumerCatchesUp{2, 10, 0};
-// Stream snapshots use a binary format that older servers cannot read.
+// From this version on, stream snapshots use a binary format that older servers cannot read.
 // Source: server/events.go, BinaryStreamSnapshot.
 inline constexpr Change kBinaryStreamSnapshots{2, 10, 0};
 // The leader of a work queue or interest stream replicates the removal of acked messages. In older

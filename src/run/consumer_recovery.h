@@ -29,7 +29,8 @@ namespace run {
 class ConsumerRecovery {
  public:
   // Starts watching for stalled consumers. Clients are disconnected only while `may_act` returns
-  // true; it is called on the background thread. The referenced objects must outlive this object.
+  // true. That callback runs on the background thread. The referenced objects must outlive this
+  // object.
   ConsumerRecovery(const plan::Plan& plan,
                    cluster::Poller& poller,
                    base::Clock& clock,

@@ -31,8 +31,9 @@ namespace run {
 // When a run waits for operator approval: never, after the first node, or after each node.
 enum class Approve { never, first_node, each_node };
 
-// The settings that let an operator supervise a run: approvals, --hold-while and webhook
-// notifications. They stay in effect until `natsctl resume` overrides them.
+// The settings that let an operator supervise a run: approval prompts, a shell command that can put
+// the run on hold (--hold-while), and webhook notifications. They stay in effect until `natsctl
+// resume` overrides them.
 struct Oversight {
   Approve approve = Approve::never;
   std::string hold_while = {};      // a shell command; empty: none
@@ -70,8 +71,9 @@ struct RunStarted {
   std::optional<RunRecord> paused_run = {};   // run that stays paused during this run
 };
 
-// Logged after natsctl writes the run record (run_record.h) to the cluster, and again before
-// natsctl removes it. If the record disappears between the two events, another run has taken over.
+// Logged after natsctl stores its record of the run (run_record.h) in the cluster, and again just
+// before removing that record. If the record disappears between the two events, another run has
+// taken over.
 struct RecordChanged {
   static constexpr std::string_view kName = "record_changed";
   bool exists = false;
@@ -95,8 +97,8 @@ struct BaselineRecorded {
   cluster::Baseline baseline = {};
 };
 
-// A periodic cluster sample, used only for display. Event::text has one line for each stall that
-// began or ended since the previous sample (cluster/flow_watch.h).
+// A periodic sample of the cluster state, used only for display. Event::text has one line for each
+// stream or consumer that stalled or recovered since the previous sample (cluster/flow_watch.h).
 struct ClusterSampled {
   static constexpr std::string_view kName = "cluster_sampled";
   cluster::ServerStatuses servers = {};
@@ -175,9 +177,10 @@ struct RequestReceived {
   std::string by = {};          // "alice@laptop", "the web page (127.0.0.1)"
 };
 
-// The run is waiting for approval between two nodes. Event::node is the completed node, Event::text
-// is the prompt, and Event::step is the next step. The wait ends with ApprovalGiven, a control
-// request, or process exit.
+// Records that the run is waiting for operator approval before moving on to the next node.
+// Event::node is the completed node, Event::text is the prompt, and Event::step is the next step.
+// The wait ends when the operator approves, pauses, aborts or rolls back the run, or when natsctl
+// exits.
 struct ApprovalRequested {
   static constexpr std::string_view kName = "approval_requested";
 };
@@ -189,8 +192,9 @@ struct ApprovalGiven {
   std::string by = {};
 };
 
-// Records that the run is waiting to start on Event::node because of the operator's --hold-while
-// command. Event::text gives the reason, and the event is repeated whenever the reason changes.
+// Records that the operator's --hold-while command has put the run on hold before the next node
+// (Event::node). Event::text gives the reason, and the event is repeated whenever the reason
+// changes.
 struct HoldStarted {
   static constexpr std::string_view kName = "hold_started";
 };

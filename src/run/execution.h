@@ -17,8 +17,8 @@
 
 namespace run {
 
-// The name of the `upgrade` command. Unlike other commands, `upgrade` records its run in the
-// cluster and checks for outdated servers before finishing.
+// The name of the `upgrade` command. Unlike other commands, `upgrade` stores its progress in the
+// cluster, and finishes by checking that no server is left on an old version.
 inline constexpr std::string_view kUpgrade = "upgrade";
 
 // Describes why a run finished or paused. Recorded in the run's last event.

@@ -21,15 +21,15 @@ struct ImpactEvidence {
   bool is_rollback_blocked = false;
 };
 
-// Returns two sentences: the current impact on applications, and whether resuming or rolling back
-// will fix it. If there is no impact, returns one sentence saying so for a failed run, and none for
-// other runs.
+// Returns two sentences: one describes the current impact on applications, and the other says
+// whether resuming or rolling back will fix the problem. If applications are unaffected, a failed
+// run gets one sentence to that effect, and any other run gets an empty list.
 std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence);
 
-// Returns an informational finding for each stream whose upgraded replicas cannot reach its
-// replicas on the old version. Recording these findings lets the run continue even though those
-// streams lose quorum. The result is empty unless the operator accepted a known incompatibility
-// that causes this problem only until all servers are upgraded.
+// Returns an informational finding for each stream whose replicas on the old and new versions
+// cannot communicate. Recording these findings lets the run continue even though those streams lose
+// quorum. This applies only if the operator has accepted a known incompatibility between the
+// versions that clears once all servers are upgraded. Otherwise the result is empty.
 findings::Findings note_split(const RunState& state, const gates::Lag& lag);
 
 // Returns the risks that health gates should ignore while a stream's replicas on the old and new

@@ -76,14 +76,16 @@ class Journal {
   base::Result<Event> append(Event event);
 
   // Writes a cluster sample, and returns whether it was written. The sample is dropped if this
-  // process has not written an event yet, if the run has stopped, or if it would use the disk space
-  // set aside by reserve().
+  // process has not written an event yet, if the run has stopped, or if writing it would use the
+  // disk space set aside by reserve().
   bool append_sample(ClusterSampled sample, std::string text = {});
 
-  // Reserves enough disk space to journal one node's change, in case the disk fills up.
+  // Reserves enough disk space for the journal entries needed to update one node, in case the disk
+  // fills up.
   base::Result<void> reserve();
 
-  // Returns the events read from the file and those appended since, without the samples.
+  // Returns all events in the journal, both loaded and newly appended, except for the periodic
+  // cluster samples.
   const std::vector<Event>& events() const { return events_; }
 
   const std::string& run() const { return run_; }

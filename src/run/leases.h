@@ -71,16 +71,19 @@ class Leases {
     std::string obstacle = {};  // why the lease is unavailable; empty if it is available
   };
 
-  // Reads the lease and the run record without modifying them. Fails if no node's copy can be read.
+  // Reads the lease and the run record without modifying them. Each node stores a copy; the call
+  // fails only if none of the copies can be read.
   base::Result<Status> read();
 
-  // Acquires or renews the lease, and writes the run record. Errors:
-  // - ErrorCode::refused: see conflict(). All later calls also fail.
-  // - ErrorCode::timeout: no store is readable, so another process may hold the lease.
-  // - ErrorCode::io: there is no known conflict, but a copy could not be updated.
+  // Acquires or renews the lease, and writes the run record to every node. Errors:
+  // - ErrorCode::refused: another run conflicts with this one (see conflict()). All later calls
+  //   also fail.
+  // - ErrorCode::timeout: the lease cannot be read on any node, so another process may hold it.
+  // - ErrorCode::io: there is no known conflict, but a node could not be updated.
   base::Result<void> hold(Claim claim);
 
-  // Renews the lease if renewal is due, and keeps the temporary node alive. Called during waits.
+  // Renews the lease if renewal is due, and keeps the temporary node from timing out. Called
+  // periodically while the run is waiting.
   void keep();
 
   // Releases the lease and stores `record` as the cluster's run record. Works even if the run was

@@ -51,7 +51,7 @@ std::vector<playbook::Step> verifying_steps(const RunState& state, const std::st
 std::vector<playbook::Step> undo_steps(const RunState& state);
 
 // Returns whether the run leaves the server version unchanged. Such a run cannot be rolled back,
-// since another restart would not help.
+// since restarting the servers again would not undo anything.
 bool keeps_release(const playbook::Steps& steps);
 
 // Returns whether the node is already running the new version although the run has not upgraded it

@@ -20,7 +20,8 @@ class Recorder {
     return {};
   }
 
-  // Reserves enough disk space to journal one node's change, in case the disk fills up.
+  // Reserves enough disk space for the journal entries needed to update one node, in case the disk
+  // fills up.
   base::Result<void> reserve() { return journal_.reserve(); }
 
   const RunState& state() const { return state_; }

@@ -19,9 +19,9 @@ base::Result<EarlyOutcome> settle_node(Execution& run,
                                        Intent intent,
                                        const std::string& cause);
 
-// Reverts a failed config reload that was applied to several servers at once. All of them are
-// reverted together, and then each is verified or recovered. Returns nullopt on success, or the
-// outcome that stops the run.
+// Reverts a failed config reload that was applied to several servers at once. Reverts all the
+// servers together, then verifies or recovers each one. Returns nullopt on success, or the outcome
+// that stops the run.
 base::Result<EarlyOutcome> recover_together(Execution& run,
                                             const playbook::Step& failed,
                                             const std::string& cause);

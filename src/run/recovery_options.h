@@ -26,8 +26,9 @@ std::string command_line(const std::string& state_dir, std::vector<std::string> 
 // Returns "Nothing was changed." only if no step ever started a change.
 std::string describe_servers(const RunState& state);
 
-// Describes what an active run is waiting for: the pending approval and the command that grants it,
-// or the reason for a hold. Returns an empty string if neither applies.
+// Describes why an active run is waiting. If approval is pending, includes the command that grants
+// it. If --hold-while has put the run on hold, includes the reason. Otherwise returns an empty
+// string.
 std::string describe_wait(const RunState& state);
 
 // Converts another command's arguments into those of `natsctl repair` for the same cluster. Returns

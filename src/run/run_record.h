@@ -32,8 +32,8 @@ struct RunRecord {
   std::vector<std::string> undo = {};  // actions that undo cluster-wide changes
   actions::ScaledGroups scaled = {};
   std::size_t unlisted_groups = 0;  // scaled groups that do not fit into the record
-  // The record of another run that stays paused while this run executes. It is written back to the
-  // cluster afterwards, and cannot itself contain a paused run.
+  // The record of another run that stays paused while this run executes. That record is restored to
+  // the cluster when this run ends. Records nest only one level deep.
   std::shared_ptr<const RunRecord> paused_run = {};
 
   bool keeps_paused(const std::string& other) const {
@@ -51,8 +51,9 @@ struct RunRecord {
 // kB, dropping consumers first.
 base::Json to_json(const RunRecord& record);
 
-// Parses a run record. Because the input is untrusted, fails with ErrorCode::invalid if it asks for
-// cleanup that natsctl would never have recorded, such as an unexpected replica count.
+// Parses a run record. The input is untrusted, so parsing fails with ErrorCode::invalid if the
+// record contains cleanup work that natsctl would never have written, such as restoring an
+// unexpected replica count.
 base::Result<RunRecord> record_from_json(const base::Json& json);
 
 // Describes a run in one line, for example "run 20261123-082216-demo-5c0f1e (user alice@laptop,

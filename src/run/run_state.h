@@ -93,19 +93,19 @@ struct RunState {
   actions::ScaledGroups scaled;            // groups whose replica count must be restored
   std::string balance;            // result of the last client rebalance: "Clients: A 5, B 6"
   std::size_t failed_drills = 0;  // applications that failed the drill
-  // The number of test messages lost before the run was last paused or killed. Counts only
-  // subscribers that connect to another server before leaving the current one, and so should lose
-  // nothing. Losses during a failed attempt are excluded, because a failed server always loses its
-  // in-flight messages (invariant I12).
+  // The number of test messages lost before the run was last paused or killed. Counts only the test
+  // subscribers that connect to a new server before disconnecting from the old one, which should
+  // never miss a message. Losses during a failed attempt are excluded, because a failed server
+  // always loses its in-flight messages (invariant I12).
   std::int64_t lost_messages = 0;
   std::int64_t newly_lost_messages = 0;  // since the run was started or resumed
 
   std::optional<Question> question;  // the pending approval request
   std::optional<std::string> hold;   // why --hold-while is holding the run
   std::set<std::string> approved;    // the nodes whose upgrade is approved
-  // The node that was awaiting approval when the run paused, if any. Resuming the run counts as
-  // approval, and natsctl says so when it pauses. If natsctl was killed, the operator never saw
-  // that notice, so this field is empty and the run asks again.
+  // The node that was awaiting approval when the run paused, if any. On pausing, natsctl tells the
+  // operator that resuming will count as approval. If natsctl was killed instead, the operator
+  // never saw that notice, so this field is empty and the resumed run asks for approval again.
   std::string unanswered;
 
   base::WallTime started;
@@ -117,7 +117,7 @@ struct RunState {
   const playbook::Step* find(const std::string& step) const;
   const playbook::Step* find_action(const std::string& action) const;  // first match
   std::vector<const playbook::Step*> remaining_steps() const;          // in order
-  // Returns the IDs of the consecutive steps for one node, up to and including `step`.
+  // Returns the IDs of `step` and of the steps immediately before it that act on the same node.
   std::vector<std::string> turn_until(const std::string& step) const;
   // Returns the node whose changes have started but not completed, or an empty string. The run
   // cannot pause while there is such a node.
@@ -128,7 +128,8 @@ struct RunState {
   std::string version_before(const std::string& node) const;  // empty if unknown
 };
 
-// Returns the run record to store in the cluster.
+// Returns the summary of the run's progress that is stored in the cluster, so that the run can be
+// finished from another machine.
 RunRecord record_of(const RunState& state);
 
 RunState fold(const std::vector<Event>& events);

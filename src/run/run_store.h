@@ -60,20 +60,20 @@ class RunStore {
 
   fs::path report_of(const std::string& run) const { return run_directory(run) / "report.html"; }
 
-  // The natsctl process that holds the state lock.
+  // The natsctl process that holds the lock on the state directory.
   struct Holder {
     std::string description;  // "natsctl upgrade, process 4711"
     std::string run;          // the run being executed; empty if not known yet
   };
 
-  // Acquires the state lock. If another process holds it, fails with ErrorCode::refused and
+  // Locks the state directory. If another process holds the lock, fails with ErrorCode::refused and
   // identifies that process.
   base::Result<base::FileLock> lock(const Holder& holder) const;
 
   // Updates the lock holder's description. The holder calls this once its run ID is known.
   base::Result<void> name_holder(const Holder& holder) const;
 
-  // Returns the current holder of the state lock, or nullopt if the lock is free.
+  // Returns the process that has locked the state directory, or nullopt if the lock is free.
   std::optional<Holder> holder() const;
 
   // Returns whether a natsctl process is executing the run.

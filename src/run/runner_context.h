@@ -45,8 +45,8 @@ struct RunnerContext {
   canary::Observer* canary = nullptr;   // set by Execution during canary analysis
 };
 
-// Selects which messages count as lost: only those proven lost so far, or also those still missing
-// after the probe traffic has stopped.
+// Selects which test messages count as lost: only those proven lost so far, or also those still
+// missing after the test traffic has stopped.
 enum class Count { so_far, final };
 
 // Settings and callbacks that control how a run is stopped, supervised and verified.

@@ -68,7 +68,7 @@ class StepRunner {
   // ended.
   const gates::Lag& lag() const { return lag_; }
 
-  // Writes what the step is waiting for to the journal. Frequent updates are rate-limited.
+  // Records in the journal what the step is waiting for. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
  private:

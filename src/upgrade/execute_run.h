@@ -48,8 +48,8 @@ struct RunOptions {
   run::Oversight inherited;  // settings from the previous hop of a multi-hop upgrade
   web::Options web = {};
   std::shared_ptr<web::Site> site = {};  // the web server for --web; see with_site()
-  // Whether the run requires the plan's traffic probe. Abort and rollback continue without it,
-  // so that a failing cluster can still be restored.
+  // Whether the run can proceed only if the test traffic configured in the plan starts. Aborts and
+  // rollbacks can proceed without test traffic, so that a failing cluster can still be restored.
   enum class Traffic { required, optional } traffic = Traffic::required;
 
   bool is_rehearsal() const { return !keeps_run; }

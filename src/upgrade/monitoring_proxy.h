@@ -35,7 +35,8 @@ class MonitoringProxy {
   bool removes_node_ = false;
 };
 
-// Returns whether some members can be monitored only through a proxy that is not running yet.
+// Returns whether some servers can be monitored only through the temporary node, and that node is
+// not running yet.
 bool needs_monitoring_proxy(Session& session);
 
 // Returns the start of a sentence about the servers that have no monitoring port, such as "n1 has"

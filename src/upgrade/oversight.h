@@ -12,12 +12,12 @@
 // plan.
 namespace upgrade {
 
-// Returns the approval, hold and notification settings for a run. Values given in `options`
-// override those in `earlier`.
+// Returns the --approve, --hold-while and notification settings for a run. Values given in
+// `options` override those in `earlier`.
 run::Oversight oversight_of(const RunOptions& options, run::Oversight earlier);
 
-// Returns the approval, hold and notification settings to pass on to the next run. Used when an
-// upgrade takes several runs, one per version.
+// Returns the --approve, --hold-while and notification settings to pass on to the next run. Used
+// when an upgrade takes several runs, one per version.
 run::Oversight oversight_after(const run::RunState& state);
 
 // Returns the webhook URL from --notify-file, NATSCTL_NOTIFY or the plan, in that order of

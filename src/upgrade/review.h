@@ -78,8 +78,9 @@ struct Confirmation {
   std::string action;
   bool is_confirmed = false;  // set by --yes, which does not accept any risks
   std::function<RehearsalResult()> rehearse = nullptr;
-  // The estimated duration of a rehearsal. If set, the confirmation prompt offers to rehearse
-  // first. Otherwise, any `rehearse` callback runs before the prompt and must succeed.
+  // The estimated duration of a rehearsal. If set, the confirmation prompt offers an optional
+  // rehearsal. If unset and `rehearse` is provided, the rehearsal runs before the prompt and must
+  // succeed.
   std::optional<base::nanoseconds> time_of_rehearsal = {};
 };
 

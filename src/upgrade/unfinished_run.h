@@ -14,14 +14,14 @@ namespace upgrade {
 // Returns lease options that identify this process as the owner.
 run::LeaseOptions lease_options(const std::string& run, bool take_over);
 
-// Reads from the cluster who holds the lease (the cluster-wide lock) and the saved progress of any
+// Fetches the current holder of the lease (the cluster-wide lock) and the saved progress of any
 // unfinished run. Unreachable hosts are ignored here, because the preflight checks report them.
 run::Leases::Status read_unfinished_run(Session& session, bool take_over = false);
 
-// Ensures that the server an unfinished run was restarting is up again, because the preflight
-// checks need every server. Waits for any restart in progress, then starts the server if it is
-// still down, prompting first unless `yes` is true. Returns 0 on success, or the exit code to fail
-// with.
+// If an earlier run was interrupted while restarting a server, brings that server back up, because
+// the preflight checks need every server. Waits for any restart in progress, then starts the server
+// if it is still down, prompting first unless `yes` is true. Returns 0 on success, or the exit code
+// to fail with.
 int complete_last_restart(Session& session,
                           const run::RunRecord& record,
                           bool yes,

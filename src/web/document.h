@@ -11,8 +11,8 @@
 // Content-Security-Policy blocks all other scripts and styles, and requests to other servers.
 namespace web {
 
-// Returns the live page, which streams updates from the server it was loaded from. `data` is the
-// result of page_data().
+// Returns the HTML for the live page, which receives updates from natsctl's web server. `data` is
+// the result of page_data().
 std::string live_page(const base::Json& data);
 
 // Returns a static HTML report that makes no network requests. Without JavaScript, as in an email

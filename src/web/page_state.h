@@ -14,7 +14,8 @@
 
 namespace web {
 
-// An operator action in the run's history, such as "Approved after B" by "alice@laptop".
+// An entry in the run's history of operator actions, e.g. that alice@laptop approved continuing
+// after node B.
 struct Intervention {
   base::WallTime time = {};
   std::string what = {};

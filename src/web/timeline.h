@@ -17,7 +17,7 @@ namespace web {
 // pause leaves no gap in the charts. No I/O.
 class Timeline {
  public:
-  // Adds an event. `action` is the action of the step that the event belongs to.
+  // Adds an event to the charts. `action` is the type of action performed by the event's step.
   void apply(const run::Event& event, const playbook::ActionType& action);
 
   // Returns an array of values for each series, plus the server restart intervals. A series is null

@@ -31,7 +31,7 @@ struct BestEffortTask {
   // not specific to a group, such as unavailable monitoring.
   std::function<base::Result<Failures>()> attempt;
   std::function<base::Result<void>(const GroupKeys&)> undo = nullptr;
-  // Returns the risk, if any, that a stream or consumer faces because the work failed. Leave this
+  // Returns the risk, if any, to a stream or consumer for which this task failed. Leave this
   // callback unset if failure is always safe.
   std::function<std::optional<findings::Finding>(const cluster::RaftGroupView&,
                                                  const std::string& reason)>

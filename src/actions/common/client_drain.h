@@ -94,13 +94,15 @@ enum class IfNotMoved {
 // duration. natsctl's own connections move first.
 //
 // An auth callout service with no instance on another server is moved before the notification. If
-// it does not reconnect elsewhere, DrainResult::obstacle is set. If that risk is accepted, the
-// other clients are moved instead while the service is still responding.
+// the service does not reconnect elsewhere, DrainResult::obstacle is set. If the operator has
+// accepted that risk, the other clients are moved instead, while the service can still authenticate
+// them.
 DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved);
 
-// Returns whether the node is a Pod that advertises no other servers. Until the Pod is deleted, the
-// Kubernetes Service may route a client right back to it. Its clients are therefore moved in lame
-// duck mode and are not rebalanced.
+// Returns whether the node is a Pod whose server advertises no other servers to clients. Until such
+// a Pod is deleted, the Kubernetes Service may route a disconnected client straight back to the
+// same Pod. natsctl therefore moves these clients only during lame duck mode, and does not
+// rebalance them.
 bool is_behind_service(const Context& context, const plan::Node& node);
 
 // Prepares a node for lame duck mode, and moves natsctl's own connection to another server. If the

@@ -7,22 +7,23 @@
 #include <optional>
 
 // Keeps leadership away from damaged replicas when the operator upgrades despite a damaged stream.
-// With a damaged leader, consumers would miss messages, and replicas that catch up from it would
-// lose them too. This also applies to consumer leaders, which read from the stream replica on their
-// own server.
+// If a damaged replica became the leader, consumers would miss messages, and followers catching up
+// from that leader would lose the same messages. This also applies to consumer leaders, which read
+// from the stream replica on their own server.
 namespace actions {
 
-// Returns the replica damage found in the group's stream if the operator has chosen to proceed
-// despite it, and nullopt otherwise. Any other damage stops the run, so callers need not handle it.
+// Returns how the replicas of the group's stream differ, if the operator has chosen to proceed
+// despite this damage. Otherwise returns nullopt. Callers need not handle unaccepted damage,
+// because that stops the run.
 std::optional<cluster::Damage> accepted_damage(const Context& context,
                                                const cluster::Snapshot& now,
                                                const cluster::RaftGroups& groups,
                                                const cluster::RaftGroupView& group);
 
-// Moves leaders from damaged replicas to intact ones, on a best-effort basis. Before a drain, it
-// also moves leaders off the step's node, which might otherwise hand over to a damaged replica.
-// Does nothing while a server is down or if it is unclear which replica is intact. The only error
-// is ErrorCode::canceled.
+// Moves leaders from damaged replicas to intact ones, on a best-effort basis. Also moves leaders
+// off a node that is about to be drained, since that node might otherwise hand leadership to a
+// damaged replica. Does nothing while a server is down or if it is unclear which replica is intact.
+// The only error is ErrorCode::canceled.
 base::Result<void> avoid_damaged_leaders(Context& context);
 
 }  // namespace actions

@@ -21,8 +21,8 @@ enum class Concurrency : std::size_t {
   // requests at which a server starts dropping requests.
   // Source: nats-server server/jetstream_api.go
   requests = 64,
-  // The limit for work that transfers messages. It is low because each transfer reads from disk at
-  // full speed.
+  // The concurrency limit for work that transfers messages. The limit is low because each transfer
+  // reads from disk at full speed.
   transfers = 4,
 };
 

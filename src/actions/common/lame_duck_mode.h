@@ -18,12 +18,12 @@ bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Nod
 // mode (see client_drain.h).
 base::Result<void> move_clients_away(Context& context, const plan::Node& node);
 
-// Checks that the server is safe to stop, puts it into lame duck mode (unless an eviction already
-// did), and waits for it to exit. The platform then restarts it, unless it is the temporary node.
-// Lame duck mode is cut short in two cases:
+// Checks that the server is safe to stop, puts it into lame duck mode (unless a Pod eviction
+// already has), and waits for it to exit. The platform (e.g. systemd or Kubernetes) then restarts
+// the server, except for the temporary node. Lame duck mode is cut short in two cases:
 // - All clients have left.
-// - None of the disconnected clients can reach another server. They are waiting for this one and
-//   may give up.
+// - None of the disconnected clients can reach another server. They are waiting for this server to
+//   come back, and may stop retrying.
 base::Result<void> stop_by_lame_duck_mode(Context& context,
                                           const plan::Node& node,
                                           const platform::RunningServer& server);

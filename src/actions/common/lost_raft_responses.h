@@ -3,18 +3,18 @@
 
 #include "actions/action.h"
 
-// Workaround for a nats-server defect (rules::kMayLoseRaftResponses): a server receives the messages of its
-// Raft peers, but they do not receive its responses. The goroutine that sends the responses of all
-// Raft groups (sendq.go, internalLoop) reads the system account once, possibly before it is set
-// (server.go, setSystemAccount); then all responses are dropped until the server is restarted. The
-// server is up to date, /healthz may or may not return 200, and its peers consider it offline.
-// Observed on a busy host in one of ten starts.
+// Works around a nats-server bug (rules::kMayLoseRaftResponses) in which a server receives messages
+// from its Raft peers, but its responses never reach them. The goroutine that sends all Raft
+// responses (sendq.go, internalLoop) looks up the system account only once. If the account has not
+// been set yet (server.go, setSystemAccount), every response is dropped until the server restarts.
+// The server stays up to date and /healthz may even return 200, but its peers consider it offline.
+// Observed in one in ten starts on a busy host.
 namespace actions {
 
-// Waits until the JetStream meta leader has heard from the newly started server. If the server sees
-// the leader but its responses do not arrive for several seconds, restarts the server, up to three
-// times. Returns immediately if no leader lists the server as a peer; the health gate reports that
-// case.
+// Waits until the JetStream meta leader has heard from the newly started server. If the server
+// hears from the leader but the leader gets no response for several seconds, restarts the server,
+// up to three times. Returns immediately if no leader lists the server as a peer; the health gate
+// reports that case.
 base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node);
 
 }  // namespace actions

@@ -24,8 +24,9 @@ struct Manual {
   cluster::RaftGroups groups = cluster::raft_groups(now);
   std::vector<std::string> options = {};  // passed to every natsctl command, e.g. credentials
   std::map<std::string, std::unique_ptr<platform::Runbook>> runbooks = {};  // by node name
-  // The Raft groups that the runbook changes, limited to those that its commands can access. Both
-  // collections hold pointers into the cluster snapshot (`now`), which must outlive them.
+  // The streams and consumers that the runbook changes. Those that the generated commands cannot
+  // access are omitted. Both collections hold pointers into the cluster snapshot (`now`), which
+  // must outlive them.
   cluster::RaftGroups scaled = {};  // the streams and consumers that get more replicas
   cluster::RaftGroups queues = {};  // the streams that need an upgraded leader
 
@@ -41,8 +42,8 @@ struct Manual {
   std::vector<cluster::RaftGroupView> with_consumers(const cluster::RaftGroupView& stream) const;
 };
 
-// Returns the definitions of the shell functions that await_group() commands call, or an empty
-// string if the runbook does not need them.
+// Returns the shell functions that a runbook needs for operating on streams and consumers (see
+// await_group()), or an empty string if none are needed.
 std::string stream_functions(const Manual& manual);
 
 // Returns a shell command that retries `function` on a stream or consumer until it succeeds, e.g.

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-// Verifies that the applications disconnected by a run reconnect. The list of expected clients
+// Verifies that applications reconnect after natsctl disconnects them. The list of expected clients
 // (expected_clients.h) is stored in the run directory, so it is still available when a run is
 // resumed.
 namespace actions {
@@ -64,8 +64,8 @@ class DrainRecorder {
   // Returns the connections that the server has closed, as of the last poll of wait_for_exit().
   const std::vector<nats::ConnInfo>& closed() const { return closed_; }
 
-  // Returns whether all clients disconnected during wait_for_exit() before the server had to close
-  // any connection.
+  // Returns whether every client left on its own during wait_for_exit(), so that the server did not
+  // have to close any connections.
   bool have_all_left() const { return have_all_left_; }
 
   // Records which clients closed their own connection or have already reconnected. Call it after

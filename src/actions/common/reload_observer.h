@@ -23,8 +23,9 @@ extern const findings::Kind kRestartRequired;
 // Source: nats-server server/reload.go and server/signal.go.
 class ReloadObserver {
  public:
-  // Records the server's state. Call it before the config files change. `log_file` is the log path
-  // in the currently loaded config. `context` and `node` must outlive the observer.
+  // Records the server's state before a reload. Must be called before the config files change.
+  // `log_file` is the log path in the currently loaded config. `context` and `node` must outlive
+  // the observer.
   static base::Result<ReloadObserver> start(Context& context,
                                             const plan::Node& node,
                                             std::string log_file);
@@ -38,8 +39,8 @@ class ReloadObserver {
   // ErrorCode::inconclusive if the reload is still in progress after policy.gates.timeout.
   base::Result<void> wait_until_applied();
 
-  // Fails if the reload locked out clients or removed their subscriptions, unless that risk is
-  // accepted.
+  // Fails if the reload locked out clients or removed their subscriptions, unless the operator has
+  // accepted that risk.
   base::Result<void> check_clients() const;
 
  private:

@@ -68,12 +68,13 @@ base::Result<StreamReadings> read_replicas(Context& context,
                                            const std::string& candidate,
                                            const std::set<std::string>& omit = {});
 
-// Returns the streams whose replicas still differ after waiting for `patience`, even if the
-// operator has accepted that risk. Call it before scaling up from, or down to, a single replica.
-// `survivors` maps each stream to that replica's node.
+// Returns the streams whose replicas still differ when the timeout (`patience`) expires, even if
+// the operator has accepted the difference. Call this before scaling up from, or down to, a single
+// replica. `survivors` maps each stream to the node that hosts that single replica.
 //
-// If message counts cannot prove that the replica is complete, individual sequence numbers are
-// compared; if those cannot be read, a note is added. The only error is ErrorCode::canceled.
+// If message counts cannot prove that the replica is complete, compares individual sequence
+// numbers. Adds a note if the sequence numbers cannot be read. The only error is
+// ErrorCode::canceled.
 base::Result<Failures> find_differing_streams(Context& context,
                                               const std::map<std::string, std::string>& survivors,
                                               base::nanoseconds patience);

@@ -65,13 +65,14 @@ base::Result<Failures> transfer_leaders(Context& context,
                                         const std::map<std::string, std::string>& node_by_key,
                                         base::nanoseconds patience = std::chrono::seconds(30));
 
-// Waits until the mirrors and sources of the given streams are receiving from their origins again,
-// provided they were at the start of the run. Forces up to three leader elections for a stalled
-// stream.
+// Waits until each of the given mirrors and sourcing streams is receiving messages from its origin
+// again, unless it was already stalled when the run started. Forces up to three leader elections
+// for a stalled stream.
 //
-// A stream stops receiving if a message arrives while it is being scaled up. Its leader stays the
-// same, and so never resubscribes. Source: nats-server server/stream.go, processAllSourceMsgs; seen
-// with 2.10.29 and 2.15.1. With 2.10.29, a later election can also stall it.
+// Such a stream stalls if a message arrives while the stream is being scaled up, because the leader
+// does not change and so never resubscribes. Source: nats-server server/stream.go,
+// processAllSourceMsgs; seen with 2.10.29 and 2.15.1. With 2.10.29, a later election can also cause
+// a stall.
 base::Result<Failures> ensure_flow(Context& context, const GroupKeys& keys);
 
 // Returns the mirrors and sourcing streams that appear stalled, for ensure_flow() to restart. A
@@ -90,8 +91,8 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
 base::Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys);
 
 // Asks the leader of each stream and consumer in `moves` to step down, streams first, without
-// retrying or waiting for the elections. Skips those that are damaged or that natsctl cannot
-// access. Returns the number of accepted requests, or an error if a request times out.
+// retrying or waiting for the elections. Skips groups that have damaged replicas or that natsctl
+// cannot access. Returns the number of accepted requests, or an error if a request times out.
 base::Result<std::size_t> request_step_downs(const Context& context,
                                              const cluster::RaftGroups& groups,
                                              const cluster::LeaderMoves& moves);

@@ -11,8 +11,8 @@
 
 namespace actions {
 
-// The original state of a stream or consumer whose replica count a run changes. Journaled before
-// the change (invariant I16).
+// The original state of a stream or consumer that is temporarily scaled during a run. Written to
+// the journal before the replica count changes (invariant I16).
 struct ScaledGroup {
   cluster::RaftGroupView group;  // only the name fields are set
   // The server's time when this state was recorded. If the stream's creation time is later, the
@@ -35,8 +35,9 @@ bool has_shrunk(const ScaledGroups& scaled);
 base::Json scaled_groups_to_json(const ScaledGroups& scaled);
 ScaledGroups scaled_groups_from_json(const base::Json& json);
 
-// Returns one line with the commands that restore the original replica counts. If there are many,
-// writes them to a file in the run directory and refers to that file instead.
+// Returns the commands that restore the original replica counts, on a single line. If there are
+// many commands, writes them to a file in the run directory and returns a line that refers to the
+// file.
 std::string restore_commands(const ScaledGroups& scaled,
                              const std::filesystem::path& run_directory);
 

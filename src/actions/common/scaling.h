@@ -14,8 +14,8 @@ namespace actions {
 // restored after scaling.
 ScaledGroup original_state_of(const cluster::RaftGroupView& group);
 
-// Returns `keys`, leaving out the streams and consumers listed in `failures` as well as all
-// consumers of those streams.
+// Returns `keys`, leaving out the streams and consumers listed in `failures` and all consumers of a
+// failed stream.
 GroupKeys without_failed(const Context& context, GroupKeys keys, const Failures& failures);
 
 // Returns how long to wait for new replicas to copy the given amount of data.
@@ -44,8 +44,9 @@ base::Result<Failures> return_counts(Context& context,
                                      const cluster::Snapshot& now,
                                      Failures failures);
 
-// Restores the leaders and replica counts of all groups in Context::scaled. Removes replicas only
-// while the leader has all messages, and adds replicas only after wait_for_publishers().
+// Restores the original leader and replica count of every temporarily scaled stream and consumer
+// (Context::scaled). Scales down only while the leader has all messages, and scales up only after
+// giving publishers time to retry (wait_for_publishers()).
 base::Result<Failures> restore_groups(Context& context);
 
 }  // namespace actions

@@ -19,14 +19,14 @@ base::Result<platform::Executor*> executor_of(const Context& context, const std:
 Context context_for(const Context& context, const playbook::Step& part);
 
 // Returns the state of the node's host. For the node that the current step targets, the result is
-// cached until adopt() changes the host. Caching is safe because every operation verifies the PID
-// and start time of the process.
+// cached until natsctl takes over management of the server (adopt()). Caching is safe because every
+// operation verifies the PID and start time of the server process.
 base::Result<platform::Facts> facts_of(Context& context, const plan::Node& node);
 
 // Returns the node's running server after verifying its name, cluster, server ID, client port and
-// process (invariant I2). Unresponsive monitoring is tolerated for a process that natsctl manages, since its
-// PID and start time are known. Returns ErrorCode::not_found if no server is running, and
-// ErrorCode::refused on a mismatch.
+// process (invariant I2). If natsctl manages the process, the monitoring endpoint need not respond,
+// because the PID and start time are already known. Returns ErrorCode::not_found if no server is
+// running, and ErrorCode::refused on a mismatch.
 base::Result<platform::RunningServer> verified_server(Context& context, const plan::Node& node);
 
 // Polls the node and returns its current ServerState.
@@ -41,9 +41,9 @@ base::Result<void> wait_for_exit(Context& context,
                                  base::nanoseconds timeout,
                                  const std::function<bool()>& should_give_up = nullptr);
 
-// Starts the server if necessary (Executor::start()), and waits for its monitoring to respond.
-// Fails with the server's last output if the process exits, and also fails if its config differs
-// from the plan's. A timeout is not an error; the health gate handles that case.
+// Starts the server if necessary (Executor::start()), and waits for its monitoring endpoint to
+// respond. Fails with the server's last output if the process exits. Also fails if the server's
+// config does not match the plan. A timeout is not an error; the health gate handles that case.
 base::Result<void> start_and_wait(Context& context, const plan::Node& node);
 
 // Sends SIGINT, SIGTERM and SIGKILL in this order, and waits for the process to exit after each.

@@ -63,7 +63,8 @@ class JetStreamApi {
                                             std::uint64_t first,
                                             const nats::SequencePair& floor);
 
-  // Calls `handler` on another thread for each message in the account, until this object is destroyed.
+  // Subscribes to `subject` in the given account. Calls `handler` on another thread for each
+  // message, until this object is destroyed.
   base::Result<void> subscribe(const std::string& account,
                                const std::string& subject,
                                std::function<void(const net::Message&)> handler);

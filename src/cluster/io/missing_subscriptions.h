@@ -31,9 +31,9 @@ struct Subscriptions {
 Subscriptions fetch_subscriptions(const Poller& poller,
                                   const std::vector<const plan::Node*>& members);
 
-// Returns the subscriptions that stay missing for a few seconds, along with the data from the last
-// poll. If `node` is not empty, considers only subscriptions between that node and other servers.
-// Fails only if canceled.
+// Returns the subscriptions that have still not propagated after a few seconds, along with the data
+// from the last poll. If `node` is not empty, checks only propagation to and from that node. Fails
+// only if canceled.
 base::Result<std::pair<std::set<MissingInterest>, Subscriptions>> find_missing_subscriptions(
     const Poller& poller, const std::vector<const plan::Node*>& members, const std::string& node);
 

@@ -15,21 +15,23 @@
 // Access to individual streams and consumers in any account.
 namespace cluster {
 
-// Holds a JetStream API client for each domain, opened on first use; see open_api(). Thread-safe.
+// Holds a JetStream API client for each JetStream domain. Each client is opened on first use.
+// Thread-safe.
 class StreamAccess {
  public:
   StreamAccess(const plan::Plan& plan, const Poller& poller) : plan_(plan), poller_(poller) {}
 
   base::Result<JetStreamApi*> api(const RaftGroupView& group);
 
-  // Returns the response to an INFO request.
+  // Requests STREAM.INFO or CONSUMER.INFO for the group and returns the response.
   base::Result<base::Json> info(const RaftGroupView& group);
 
   // Returns the verified config and Raft group info of a stream or consumer found by polling. Call
   // this before making a change with natsctl's privileges. Any client in the account could forge an
   // INFO response, so the result is taken from the leader's monitoring data, which is cached per
-  // server and account. Returns ErrorCode::timeout if the two disagree, meaning that the response
-  // is forged or the cache is stale. In that case, retry with a new StreamAccess.
+  // server and account. Returns ErrorCode::timeout if the INFO response and the monitoring data
+  // disagree, meaning that the response is forged or the cache is stale. In that case, retry with a
+  // new StreamAccess.
   base::Result<base::Json> verified_info(const RaftGroupView& group);
 
   // Checks that natsctl has credentials for the account that owns `group`, which must come from a

@@ -43,8 +43,8 @@ struct SystemSettings {
 // nullopt if neither is available.
 std::optional<SystemSettings> system_settings(const plan::Plan& plan);
 
-// Returns the settings for connecting through an access-only temporary node, which accepts only
-// natsctl as a client.
+// Returns the settings for connecting to the system account through a temporary node that accepts
+// only natsctl as a client.
 SystemSettings temp_node_settings(const plan::TempNode& temp);
 
 // Identity of a server, from the `server` object of each response.

@@ -18,7 +18,7 @@ namespace cluster {
 // also refuses connections. If there is no route port, the client port is checked instead.
 class SystemMonitoringClient final : public MonitoringClient {
  public:
-  // The account must outlive the client.
+  // `system` must outlive this object.
   SystemMonitoringClient(SystemAccount& system, plan::Node node);
 
   base::Result<base::Json> request(MonitoringEndpoint endpoint,

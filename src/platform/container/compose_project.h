@@ -63,7 +63,7 @@ class ComposeProject {
  private:
   enum class Dependencies { included, omitted };
 
-  // An edit to the project's files that natsctl is able to make.
+  // A planned edit to the image setting in a Compose project's files.
   struct Edit {
     ImageSource source;
     std::string value;  // equals source.value if no change is needed

@@ -31,8 +31,9 @@ std::string member_name(const std::string& name);
 // The name of the label in which a cloned container stores the ID of the original container.
 inline constexpr const char* kSourceLabel = "natsctl.made-after";
 
-// Returns how to connect to `host`, which is the name of either the container in `spec` or the
-// machine that runs it. A container name is resolved to its IP address when connecting. No I/O.
+// Returns the dialer settings for connecting to `host`, which names either the container in `spec`
+// or the machine that the container runs on. A container name is resolved to an IP address at
+// connection time. No I/O.
 net::Route container_route(const plan::ExecutorSpec& spec, const std::string& host);
 
 // Returns the container with exactly this name or ID, or nullopt. Docker and Podman also treat a

@@ -100,8 +100,8 @@ class HostExecutor final : public Executor {
                                         const base::Command& command_options = {});
   base::Result<void> execute_script(const std::vector<std::string>& arguments,
                                     const base::Command& command_options = {});
-  // Runs subcommands of host_script.sh. If the first one needs the dpkg lock and another process
-  // holds it, waits a limited time for the lock.
+  // Runs subcommands of host_script.sh. If the first subcommand needs the dpkg lock, waits a
+  // limited time for other processes to release the lock.
   base::Result<HostResponse> run_with_dpkg(Verbs verbs);
 
   base::Error error(base::ErrorCode code, const std::string& what) const;

@@ -6,8 +6,8 @@ namespace platform {
 // Returns host_script.sh, the shell script that performs HostExecutor's operations on a host.
 const char* host_script();
 
-// Returns launch.sh, the shell functions that start a server in the same process context as the one
-// it replaces.
+// Returns launch.sh, the shell functions that start a new server process with the previous
+// process's settings, such as its user and resource limits.
 const char* launch_script();
 
 // Returns sudo.sh, the shell functions that run a command as root.

@@ -47,8 +47,8 @@ class ApiProxy {
   // fails to start; HTTP failures are reported in the response.
   base::Result<net::HttpResponse> request(const net::HttpRequest& request);
 
-  // Returns the cached body of a successful GET for `path` from the last two seconds, unless this
-  // process has written to the path since.
+  // Returns the cached response body if a GET for `path` succeeded within the last two seconds and
+  // this process has not modified the resource since. Otherwise returns nullopt.
   std::optional<std::string> recent(const std::string& path);
 
  private:

@@ -24,7 +24,8 @@ bool is_managed_by_controller(const StatefulSet& set);
 // tag.
 std::vector<std::string> accepted_risks(const StatefulSet& set);
 
-// Returns a string that identifies the desired state: the template revision and the accepted risks.
+// Returns a string that identifies the StatefulSet's desired state: the Pod template revision and
+// the risks that the operator has accepted through annotations.
 std::string desired_state_of(const StatefulSet& set);
 
 enum class ControllerState { waiting, current, rolling_out, evicting, refused, failed };

@@ -104,9 +104,9 @@ class KubernetesExecutor final : public Executor {
   base::Result<void> wait_until_ready();
   base::Error start_error(const Pod& pod);
 
-  // Runs `image` with the first of several sets of command-line arguments, and returns the result.
-  // If a short-lived test Pod is needed, also runs the other sets and caches their results for
-  // later calls.
+  // Runs `image` with the command line `arguments[0]` and returns the result. If this requires a
+  // short-lived test Pod, also runs the remaining command lines and caches their results for later
+  // calls.
   base::Result<base::CommandResult> try_image(
       const std::string& image, const std::vector<std::vector<std::string>>& arguments);
   std::vector<int> open_ports(const Pod& pod);

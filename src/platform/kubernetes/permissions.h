@@ -24,8 +24,8 @@ std::vector<Permission> member_permissions(const StatefulSet& set, const plan::N
 // grant them.
 std::vector<Permission> temporary_pod_permissions(const std::string& pod);
 
-// Returns a single finding that lists all missing permissions, if there are any. `role` is the file
-// in examples/statefulset that grants them.
+// Checks the RBAC permissions in `needed` and returns a single finding that lists any that are
+// missing. `role` names the manifest in examples/statefulset that grants these permissions.
 base::Result<findings::Findings> check_permissions(Kubectl& kubectl,
                                                    const std::vector<Permission>& needed,
                                                    const std::string& role);

@@ -75,8 +75,8 @@ StatefulSet read_stateful_set(const base::Json& object, const std::string& conta
 // not trusted.
 bool belongs_to(const base::Json& object, const std::string& stateful_set);
 
-// Returns whether `text` is a valid Kubernetes object name. The API server does not validate names
-// in annotations and some other fields.
+// Returns whether `text` is a valid Kubernetes object name. Use this for names read from
+// annotations and other fields that the API server does not validate.
 bool is_object_name(const std::string& text);
 
 // These functions split a Pod name such as "nats-2" into its StatefulSet ("nats") and ordinal (2).
@@ -87,8 +87,8 @@ int ordinal_of(const std::string& pod);
 // Stored in the StatefulSet's natsctl/POD annotation so that every operator can see them.
 struct PodRecord {
   std::map<std::string, std::string> releases = {};  // images of the staged releases, by version
-  // Previously staged images that were superseded by another image of the same version. Maps image
-  // to version.
+  // Images that natsctl prepared earlier and then replaced with a different image of the same
+  // nats-server version. Maps each image to its version.
   std::map<std::string, std::string> replaced = {};
   std::string active = {};  // version most recently selected for the Pod
 

@@ -57,10 +57,10 @@ class StatefulSetClient final : public RecordStore {
   // Restores the original update strategy, and verifies that nobody else has changed the strategy
   // or the template. Called after the last step of a run.
   base::Result<void> finish_run();
-  // Restores the update strategy and, if the run finished, discards the saved original image.
-  // Called whenever a run stops, including on a pause. After an external change, the strategy
-  // remains OnDelete until the next run ends, so that the operator can set the new image in their
-  // deployment tool without triggering a rolling update.
+  // Restores the StatefulSet's update strategy and, if the run finished, deletes the record of the
+  // original image. Called whenever a run stops or pauses. If someone else changed the StatefulSet
+  // during the run, the strategy remains OnDelete until the next run ends, so that the operator can
+  // set the new image in their deployment tool without triggering a rolling update.
   base::Result<void> end_run();
   // Returns ErrorCode::refused if the template or the update strategy was changed externally since
   // begin_run().

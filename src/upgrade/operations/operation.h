@@ -19,8 +19,8 @@ namespace upgrade {
 // plain data in playbook::OperationType instead.
 class Operation {
  public:
-  // How an operation handles an unfinished run that used a different playbook. Applies only if that
-  // run has failed or has already changed a server.
+  // How an operation handles an unfinished run of a different kind (one that used another
+  // playbook). Applies only if the unfinished run has failed or has already changed a server.
   enum class OtherRun {
     takes_over,     // completes or undoes the other run's work
     leaves_paused,  // the other run can be resumed afterwards
@@ -54,8 +54,8 @@ class Operation {
     return run::kSuccess;
   }
 
-  // Collects additional cluster state that this operation needs. Stores the data for planning the
-  // steps in the ClusterView, and the data for the confirmation prompt in the Review.
+  // Collects additional cluster state that this operation needs. Adds the data needed for planning
+  // to the ClusterView, and the data shown at the confirmation prompt to the Review.
   virtual void examine(const Session&, Review&, plan::ClusterView&) const {}
 
   // Checks that everything named in the command-line options exists in the cluster.
