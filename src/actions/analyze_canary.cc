@@ -35,8 +35,8 @@ const findings::Kind kNotExercised(
             "and old servers.",
      .explanation =
          "Before the last old server restarts, every application and every kind of leaf node "
-         "should have connected to an updated server, and every active stream should have had its "
-         "leader on one. natsctl avoids extra disconnects for this test and does not wait for "
+         "should have connected to an updated server, and an updated server should have led every "
+         "active stream. natsctl avoids extra disconnects for this test and does not wait for "
          "infrequent requests, so some may go untested. Check those yourself after the run."});
 
 // The total time that a healthy run may wait for requests. Half is reserved for the last old

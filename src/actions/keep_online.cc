@@ -159,7 +159,7 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
     const auto scaled = keys.contains(key) ? key : group.stream_key();
     if (keys.contains(scaled) && group.expected_replicas() == kOnlineReplicas &&
         (!group.leader() || group.leader()->node != context.scaled.at(scaled).leader))
-      failures.emplace(scaled, "the original server is not the leader");
+      failures.emplace(scaled, "the leader is no longer on its original server");
   }
   note_failures(context, kNotRestored, TRY(return_counts(context, keys, now, failures)));
   return {};

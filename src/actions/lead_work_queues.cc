@@ -98,7 +98,7 @@ base::Result<Failures> lead_queues(Context& context) {
 
 base::Result<void> try_lead_queues(Context& context) {
   return run_best_effort(context,
-                         {.failure = "leader not moved to an upgraded server",
+                         {.failure = "could not move the leader to an upgraded server",
                           .attempt = [&] { return lead_queues(context); },
                           .risk =
                               [](const cluster::RaftGroupView& stream, const std::string& reason) {

@@ -335,10 +335,11 @@ Result<void> check_holds_nothing(Context& context, const cluster::MetaPeer& peer
   for (const auto* stream : cluster::streams_on(groups, peer.label()))
     names.push_back(stream->path());
   if (names.empty()) return {};
-  return Error(ErrorCode::refused,
-               fmt::format("{} was not removed because it was assigned {} while shutting down",
-                           peer.label(),
-                           base::first_few(names, 3)));
+  return Error(
+      ErrorCode::refused,
+      fmt::format("{} was not removed because JetStream placed {} on it while it was shutting down",
+                  peer.label(),
+                  base::first_few(names, 3)));
 }
 
 Result<void> retire(Context& context) {

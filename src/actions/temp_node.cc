@@ -159,8 +159,8 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
     return {};
   return Error(
       ErrorCode::refused,
-      fmt::format("{}: {} is unreachable from here, and its host does not allow tunnels; open the "
-                  "temp_node ports, or set `temp_node: {{ use: never }}` in a plan",
+      fmt::format("{}: {} is unreachable from this machine, and its host does not allow tunnels; "
+                  "open the temp_node ports, or set `temp_node: {{ use: never }}` in a plan",
                   node.name,
                   address.text()));
 }

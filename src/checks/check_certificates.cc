@@ -27,8 +27,8 @@ const findings::Kind kCertificateInvalid(
      .why = "New connections would fail once the server loads this certificate.",
      .explanation =
          "natsctl compares each certificate on disk with the one the server currently presents "
-         "and, where known, with the CAs that its peers trust. Health gates would not catch a bad "
-         "certificate after a reload, because existing connections stay open."});
+         "and, where known, with the CAs that the server's peers trust. Health gates would not "
+         "catch a bad certificate after a reload, because existing connections stay open."});
 
 const findings::Kind kCertificateChange(
     {.id = "certificate-change",

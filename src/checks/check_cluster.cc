@@ -91,7 +91,7 @@ const findings::Kind kTempNodeNotAdvertised(
      .severity = findings::Severity::error,
      .why = "The server's clients would not discover the temporary node.",
      .explanation = "Clients learn the temporary node's address from the server they are connected "
-                    "to. A server with cluster.no_advertise does not announce it."});
+                    "to. A server with cluster.no_advertise does not announce that address."});
 
 const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node) {
   const auto* sample = now.find(node);

@@ -211,8 +211,9 @@ void add_changed_settings(ConfigChanges& changes,
     // See cluster/interest.h.
     if (key == "accounts" && running.varz.subscriptions.value_or(0) > cluster::kMaxSubscriptions) {
       change.impact =
-          "A server drops subscriptions for accounts it has not loaded yet. There are too many "
-          "subscriptions for natsctl to check whether any were dropped.";
+          "Until a server has loaded a new account, it drops its peers' subscriptions in that "
+          "account. There are too many subscriptions for natsctl to check whether any were "
+          "dropped.";
       change.remedy = "Add subscribers and imports only after all servers have the account.";
     }
     changes.push_back(std::move(change));

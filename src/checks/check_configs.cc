@@ -103,11 +103,11 @@ const findings::Kind kConfigNotWritable(
 const findings::Kind kJetStreamNeedsReload(
     {.id = "jetstream-needs-reload",
      .severity = findings::Severity::error,
-     .why = "The first server to restart could not elect a meta leader and would never become "
-            "healthy.",
+     .why = "The first server to restart would be unable to elect a meta leader and would never "
+            "become healthy.",
      .explanation = "An upgrade or restart waits for each server to become healthy before moving "
-                    "on. `natsctl reload` detects that JetStream is being enabled, and checks its "
-                    "health only after the last server has been updated."});
+                    "on. `natsctl reload` detects that JetStream is being enabled, and checks "
+                    "JetStream health only after the last server has been updated."});
 
 const findings::Kind kJetStreamInUse(
     {.id = "jetstream-in-use",
@@ -119,7 +119,7 @@ const findings::Kind kJetStreamInUse(
 const findings::Kind kFileNotUsed(
     {.id = "file-not-used",
      .severity = findings::Severity::risk,
-     .why = "natsctl will not copy the file, so your change may be incomplete.",
+     .why = "natsctl will not copy this file to the servers, so your change may be incomplete.",
      .explanation =
          "A directory passed to --config mirrors each server's config directory. natsctl copies "
          "the config, its includes, and its certificates, keys and CA files. Use the same file "

@@ -103,7 +103,8 @@ findings::Findings check_members(const Input& input) {
   for (const auto& cluster : clusters)
     missing.push_back(cluster + kWholeCluster);
   const auto remedy =
-      "Pass their hosts or URLs. In a plan, add them to `nodes`, or exclude them with the line " +
+      "Pass the hosts or URLs of the missing servers. In a plan, add them to `nodes`, or exclude "
+      "them with the line " +
       plan.line_excluding(missing);
   if (!servers.empty()) {
     found.push_back(kUnlistedServers.at(

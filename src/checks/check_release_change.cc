@@ -41,7 +41,7 @@ const findings::Kind kPendingRelease(
 const findings::Kind kDowngrade(
     {.id = "downgrade",
      .severity = findings::Severity::note,
-     .why = "The servers may need longer to start than this playbook allows.",
+     .why = "The servers may take longer to start than this playbook allows.",
      .explanation =
          "An older version may have to rescan the entire JetStream store. The `downgrade` playbook "
          "allows extra time for this and observes the first server for longer."});

@@ -39,8 +39,8 @@ const findings::Kind kCannotRepair(
      .severity = findings::Severity::error,
      .why = "The repair would fail or lose data.",
      .explanation = "To repair a stream, natsctl needs access to the stream's account and one "
-                    "server per replica. It removes a peer only if you specify it and the meta "
-                    "leader has not heard from it for ten seconds."});
+                    "server per replica. A peer is removed only if you name it with --remove-peer "
+                    "and the meta leader has not heard from it for ten seconds."});
 
 const findings::Kind kNoBackup(
     {.id = "repair-without-backup",
@@ -53,9 +53,10 @@ const findings::Kind kUnsafeScaling(
     {.id = "unsafe-scaling",
      .severity = findings::Severity::risk,
      .why = "The repair itself could damage the stream or its consumers.",
-     .explanation = "A repair scales a stream down to its one intact replica and then back up. The "
-                    "running server version has a known bug that affects scaling this stream. "
-                    "natsctl avoids scaling the stream during upgrades for the same reason."});
+     .explanation =
+         "A repair scales a stream down to its one intact replica and then scales it up again. The "
+         "running server version has a known bug that affects scaling this stream. natsctl avoids "
+         "scaling the stream during upgrades for the same reason."});
 
 const findings::Kind kSourceMaySkip(
     {.id = "source-may-skip",

@@ -25,7 +25,7 @@ namespace {
 const findings::Kind kReplicasNotRestored(
     {.id = "replicas-not-restored",
      .severity = findings::Severity::error,
-     .why = "Streams would keep three replicas after the run.",
+     .why = "Streams that were temporarily scaled up would stay at three replicas after the run.",
      .explanation = "A playbook with an add-replicas step also needs a restore-replicas step after "
                     "the per-node steps."});
 

@@ -25,11 +25,10 @@ const findings::Kind kStorageLimit(
      .explanation =
          "A server applies its JetStream limits when it starts. Without max_file_store, the limit "
          "is three quarters of the free disk space at that moment, so it shrinks as the disk fills "
-         "up, even with JetStream's own data.\n\n"
-         "A server or an account above its limit rejects every message, while all health checks "
-         "pass. Before 2.12.5, streams that reserve more than the limit with max_bytes are not "
-         "recovered. A standalone server does not start if the limits of its accounts exceed its "
-         "own.",
+         "up, even with JetStream's own data.\n\nA server or an account above its limit rejects "
+         "every message, while all health checks pass. Before 2.12.5, streams that reserve more "
+         "than the limit with max_bytes are not recovered. A standalone server does not start if "
+         "the limits of its accounts exceed the server's limit.",
      .source = "nats-server server/jetstream.go (dynJetStreamConfig), server/stream.go "
                "(checkAllLimits), PR 8503"});
 

@@ -27,10 +27,10 @@ const findings::Kind kDropsMessages(
      .severity = findings::Severity::risk,
      .why = "The repair deletes these messages permanently and does not back them up.",
      .explanation = "The replica selected with --good is missing messages that another replica "
-                    "has. It is the right choice only if the other replica has retained deleted or "
-                    "rejected messages. To accept the loss, include the message count, as in "
-                    "repair-drops-messages:APP/ORDERS/130. The repair reads all replicas first, "
-                    "and stops if it would drop more messages than you accepted."});
+                    "has. Choose it only if those messages were deleted or rejected, and the other "
+                    "replica kept them by mistake. To accept the loss, include the message count, "
+                    "as in repair-drops-messages:APP/ORDERS/130. The repair reads all replicas "
+                    "first, and stops if it would drop more messages than you accepted."});
 
 }  // namespace
 

@@ -415,7 +415,7 @@ std::string Damage::describe() const {
     parts.push_back(fmt::format("on {} is missing {}", node, base::count_of(count, "message")));
   auto text = "The replica " + base::join(parts, ", and the replica ") + ".";
   if (is_majority_full() || complete_nodes.empty()) return text;
-  return fmt::format("{} It is also possible that the messages should have been removed from {}.",
+  return fmt::format("{} Alternatively, {} may have kept messages that should have been removed.",
                      text,
                      base::join(complete_nodes, " and "));
 }

@@ -99,8 +99,8 @@ const findings::Kind kStreamDamaged(
          "deleted messages reappeared, or a stream exceeded its limit.\n\nThe servers do not "
          "detect differences between replicas, and consumers miss messages while a damaged replica "
          "is the leader. `natsctl repair` rebuilds the damaged replica from a good one. Do not "
-         "simply scale the stream down to R1 and back up: that keeps the leader's replica, which "
-         "may be the damaged one.\n\nIf you accept this risk, natsctl no longer compares the "
+         "simply scale the stream down to R1 and then up again: that keeps the leader's replica, "
+         "which may be the damaged one.\n\nIf you accept this risk, natsctl no longer compares the "
          "content of this stream or consumer, but still tries to keep damaged replicas from "
          "becoming the leader."});
 

@@ -66,7 +66,9 @@ std::string RunOutput::add(const std::string& line) {
     if (!conditions.empty() &&
         std::ranges::all_of(conditions, [](const auto& one) { return one.met; }))
       return {};
-    return event->step + " is waiting: " + one_line(event->text);
+    return event->step +
+           (event->text.find("waiting ") == std::string::npos ? " is waiting: " : ": ") +
+           one_line(event->text);
   }
   if (event->is<run::StepStarted>()) {
     is_ready_for_eviction = false;

@@ -194,11 +194,11 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
 
 std::vector<Condition> jetstream_meta_conditions() {
   return {{"jetstream-enabled",
-           "JetStream is enabled on every server that had it",
+           "JetStream is enabled on every server where it was enabled before",
            jetstream_enabled,
            "the server is draining or was removed from the meta group; check its log"},
           {"meta-leader-agreed",
-           "all servers report the same meta leader, and that server agrees",
+           "all servers report the same meta leader, including the leader itself",
            meta_leader_agreed,
            "an election takes up to 20s and requires a majority of the meta group"},
           {"meta-peers-match",

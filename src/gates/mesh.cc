@@ -216,13 +216,14 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> mesh_conditions() {
-  return {{"full-mesh", "every server has a route to every other server of its cluster", full_mesh},
+  return {{"full-mesh", "every server has a route to every other server in its cluster", full_mesh},
           {"healthz-ok", "/healthz returns ok", healthz_ok},
           {"healthz-ok-or-catching-up",
            "/healthz returns ok, or reports that JetStream is recovering or not current",
            healthz_ok_or_catching_up},
           {"other-nodes-healthy",
-           "all servers except the step's node are healthy and connected by routes and gateways",
+           "all servers except the one that this step targets are healthy and connected by routes "
+           "and gateways",
            other_nodes_healthy}};
 }
 

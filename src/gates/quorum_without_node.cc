@@ -106,7 +106,9 @@ void check_group(LimitedResults& problems,
   const auto* leader = group.leader();
   if (!leader) {
     if (!may_be_incomplete(jetstream, key))
-      problems.add(node, group.name() + " has no leader", "a leader that reports its replicas");
+      problems.add(node,
+                   group.name() + " has no leader",
+                   "a leader that reports the status of its replicas");
     return;
   }
   std::vector<std::string> remaining;

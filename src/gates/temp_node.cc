@@ -90,7 +90,7 @@ void check_same_cluster(ConditionResults& results,
     return is_temp_node_route(peer, context);
   });
   const bool is_advertised = base::contains(urls, temp.client.text());
-  std::string text = has_route ? "a route to a server that is not a member" : expected;
+  std::string text = has_route ? "a route to a server that is not a cluster member" : expected;
   if (!has_route && is_advertised) text = "still advertises " + temp.client.text();
   results.add(member, !has_route && !is_advertised, text, expected);
 }
@@ -109,7 +109,7 @@ void check_other_cluster(ConditionResults& results,
   const bool has_gateway = has_gateway_to_temp_node(*now.sample, context);
   results.add(node,
               !has_gateway,
-              has_gateway ? "a gateway to a server that is not a member" : expected,
+              has_gateway ? "a gateway to a server that is not a cluster member" : expected,
               expected);
 }
 

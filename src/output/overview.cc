@@ -146,8 +146,8 @@ std::string describe_undo(const run::RunRecord& record) {
                       base::count_of(consumers, "consumer"));
   if (record.unlisted_groups > 0) {
     changes.push_back(
-        fmt::format("{} more streams or consumers stay at R3, because only the earlier run's "
-                    "journal lists them",
+        fmt::format("{} more streams or consumers stay at R3, because their original replica "
+                    "counts are recorded only in the earlier run's journal",
                     record.unlisted_groups));
   }
   return base::join(changes, "; ");

@@ -369,7 +369,7 @@ const MapSchema<TempNode>& temp_node_map() {
             &TempNode::use,
             choice_value<Use>(
                 {{"auto", Use::automatic}, {"always", Use::always}, {"never", Use::never}}),
-            "When to start the temporary node. auto: if possible, when it is needed to serve "
+            "When to start the temporary node. auto: try to start it if it is needed to serve "
             "clients or to let natsctl query the servers; always: start it and let it serve "
             "clients; never: do not start it"),
     };

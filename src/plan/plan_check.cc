@@ -64,7 +64,7 @@ void check_ports(const Plan& plan, const FieldLocations& locations, Problems& pr
       problems.push_back(locations.problem(
           ports[i].path,
           fmt::format("{} is already used by {}", ports[i].address.text(), ports[j].what),
-          "use a different port for each"));
+          "use a different port for each address"));
       break;
     }
   }
@@ -77,7 +77,7 @@ void check_names(const Plan& plan, const FieldLocations& locations, Problems& pr
       problems.push_back(locations.problem(
           fmt::format("nodes[{}].name", i),
           fmt::format("duplicate name '{}', already used by nodes[{}]", plan.nodes[i].name, j),
-          "servers with the same name close each other's routes; use a unique name for each"));
+          "servers with the same name close each other's routes; give each server a unique name"));
       break;
     }
   }

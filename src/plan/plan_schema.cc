@@ -153,7 +153,7 @@ const MapSchema<Plan>& plan_map() {
       key<Plan>("cluster",
                 &Plan::cluster,
                 text_value(),
-                "Name of the cluster; omit it if the servers generate their own"),
+                "Name of the cluster; omit it if the servers generate a cluster name at startup"),
       key<Plan>("release",
                 &Plan::release,
                 map_value(release_map()),

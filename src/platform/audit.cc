@@ -27,7 +27,7 @@ const findings::Kind kTempNodeRefused(
 const findings::Kind kAbruptStop(
     {.id = "abrupt-stop",
      .severity = findings::Severity::note,
-     .why = "If anything but natsctl stops the server, its clients are all dropped at once.",
+     .why = "If the server is stopped outside natsctl, all of its clients are dropped at once.",
      .explanation =
          "A server in lame duck mode disconnects its clients gradually. SIGUSR2 starts this mode, "
          "which lasts for lame_duck_duration (two minutes by default). This server's unit, "

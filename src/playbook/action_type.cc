@@ -21,9 +21,10 @@ const std::vector<ActionType>& action_types() {
        .effect = stages_release,
        .duration = 300ms},
       {.name = "add-temp-node",
-       .meaning = "starts the temporary node with routes to all cluster members; the node either "
-                  "serves clients, with users copied from a member, or only lets natsctl connect "
-                  "to every account; with `only_for: system-account`, it never serves clients",
+       .meaning =
+           "starts the temporary node with routes to all cluster members; the node either serves "
+           "clients, with users copied from a member, or is used only to give natsctl access to "
+           "every account; with `only_for: system-account`, it never serves clients",
        .effect = adds_server,
        .scope = temp_node,
        .arguments = {"only_for"},
@@ -204,8 +205,8 @@ const std::vector<ActionType>& action_types() {
        .effect = moves_leaders},
       {.name = "compare-interest",
        .meaning = "verifies that subscriptions have propagated to every server in the cluster, so "
-                  "that messages reach their subscribers; moves stream leaders in natsctl's "
-                  "account if that restores missing interest",
+                  "that messages reach their subscribers; moves stream leaders in the account that "
+                  "natsctl connects to if that restores missing interest",
        .effect = repairs_interest},
       {.name = "rebalance-clients",
        .meaning = "moves clients in batches until no node has more than `max_over_mean` (default "

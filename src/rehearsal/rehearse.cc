@@ -34,7 +34,7 @@ const findings::Kind kSandboxFailed(
 const findings::Kind kSandboxDataDamaged(
     {.id = "sandbox-data-damaged",
      .severity = findings::Severity::error,
-     .why = "The same could happen to the streams in the real cluster.",
+     .why = "The data problem found in the rehearsal could also affect the real cluster's streams.",
      .explanation = "Test clients publish to and consume from the sandbox streams during the "
                     "upgrade. Afterwards, a stored message was missing or changed, an acked "
                     "message was redelivered, or the data could not be read."});

@@ -29,7 +29,8 @@ using base::Result;
 const findings::Kind kForeignBinary(
     {.id = "foreign-binary",
      .severity = findings::Severity::risk,
-     .why = "Anyone who controls that server could access your files and keys.",
+     .why = "Anyone who controls the server that the binary is copied from could access your local "
+            "files and keys.",
      .explanation =
          "A rehearsal runs the cluster's current version on this host, with your privileges. "
          "natsctl normally uses the official binary, but if the download fails, it can copy the "

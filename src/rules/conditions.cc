@@ -217,7 +217,7 @@ const std::vector<Condition>& conditions() {
        requires_newer_api},
       {"stream", "a stream has this setting, or matches this pattern", stream_matches},
       {"no_stream",
-       "all streams are known, and none matches this setting or pattern",
+       "natsctl can list all streams, and none matches this setting or pattern",
        no_stream_matches},
       {"consumer",
        "a consumer matches this setting or pattern; use the `stream` key to match on the "

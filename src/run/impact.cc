@@ -111,16 +111,18 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
           ? "Check the recent config changes."
           : rollback_advice(evidence);
   if (const auto subjects = subjects_of(evidence, canary::kRegression); !subjects.empty())
-    return {"These worked before, but now fail on the changed servers: " + subjects + ".", remedy};
+    return {"The following worked before the run, but now fail on the updated servers: " +
+                subjects + ".",
+            remedy};
   if (const auto nodes = subjects_of(evidence, canary::kLoginRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
-            remedy + " Resuming would lock them out of every server."};
+            remedy + " Resuming would lock these applications out of every server."};
   if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
     return {"Data was lost in " + lost + ".",
             "Resuming or rolling back won't recover the data. Restore it from a backup."};
   if (const auto gone = subjects_of(evidence, clients::kMissingClients); !gone.empty())
     return {"These applications have not reconnected: " + gone + ".",
-            "Resuming or rolling back won't reconnect them. Restart the applications."};
+            "Resuming or rolling back won't reconnect these applications. Restart them."};
   return {};
 }
 

@@ -31,7 +31,7 @@ using base::Result;
 const findings::Kind kLeaderReturned(
     {.id = "leader-returned",
      .severity = findings::Severity::note,
-     .why = "The consumer stopped delivering after natsctl moved its leader.",
+     .why = "The consumer stopped delivering messages after natsctl moved its leader.",
      .explanation =
          "A previously active consumer has delivered nothing for 15 seconds, although it has "
          "pending messages and waiting clients. natsctl moves leadership back to the previous "

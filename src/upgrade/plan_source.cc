@@ -92,10 +92,11 @@ base::Result<std::string> version_named_by(const PlanSource& source,
     if (version) return *version;
     if (version.error().code == base::ErrorCode::refused)
       return mistake("--binary: " + version.error().what +
-                     "; if it is a different release, specify its version with --to");
-    return mistake(fmt::format(
-        "--binary: {}; if it is built for a different architecture, specify its version with --to",
-        version.error().what));
+                     "; if the binary is a different release, specify its version with --to");
+    return mistake(
+        fmt::format("--binary: {}; if the binary is built for a different architecture, specify "
+                    "its version with --to",
+                    version.error().what));
   }
   if (auto version = plan::version_of_image(source.image); !version.empty()) return version;
   return mistake(fmt::format(

@@ -193,7 +193,7 @@ int review_unmonitored(Session& session) {
       {},
       name_unmonitored_members(session.plan) +
           " no monitoring port, so natsctl cannot check health, clients or streams.",
-      "`natsctl upgrade` offers to check them through a temporary node before it changes "
+      "`natsctl upgrade` offers to check the servers through a temporary node before it changes "
       "anything."));
   if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
   return print_verdict(session.settings, found, session.plan.policy.accept);

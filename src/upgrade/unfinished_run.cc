@@ -134,7 +134,7 @@ int complete_last_restart(Session& session,
   if (wait_for_last_restart(session, record)) return run::kSuccess;
   const auto& node = record.node_in_progress;
   output::print_error(
-      fmt::format("{} is down; it was being restarted in {}", node, describe_run(record)));
+      fmt::format("{} is down; it was being restarted by {}", node, describe_run(record)));
   if (const int exit_code = yes ? run::kSuccess : output::ask_to_confirm("Start " + node + "?"))
     return exit_code;
   NewRun start;
@@ -185,7 +185,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
   if (is_other && record->paused_run) {
     return {kOtherRunFirst.at(record->run,
                               fmt::format("An earlier {} is not finished.", record->playbook),
-                              "Repeat the command that started it.")};
+                              "Repeat the command that started that run.")};
   }
   if (is_other && !record->server_ids.empty() &&
       operation_for(playbook.name).other_run() == Operation::OtherRun::refuses) {
@@ -199,8 +199,9 @@ findings::Findings check_take_over(const run::Leases::Status& status,
     return {kUnfinishedRun.at(
         record->run,
         fmt::format("An earlier run failed at step {}.", record->failed_step),
-        fmt::format("See the run's report for the cause. {} can continue it with natsctl resume.",
-                    record->user))};
+        fmt::format(
+            "See the run's report for the cause. User {} can continue the run with natsctl resume.",
+            record->user))};
   }
   if (!record || record->node_in_progress.empty()) return {};
   const bool is_member = plan.is_member(record->node_in_progress);

@@ -72,7 +72,7 @@ Result<void> request_for_client(cluster::SystemAccount& system,
   if (response.error().code != ErrorCode::not_found) return std::move(response).error();
   return Error(ErrorCode::not_found,
                "the server does not respond to per-client requests; these require nats-server 2.10 "
-               "or later and a system account shared with the server that natsctl is connected to");
+               "or later and the same system account as the server natsctl is connected to");
 }
 
 Result<std::string> id_of(const cluster::Snapshot& snapshot, const std::string& node) {

@@ -202,7 +202,7 @@ class ReplicaReader {
     const auto listed = reading.last + 1 - reading.first - reading.deleted.size();
     if (listed != state["messages"].unsigned_integer() && reading.first <= reading.last)
       return Error(ErrorCode::protocol,
-                   fmt::format("{} reports {} messages but lists {} sequences",
+                   fmt::format("{} reports {} messages but lists {} sequence numbers",
                                node,
                                state["messages"].unsigned_integer(),
                                listed));

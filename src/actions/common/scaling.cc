@@ -232,7 +232,7 @@ Result<Failures> restore_groups(Context& context) {
   auto failures = TRY(compare_grown_streams(context));
   const auto remaining = [&] { return without_failed(context, keys_of(context.scaled), failures); };
   note_failures(context,
-                "leader not moved back to the original server",
+                "could not move the leader back to the original server",
                 TRY(return_leaders(context, remaining(), now)));
   failures.merge(TRY(ensure_flow(context, remaining())));
   auto grown = remaining();

@@ -31,8 +31,8 @@ const findings::Kind kComposeUnavailable(
      .why = "natsctl will bypass Compose, so the next `compose up` will recreate all the "
             "containers at once.",
      .explanation =
-         "natsctl has Compose recreate one service at a time, so that a later `docker compose up` "
-         "changes nothing. This requires Compose 2.19 or later on the host with the project's "
+         "natsctl uses Compose to recreate one service at a time, so that a later `docker compose "
+         "up` changes nothing. This requires Compose 2.19 or later on the host with the project's "
          "files, read access to those files, and one container per service. The project must have "
          "been started by Compose 2 or later, and its networks and volumes must match the "
          "files.\n\nOtherwise, natsctl replaces each container with a copy that uses the new "
@@ -336,8 +336,8 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
                           : ComposeEffect();
   if (is_copy || (effect && effect->recreates)) {
     sentences.push_back(
-        "The next `docker compose up` would recreate the containers. Recreate them first, one "
-        "server at a time: " +
+        "The next `docker compose up` would recreate the containers. Recreate them yourself first, "
+        "one server at a time: " +
         host_.compose_line({"up", "-d", "--no-deps", service_.service}));
   }
   return sentences;

@@ -90,7 +90,8 @@ Result<findings::Findings> HostExecutor::audit_release(const plan::Release& rele
 }
 
 std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
-  if (!node_.executor.start.empty()) return {"the new binary is passed to your custom commands"};
+  if (!node_.executor.start.empty())
+    return {"the new binary is passed to the plan's executor commands"};
   if (node_.executor.service.empty())
     return {"the binary's path will change; update your start scripts"};
   const auto program = unit_binary(release.version);

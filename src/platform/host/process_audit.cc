@@ -37,7 +37,7 @@ namespace {
 const findings::Kind kRestartLoop(
     {.id = "restart-loop",
      .severity = findings::Severity::risk,
-     .why = "The loop would restart the old version as soon as the server exits.",
+     .why = "The shell's restart loop would restart the old version as soon as the server exits.",
      .explanation =
          "The server's parent is a shell script that starts a server in a `while` or `until` loop. "
          "If you kill the shell, the server keeps running but is no longer restarted after a "

@@ -46,7 +46,8 @@ const findings::Kind kProgramMayChange(
 const findings::Kind kVersionedPath(
     {.id = "versioned-path",
      .severity = findings::Severity::note,
-     .why = "natsctl replaces the file in place, so the path will show the wrong version.",
+     .why =
+         "natsctl replaces the binary in place, so the version number in its path will be wrong.",
      .explanation =
          "natsctl does not change the unit. If the unit runs its binary through a symlink to a "
          "versioned directory or file, natsctl installs the new release alongside and updates the "

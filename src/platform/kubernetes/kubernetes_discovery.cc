@@ -114,7 +114,7 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
     return Error(
         ErrorCode::not_found,
         fmt::format(
-            "StatefulSet {} has no container {}; set the server's container with --container",
+            "StatefulSet {} has no container {}; specify the NATS container with --container",
             stateful_set,
             name.empty() ? "with a nats image" : name));
   }

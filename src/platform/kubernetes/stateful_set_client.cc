@@ -97,8 +97,8 @@ Result<StatefulSet> StatefulSetClient::set(Age age) {
   auto found = read_stateful_set(*object, container);
   if (!found.image.empty()) return found;
   return Error(ErrorCode::not_found,
-               fmt::format("{}: the Pods of StatefulSet {} have no container {}; set the server's "
-                           "container in executor.container",
+               fmt::format("{}: the Pods of StatefulSet {} have no container {}; set "
+                           "executor.container to the name of the NATS container",
                            node_.name,
                            name,
                            container));

@@ -315,8 +315,8 @@ class Reload final : public Operation {
     const auto files = playbook::file_source_of(run.steps);
     if (files.empty())
       return base::Error(base::ErrorCode::invalid,
-                         "cannot roll back: without --config, natsctl did not back up the old "
-                         "files.\nRestore them manually, then reload again.");
+                         "cannot roll back: the reload ran without --config, so natsctl did not "
+                         "back up the old files.\nRestore them manually, then reload again.");
     const auto* backup = run.find_action("keep-config");
     return PlanSource{.playbook = playbook::kReload,
                       .files = {.restores = files.path.empty() ? files.restores : files.change},

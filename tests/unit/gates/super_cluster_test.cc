@@ -117,7 +117,7 @@ TEST_SUITE("gates: super-cluster") {
     CHECK(fixture.is_met("temp-node-removed"));
     fixture.now.nodes["E"].gatewayz->outbound["EAST"] = "ID of C";
     CHECK(fixture.unmet("temp-node-removed") ==
-          "temp-node-removed: E: a gateway to a server that is not a member, expected no "
+          "temp-node-removed: E: a gateway to a server that is not a cluster member, expected no "
           "connection to C\n");
     fixture.now.nodes["E"].gatewayz.reset();
     CHECK_FALSE(fixture.is_met("temp-node-removed"));  // unknown

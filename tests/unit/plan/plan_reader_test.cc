@@ -270,7 +270,7 @@ TEST_SUITE("plan: plan errors") {
         {"name: B",
          "name: A",
          "9:7: nodes[1].name: duplicate name 'A', already used by nodes[0]; servers with the same "
-         "name close each other's routes; use a unique name for each"},
+         "name close each other's routes; give each server a unique name"},
         {"name: B",
          "name: cluster",
          "9:7: nodes[1].name: the node name 'cluster' is reserved; natsctl uses this name for "
@@ -282,11 +282,11 @@ TEST_SUITE("plan: plan errors") {
         {"127.0.0.1:4333",
          "localhost:6222",
          "9:16: nodes[1].client: localhost:6222 is already used by A's route port; use a different "
-         "port for each"},
+         "port for each address"},
         {"127.0.0.1:4444",
          "0.0.0.0:8333",
          "12:3: temp_node.client: 0.0.0.0:8333 is already used by B's monitor port; use a "
-         "different port for each"},
+         "different port for each address"},
         {"route: 127.0.0.1:6333, ",
          "",
          "9:5: nodes[1].route: missing; the other nodes in the cluster need this address to "
