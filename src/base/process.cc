@@ -8,9 +8,11 @@
 #include "base/text.h"
 #include "base/wait.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstring>
 #include <fstream>
 #include <system_error>
 #include <utility>
@@ -24,9 +26,9 @@
 
 #include <boost/process/v2/environment.hpp>
 #include <boost/process/v2/process.hpp>
-#include <boost/process/v2/stdio.hpp>
 #include <fcntl.h>
 #include <fmt/core.h>
+#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -58,10 +60,11 @@ Strings environment_with(const std::vector<std::pair<std::string, std::string>>&
   return environment;
 }
 
-std::vector<const char*> pointers(const Strings& texts) {
-  std::vector<const char*> result;
+// The exec functions take mutable strings, but do not modify them.
+std::vector<char*> pointers(const Strings& texts) {
+  std::vector<char*> result;
   for (const auto& text : texts)
-    result.push_back(text.c_str());
+    result.push_back(const_cast<char*>(text.c_str()));
   result.push_back(nullptr);
   return result;
 }
@@ -77,69 +80,68 @@ struct Launch {
   fs::path directory = {};
   bool has_own_session = false;
   bool is_interactive = false;  // it stays in natsctl's process group, which owns the terminal
-
-  // Boost.Process calls these two in the child, where only async-signal-safe functions are allowed.
-  error_code on_exec_setup(bp::posix::default_launcher&,
-                           const fs::path&,
-                           const char* const*) const {
-    if ((!is_interactive && (has_own_session ? ::setsid() : ::setpgid(0, 0)) < 0) ||
-        (!directory.empty() && ::chdir(directory.c_str()) < 0))
-      return {errno, boost::system::system_category()};
-    // natsctl blocks and ignores some signals, see base/interrupt.h.
-    for (int number = 1; number < NSIG; ++number)
-      std::signal(number, SIG_DFL);
-    sigset_t none;
-    sigemptyset(&none);
-    ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
-    // Boost 1.81 closes only some descriptors. The loop is for Linux before 5.11.
-    if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0) {
-      for (int descriptor = STDERR_FILENO + 1; descriptor < FD_SETSIZE; ++descriptor)
-        ::fcntl(descriptor, F_SETFD, FD_CLOEXEC);
-    }
-    return {};
-  }
-
-  // Otherwise Boost would call exit(), which runs the destructors of natsctl. The versions of Boost
-  // disagree about the parameters.
-  template <class... Ignored>
-  void on_exec_error(const Ignored&...) const {
-    ::_exit(EXIT_FAILURE);
-  }
 };
 
-// `io` must be unused so far, because Boost.Process rebuilds its services in the child.
-Result<bp::process> launch(asio::io_context& io, const Launch& child) {
+// Starts a process that the caller reaps, and returns its PID. Boost.Process would use fork(), which
+// makes every page of natsctl's heap fault again after each command.
+Result<int> spawn(const Launch& child) {
   if (child.argv.empty()) return Error(ErrorCode::invalid, "empty command line");
+  posix_spawn_file_actions_t files;
+  ::posix_spawn_file_actions_init(&files);
+  int failure = std::max({::posix_spawn_file_actions_adddup2(&files, child.input, STDIN_FILENO),
+                          ::posix_spawn_file_actions_adddup2(&files, child.output, STDOUT_FILENO),
+                          ::posix_spawn_file_actions_adddup2(&files, child.errors, STDERR_FILENO),
+                          ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1),
+                          child.directory.empty() ? 0
+                                                  : ::posix_spawn_file_actions_addchdir_np(
+                                                        &files, child.directory.c_str())});
+
+  // natsctl blocks and ignores some signals; see base/interrupt.h.
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  sigset_t signals;
+  sigemptyset(&signals);
+  ::posix_spawnattr_setsigmask(&attributes, &signals);
+  std::memset(&signals, 0xFF, sizeof signals);  // sigfillset() omits glibc's internal signals
+  ::posix_spawnattr_setsigdefault(&attributes, &signals);
+  int flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF;
+  if (!child.is_interactive)
+    flags |= child.has_own_session ? POSIX_SPAWN_SETSID : POSIX_SPAWN_SETPGROUP;
+  ::posix_spawnattr_setflags(&attributes, static_cast<short>(flags));
+
   const auto& name = child.argv.front();
-  auto argv = pointers(child.argv);
-  const auto environment = pointers(child.environment);
-  bp::posix::default_launcher launcher;
-  launcher.env = environment.data();
-  error_code failure;
-  try {
-    const bool is_path = name.find('/') != std::string::npos;
-    const auto program = is_path ? fs::path(name) : bp::environment::find_executable(name);
-    auto process = launcher(asio::any_io_executor(io.get_executor()),
-                            failure,
-                            program,
-                            argv.data(),
-                            bp::process_stdio{child.input, child.output, child.errors},
-                            child);
-    if (!failure) return process;
-  } catch (const boost::system::system_error& error) {  // no descriptor is left to watch the child
-    failure = error.code();
-    if (launcher.pid > 0) ::kill(-launcher.pid, SIGKILL);
-  }
-  if (launcher.pid > 0) ::waitpid(launcher.pid, nullptr, 0);
-  return Error(failure.value() == ENOENT ? ErrorCode::not_found : ErrorCode::io,
-               name + ": cannot be started: " + failure.message());
+  const auto program =
+      name.find('/') != std::string::npos ? fs::path(name) : bp::environment::find_executable(name);
+  int pid = 0;
+  if (failure == 0)
+    failure = ::posix_spawn(&pid,
+                            program.c_str(),
+                            &files,
+                            &attributes,
+                            pointers(child.argv).data(),
+                            pointers(child.environment).data());
+  ::posix_spawnattr_destroy(&attributes);
+  ::posix_spawn_file_actions_destroy(&files);
+  if (failure == 0) return pid;
+  return Error(failure == ENOENT ? ErrorCode::not_found : ErrorCode::io,
+               name + ": cannot be started: " + std::generic_category().message(failure));
 }
 
-// Starts a process that the caller reaps. Returns its PID.
+Result<bp::process> launch(asio::io_context& io, const Launch& child) {
+  const int pid = TRY(spawn(child));
+  try {
+    return bp::process(io.get_executor(), pid);
+  } catch (const boost::system::system_error& error) {  // no descriptor is left to watch the child
+    ::kill(-pid, SIGKILL);
+    ::waitpid(pid, nullptr, 0);
+    return Error(ErrorCode::io,
+                 child.argv.front() + ": cannot be started: " + error.code().message());
+  }
+}
+
 Result<int> launch_and_release(const Launch& child) {
   log::debug("start {}", redacted_line(child.argv));
-  asio::io_context io;
-  return TRY(launch(io, child)).detach().id();
+  return spawn(child);
 }
 
 struct Pipe {
