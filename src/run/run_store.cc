@@ -126,8 +126,8 @@ Result<base::FileLock> RunStore::lock(const Holder& holder) const {
   TRY(base::create_directory(directory_));
   auto lock = base::FileLock::take(directory_ / "lock");
   if (!lock) {
-    const auto held_by =
-        lock.error().code == ErrorCode::refused ? read_holder(directory_) : Holder{};
+    if (lock.error().code != ErrorCode::refused) return lock;
+    const auto held_by = read_holder(directory_);
     return Error(
         lock.error().code,
         fmt::format("{} is held by {}; this lock covers the whole state directory, so to work on "

@@ -63,6 +63,14 @@ TEST_CASE_FIXTURE(StoreFixture, "the state lock is exclusive, and the error name
   CHECK(store_.lock({.description = "natsctl resume", .run = "run-2"}));
 }
 
+TEST_CASE_FIXTURE(StoreFixture, "an unusable lock file is not blamed on another process") {
+  std::filesystem::create_directories(store_.run_directory("run-1").parent_path().parent_path() /
+                                      "lock");
+  const auto lock = store_.lock({.description = "natsctl upgrade", .run = "run-1"});
+  REQUIRE_FALSE(lock);
+  CHECK(lock.error().what.find("Is a directory") != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(StoreFixture, "a control request is stored, read and cleared") {
   const auto run = add("demo");
   CHECK_FALSE(store_.pending_request(run));
