@@ -160,7 +160,7 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("reason", state.reason ? base::Json(id_of(*state.reason)) : base::Json());
   document.set("exit_code", state.reason ? base::Json(exit_code_of(*state.reason)) : base::Json());
   document.set("text", state.message);
-  document.set("harm", base::Json(state.impact));
+  document.set("impact", base::Json(state.impact));
   document.set("left", base::Json(state.left));
   auto commands = base::Json::array();
   for (const auto& way : run::recovery_options(state))

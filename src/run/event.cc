@@ -162,7 +162,7 @@ void map_fields(Ending& data, auto&& field) {
   field("applications", data.applications);
   field("risks", data.risks);
   field("left", data.left);
-  field("harm", data.impact);
+  field("impact", data.impact);
   field("readers", data.readers);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);

@@ -48,7 +48,7 @@ void check_all_run(const e2e::Testbed& testbed, const e2e::TestbedOptions& optio
 
 }  // namespace
 
-TEST_SUITE("e2e: harm") {
+TEST_SUITE("e2e: impact") {
   TEST_CASE("slow: a first server that cannot rejoin a stream returns to the old release") {
     const auto options = three_real_servers(true);
     const e2e::Testbed testbed(options);
