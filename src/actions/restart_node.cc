@@ -81,15 +81,15 @@ Result<void> wait_for_eviction(Context& context) {
   TRY(context.wait_until(wait, [&] {
     // The evictor may be slow, and another replica may fall behind before it retries.
     const auto now = context.poller.latest();
-    const auto obstacle =
-        gates::main_cause(gates::evaluate({"meta-quorum-without-node", "raft-quorum-without-node"},
-                                          {context.plan,
-                                           context.step,
-                                           now,
-                                           context.before,
-                                           context.clock.now(),
-                                           context.temp_node_expected,
-                                           cache}));
+    const auto obstacle = gates::main_cause(
+        gates::evaluate({gates::kQuorumConditions.begin(), gates::kQuorumConditions.end()},
+                        {context.plan,
+                         context.step,
+                         now,
+                         context.before,
+                         context.clock.now(),
+                         context.temp_node_expected,
+                         cache}));
     wait.progress = obstacle.text.empty()
                         ? playbook::kReadyForEviction
                         : node->name + " is no longer safe to evict: " + obstacle.text;

@@ -4,6 +4,7 @@
 #include "gates/condition.h"
 #include "playbook/playbook.h"
 
+#include <array>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,11 @@
 namespace gates {
 
 const std::vector<Condition>& conditions();
+
+// The conditions that must hold whenever a cluster member is stopped or evicted, regardless of the
+// playbook's gates (invariant I3).
+inline constexpr std::array kQuorumConditions = {
+    "meta-quorum-without-node", "raft-quorum-without-node", "offline-accepted", "loss-accepted"};
 
 // Returns the condition names that a playbook may use, with their descriptions.
 playbook::Words condition_words();
