@@ -41,6 +41,9 @@ namespace {
 
 constexpr int kMinErrors = 3;
 constexpr auto kFrequent = std::chrono::seconds(2);
+// A client that loses a request in an election sends the next one after its timeout, which is 5 to
+// 10 s by default. A longer silence means that the requests were a burst, as when a client reconnects.
+constexpr auto kMaxRequestPause = std::chrono::seconds(10) + kFrequent;
 constexpr std::size_t kMaxNames = 3;
 // Clients choose their names and subjects, so memory must be bounded.
 constexpr std::size_t kMaxUncountedCalls = 100'000;
@@ -160,6 +163,7 @@ bool Analysis::expects_requests() const {
   return std::ranges::any_of(requests_, [&](const auto& entry) {
     const auto& [kind, requests] = entry;
     return requests.is_untested() && requests.interval <= kFrequent &&
+           time_ - requests.last_old_success <= kMaxRequestPause &&
            (goes_to_meta_leader(kind) ? is_meta_leader_canary_ : led.contains(stream_path(kind)));
   });
 }
