@@ -14,12 +14,15 @@
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
+#include <sys/times.h>
+#include <unistd.h>
 
 namespace {
 
 struct Run {
   double seconds = 0;
   double forecast = 0;  // 0: by hand
+  double own_cpu = 0;   // CPU seconds of natsctl and the commands it runs
   e2e::StreamLoadResult load;
   e2e::ServerCosts cpu;
 };
@@ -28,6 +31,7 @@ using Method = e2e::Method<Run>;
 
 constexpr auto kSeconds = [](const Run& run) { return run.seconds; };
 constexpr auto kForecast = [](const Run& run) { return run.forecast; };
+constexpr auto kOwnCpu = [](const Run& run) { return run.own_cpu; };
 constexpr auto kFailed = [](const Run& run) { return run.load.failed_publishes; };
 constexpr auto kUnacknowledged = [](const Run& run) { return run.load.unacknowledged; };
 constexpr auto kLibnatsPause = [](const Run& run) { return run.load.libnats_pause; };
@@ -57,13 +61,22 @@ double forecast_of(const e2e::Testbed& cluster) {
   return milliseconds / 1000;
 }
 
+double cpu_seconds_of_exited_children() {
+  tms used{};
+  ::times(&used);
+  return static_cast<double>(used.tms_cutime + used.tms_cstime) /
+         static_cast<double>(::sysconf(_SC_CLK_TCK));
+}
+
 Run run_once(const e2e::Trial& trial, const e2e::StreamShape& shape) {
   const e2e::TrialCluster cluster(trial);
   e2e::StreamLoad load(shape, base::split(cluster.testbed().urls(), ','));
   e2e::ServerCostMeter meter(cluster.testbed(), cluster.members());
   const auto start = std::chrono::steady_clock::now();
+  const auto cpu_before = cpu_seconds_of_exited_children();
   const auto output = cluster.upgrade();
   Run run;
+  run.own_cpu = cpu_seconds_of_exited_children() - cpu_before;
   run.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
   run.cpu = meter.finish();
   run.load = load.finish();
@@ -80,12 +93,12 @@ std::string table_of(const std::vector<Method*>& methods) {
       "acknowledgments | in each run "
       "| longest pause, libnats | longest pause, nats.js | ordered | KV watcher | mirror | CPU "
       "seconds of the servers | added by "
-      "monitoring |\n"
-      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
+      "monitoring | CPU seconds of natsctl |\n"
+      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
   for (const auto* method : methods) {
     const bool is_manual = method->trial.procedure != e2e::Procedure::natsctl;
     text += fmt::format(
-        "| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} | {} | {} | {} |\n",
+        "| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} | {} | {} | {} | {} |\n",
         method->name,
         method->with_ratio(kSeconds, manual),
         fmt::join(method->sorted(kSeconds), ", "),
@@ -99,7 +112,8 @@ std::string table_of(const std::vector<Method*>& methods) {
         method->with_ratio(kWatcherPause, manual, 1),
         method->with_ratio(kMirrorPause, manual, 1),
         method->with_ratio(kCpu, manual, 1),
-        is_manual ? "" : fmt::format("{:.1f} %", 100 * method->median(kMonitoring)));
+        is_manual ? "" : fmt::format("{:.1f} %", 100 * method->median(kMonitoring)),
+        is_manual ? "" : fmt::format("{:.1f}", method->median(kOwnCpu)));
   }
   return text;
 }
