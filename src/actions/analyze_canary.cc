@@ -76,7 +76,11 @@ class CanaryStep {
   }
 
   void update() {
-    if (analysis_.has_canary()) context_.poller.poll_now();
+    if (analysis_.has_canary()) {
+      if (!analysis_.untested_streams().empty() || !analysis_.failures().empty())
+        context_.poller.expedite_jetstream();
+      context_.poller.poll_health();
+    }
     const bool keeps_release =
         playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
     observer_.update(context_.before, keeps_release ? "" : context_.plan.release.version);

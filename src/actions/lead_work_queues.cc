@@ -65,6 +65,11 @@ base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
 
 base::Result<Failures> lead_queues(Context& context) {
   Failures failures;
+  const auto now = context.poller.latest();
+  if (!context.step.is_undo() && std::ranges::all_of(now.nodes, [&](const auto& node) {
+        return is_upgraded(now, node.first);
+      }))
+    return failures;
   const auto queues = TRY(find_queues(context, failures));
   if (queues.empty()) return failures;
   failures.merge(TRY(wait_for_replicas(context, queues, context.plan.policy.gates.timeout)));

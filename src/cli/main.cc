@@ -15,10 +15,18 @@ namespace {
 // mesh takes 31 MiB instead of 49 and is not slower, because the threads mostly wait for servers.
 constexpr int kMaxArenas = 2;
 
+// Keeps this much freed memory for the next poll. By default glibc returns the megabytes of each
+// /jsz response to the kernel, and the page faults for the next one cost more than parsing it.
+constexpr int kRetainedBytes = 32 << 20;
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  ::mallopt(M_ARENA_MAX, kMaxArenas);  // NOLINT(concurrency-mt-unsafe): there is one thread yet
+  // NOLINTBEGIN(concurrency-mt-unsafe): no other thread has started yet
+  ::mallopt(M_ARENA_MAX, kMaxArenas);
+  ::mallopt(M_MMAP_THRESHOLD, kRetainedBytes);
+  ::mallopt(M_TRIM_THRESHOLD, kRetainedBytes);
+  // NOLINTEND(concurrency-mt-unsafe)
   try {
     return cli::run_command_line(argc, argv, base::Interrupt(run::kPaused));
   } catch (const std::exception& error) {

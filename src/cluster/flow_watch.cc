@@ -171,9 +171,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
 std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGroups& groups) const {
   const auto& flow = flows_.at(key);
   const auto silence = flow.seen - flow.last_advance;
-  if (flow.advances == 0 || flow.has_exited || silence < kMinStall ||
-      flow.step.value_or("").empty())
-    return std::nullopt;
+  if (flow.has_exited || silence < kMinStall || flow.step.value_or("").empty()) return std::nullopt;
   const auto group = groups.find(key);
   const auto* leader = group == groups.end() ? nullptr : group->second.leader();
   std::optional<Evidence> evidence;
@@ -233,7 +231,8 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
   std::vector<std::string> news;
   std::string stalled_prefix;  // a stream precedes its consumers
   for (const auto& [key, flow] : flows_) {
-    if (!stalled_prefix.empty() && key.starts_with(stalled_prefix)) continue;
+    if (flow.advances == 0 || (!stalled_prefix.empty() && key.starts_with(stalled_prefix)))
+      continue;
     if (auto stall = find_stall(key, *groups)) {
       // A cron job also stops publishing or pulling, so a step is not blamed for that.
       if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)

@@ -10,30 +10,41 @@ namespace cluster {
 
 namespace {
 
+constexpr std::size_t kUsualReplicas = 3;
+
 const nats::RaftGroup* find_raft_group(const GroupReplica& replica) {
   const auto& cluster = replica.consumer ? replica.consumer->cluster : replica.stream->cluster;
   return cluster ? &*cluster : nullptr;
 }
 
-void add(RaftGroups& groups,
-         const std::string& domain,
-         const std::string& account,
-         const std::string& consumer,
-         const GroupReplica& replica) {
-  RaftGroupView group{domain, account, replica.stream->name, consumer, {}};
-  const auto key = group.key();
-  groups.try_emplace(key, std::move(group)).first->second.replicas.push_back(replica);
-}
-
+// Samples are sorted by name, so each group usually follows the previous one in `groups`.
 void add_all(RaftGroups& groups,
              const std::string& domain,
              const std::string& node,
              const JetStreamSample& sample) {
+  auto next = groups.begin();
+  const auto add = [&](const std::string& key, const std::string& account, GroupReplica replica) {
+    if (next == groups.end() || next->first != key) next = groups.try_emplace(next, key);
+    auto& group = (next++)->second;
+    if (group.replicas.empty()) {
+      group = {domain,
+               account,
+               replica.stream->name,
+               replica.consumer ? replica.consumer->name : "",
+               {}};
+      group.replicas.reserve(kUsualReplicas);
+    }
+    group.replicas.push_back(std::move(replica));
+  };
+  std::string key;
   for (const auto& account : sample.jsz.account_details) {
     for (const auto& stream : account.stream_detail) {
-      add(groups, domain, account.name, "", {node, &sample, &stream, nullptr});
-      for (const auto& consumer : stream.consumer_detail)
-        add(groups, domain, account.name, consumer.name, {node, &sample, &stream, &consumer});
+      const auto stream_key = RaftGroupView{domain, account.name, stream.name, {}, {}}.key();
+      add(stream_key, account.name, {node, &sample, &stream, nullptr});
+      for (const auto& consumer : stream.consumer_detail) {
+        key.assign(stream_key).append(" > ").append(consumer.name);
+        add(key, account.name, {node, &sample, &stream, &consumer});
+      }
     }
   }
 }

@@ -38,8 +38,8 @@ void SampleHistory::clear_jetstream() {
   earlier_.clear();
 }
 
-bool SampleHistory::needs_logins(const nats::Varz& varz, base::Time now) {
-  if (std::exchange(logins_of_, varz.server_id) != varz.server_id) {
+bool SampleHistory::needs_auth_results(const nats::Varz& varz, base::Time now) {
+  if (std::exchange(auth_results_of_, varz.server_id) != varz.server_id) {
     logins_.reset();
     total_connections_.reset();
   }
@@ -80,7 +80,7 @@ void SampleHistory::complete(Sample& sample) {
   sample.jetstream_before = before_;
   sample.jetstream_earlier = earlier_;
   sample.jetstream_interval = interval_;
-  if (logins_of_ == id) sample.logins = logins_;
+  if (auth_results_of_ == id) sample.logins = logins_;
   if (id.empty()) return;
   if (!is_same_process(first_))
     first_ = latest_ && latest_->healthz && latest_->healthz->ok() ? latest_ : nullptr;

@@ -33,9 +33,9 @@ class SampleHistory {
   // Returns whether the server's closed connections should be fetched again, because a client may
   // have been rejected since the last fetch. This stays true for a while after each new connection,
   // because a server takes up to two seconds to reject a client that sends no credentials.
-  bool needs_logins(const nats::Varz& varz, base::Time now);
+  bool needs_auth_results(const nats::Varz& varz, base::Time now);
 
-  void store_logins(std::optional<AuthResults> logins) { logins_ = std::move(logins); }
+  void store_auth_results(std::optional<AuthResults> logins) { logins_ = std::move(logins); }
 
   // How long old /jsz responses are kept in Sample::jetstream_earlier. This is longer than the
   // polling interval of any server.
@@ -48,7 +48,7 @@ class SampleHistory {
   // The server features seen so far, used to predict which requests the next poll will need.
   struct Outline {
     std::string server_id = {};  // empty if the server has not responded
-    bool has_new_logins = false;
+    bool has_new_auth_results = false;
     bool has_gateways = false;
     bool has_leafs = false;
     bool has_healthy_jetstream = false;
@@ -73,7 +73,7 @@ class SampleHistory {
   base::nanoseconds interval_{};
   std::optional<EarlierSample> previous_poll_;
 
-  std::string logins_of_;  // server ID
+  std::string auth_results_of_;  // server ID
   std::optional<AuthResults> logins_;
   std::optional<std::int64_t> total_connections_;  // at the previous poll
   std::optional<std::int64_t> connections_;        // at the previous poll

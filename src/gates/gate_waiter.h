@@ -57,7 +57,7 @@ struct GateResult {
 class GateWaiter {
  public:
   // A function that fetches fresh monitoring data from every node. Outside of tests, this is
-  // cluster::Poller::poll_now().
+  // cluster::Poller::poll_now() or poll_health().
   using Poll = std::function<cluster::Snapshot()>;
 
   // A function that returns the monitoring data as it was at a given past time

@@ -160,10 +160,11 @@ class RestartComparison {
     const auto at = groups.find(key);
     const auto* group = at == groups.end() ? nullptr : &at->second;
     if (held_.streams.contains(key)) return describe_stream(key, group);
+    auto loss = describe_consumer(key, group);
+    if (loss.empty()) return {};
+    // A consumer is deleted together with its stream.
     const auto stream = groups.find(parent_of(key));
-    // It shares the fate of its stream.
-    if (stream == groups.end() || stream->second.created() > held_.taken) return {};
-    return describe_consumer(key, group);
+    return stream == groups.end() || stream->second.created() > held_.taken ? "" : loss;
   }
 
   template <class Baselines>
@@ -196,7 +197,7 @@ class RestartComparison {
       return replica.consumer->ack_floor.stream_seq < held.ack_floor;
     };
     // The condition no-consumer-state-lost compares those that were not created again.
-    return now->created() > held_.taken && std::ranges::all_of(now->replicas, is_behind)
+    return std::ranges::all_of(now->replicas, is_behind) && now->created() > held_.taken
                ? "consumer " + key + " has lost its acks"
                : "";
   }

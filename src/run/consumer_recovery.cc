@@ -22,11 +22,8 @@ constexpr int kMaxClientsInCensus = 1024;
 bool is_jetstream_due(const cluster::Snapshot& now, base::Time time) {
   return std::ranges::all_of(now.nodes, [&](const auto& node) {
     const auto& sample = node.second;
-    return !sample.jetstream ||
-           time - sample.taken >=
-               std::min<base::nanoseconds>(
-                   sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor,
-                   kCensusInterval / 2);
+    const auto interval = sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor;
+    return !sample.jetstream || time - sample.taken >= std::min(interval, kCensusInterval);
   });
 }
 

@@ -393,7 +393,7 @@ Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::
   cluster::Snapshot snapshot;
   Result<void> complete;
   const auto is_complete = [&] {
-    snapshot = context.poller.poll_now();
+    snapshot = complete ? context.poller.poll_health() : context.poller.poll_now();
     complete = check_complete(snapshot);
     if (!complete) steps.report_progress(step, complete.error().what);
     return static_cast<bool>(complete);

@@ -132,7 +132,7 @@ Result<Outcome> Runner::execute_steps() {
       if (run_.context.executors.contains(node.name)) members.push_back(node.name);
     }
     const platform::FactCacheScope look;
-    TRY(run_.record_baseline(run_.context.poller.poll_now(), members));
+    TRY(run_.record_baseline(run_.context.poller.poll_health(), members));
   }
   for (;;) {
     const auto left = state().remaining_steps();
@@ -140,7 +140,7 @@ Result<Outcome> Runner::execute_steps() {
     const auto step = *left.front();
     const bool is_pending =
         step.is_of_member() && state().phase_of(step.node) == NodePhase::pending;
-    if (is_pending) run_.context.poller.poll_now();
+    if (is_pending) run_.context.poller.poll_health();
     if (TRY(update_node_order(step))) continue;
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
     const auto go_ahead = TRY(wait_for_go_ahead(run_, step));

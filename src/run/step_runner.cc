@@ -15,7 +15,6 @@
 #include "run/impact.h"
 
 #include <algorithm>
-#include <array>
 #include <regex>
 
 #include <fmt/format.h>
@@ -52,10 +51,6 @@ constexpr auto kMinBestEffortTime = std::chrono::seconds(15);
 
 // The condition that evaluates all nodes except the step's own.
 constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
-
-// The conditions of I3. They apply to every stop of a member, whatever its playbook's gates are.
-constexpr std::array kQuorumConditions = {
-    "meta-quorum-without-node", "raft-quorum-without-node", "offline-accepted", "loss-accepted"};
 
 StepWaiting waiting_for(const std::vector<gates::ConditionResult>& results) {
   StepWaiting waiting;
@@ -225,6 +220,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   const auto cache = std::make_shared<cluster::RaftGroupCache>();
   const auto on_results = [&](const std::vector<gates::ConditionResult>& results) {
     report_conditions(step, results);
+    if (!gates::all_met(results)) context_.poller.expedite_jetstream();
     if (rejoining.node.empty()) return;
     const auto now = context_.poller.latest();
     lag_ = rejoin.observe({plan, rejoining, now, state.before, context_.clock.now(), false, cache});
@@ -237,6 +233,10 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
     if (lag_.without_progress >= gates::kMaxTimeWithoutProgress) return lag_.describe();
     return find_failure ? find_failure() : std::string();
   };
+  // Until a server has restarted, the regular /jsz samples are enough for a gate that passes, because
+  // wait_until_safe_to_stop() repeats the checks with new data.
+  if (step.node.empty() || is_changed(state.phase_of(step.node)))
+    context_.poller.expedite_jetstream();
   auto passed = context_.wait_at_gate({.plan = plan,
                                        .step = step,
                                        .before = state.before,
@@ -341,7 +341,7 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
   auto& gate = *check.gate;
   if (context_.plan.is_member(step.node))
     gate.conditions.insert(
-        gate.conditions.end(), kQuorumConditions.begin(), kQuorumConditions.end());
+        gate.conditions.end(), gates::kQuorumConditions.begin(), gates::kQuorumConditions.end());
   for (const auto& earlier : state.steps.list) {
     if (earlier.node != step.node) continue;
     if (earlier.action == step.action) break;

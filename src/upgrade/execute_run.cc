@@ -352,7 +352,7 @@ RunSummary run_steps(Session& session,
 
   gates::GateWaiter waiter(
       *session.clock,
-      [&] { return session.poller->poll_now(); },
+      [&] { return session.poller->poll_health(); },
       [&](base::Time time) { return session.poller->latest_at(time); });
   const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);

@@ -42,13 +42,16 @@ base::Result<void> disconnect(const Context& context,
 // Disconnects clients in batches, paced by how fast they reconnect. The first batch has one client.
 // The batch size doubles while all clients reconnect quickly and the servers are not busy, and
 // halves otherwise.
-//
-// In lame duck mode, the first batch has eight clients. Each batch then includes the clients'
-// reconnect backoff of 2 s, so a slower start would use up the server's grace period.
 class BatchMover {
  public:
+  // In lame duck mode, every batch waits for the clients' reconnect backoff of 2 s, so starting with
+  // a single client would use up the server's grace period.
+  static constexpr int kFirstBatchInLameDuckMode = 8;
+
   explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal)
-      : context_(context), mode_(mode), size_(mode == ServerMode::lame_duck ? 8 : 1) {}
+      : context_(context),
+        mode_(mode),
+        size_(mode == ServerMode::lame_duck ? kFirstBatchInLameDuckMode : 1) {}
 
   // Selects the next batch of clients to disconnect: at most `limit` of the `candidates`, in order.
   // `all` must contain the current connections and their subscriptions.

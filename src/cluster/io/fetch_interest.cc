@@ -91,13 +91,18 @@ Result<void> add_leafs(Interest& interest, MonitoringClient& server) {
 }
 
 Result<void> add_others(Interest& interest, MonitoringClient& server) {
-  const auto options = Json::object({{"subscriptions_detail", true}});
+  // Only the detailed list identifies accounts, but it is about five times as large.
+  const auto options = Json::object(
+      {{interest.accounts.size() > 1 ? "subscriptions_detail" : "subscriptions", true}});
   const auto routez = TRY(fetch_page<nats::Routez>(server, MonitoringEndpoint::routez, options));
   for (const auto& permissions : {routez.import, routez.export_}) {
     if (permissions) interest.filters.push_back(*permissions);
   }
   for (const auto& route : routez.routes) {
     auto& known = interest.of_others[route.remote_id];
+    if (!route.account.empty() && !interest.accounts.contains(route.account)) continue;
+    for (const auto& subject : route.subscriptions_list)
+      known.insert({route.account, subject});
     for (const auto& one : route.subscriptions_list_detail)
       known.insert({subscription_account(route, one), one.subject});
   }

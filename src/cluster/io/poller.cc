@@ -54,6 +54,7 @@ struct NodePoller {
   plan::Node node;
   bool is_polling = false;       // a thread is polling it
   bool needs_jetstream = false;  // at the next poll
+  bool is_expedited = false;     // for the next poll
   bool has_been_healthy = false;
   Instant finished{};  // end of the last poll
   std::optional<Sample> latest;
@@ -215,7 +216,7 @@ struct Poller::State {
   void poll_node(NodePoller& poller, std::unique_lock<std::mutex>& lock) {
     const auto requested = poller.requested;
     poller.is_polling = true;
-    if (requested != poller.completed && !is_any_recovering())
+    if (std::exchange(poller.is_expedited, false) && !is_any_recovering())
       poller.history.expedite_jetstream(clock.now());
     if (std::exchange(poller.needs_jetstream, false)) poller.history.expire_jetstream();
     ++busy;
@@ -316,6 +317,18 @@ void Poller::keep_samples_for(base::nanoseconds duration) {
 }
 
 Snapshot Poller::poll_now(const std::string& only) {
+  expedite_jetstream(only);
+  return poll_health(only);
+}
+
+void Poller::expedite_jetstream(const std::string& only) {
+  const std::lock_guard lock(state_->mutex);
+  for (auto& [node, poller] : state_->pollers) {
+    if (only.empty() || node == only) poller->is_expedited = true;
+  }
+}
+
+Snapshot Poller::poll_health(const std::string& only) {
   {
     std::unique_lock lock(state_->mutex);
     std::vector<std::pair<NodePollerPtr, std::uint64_t>> requests;

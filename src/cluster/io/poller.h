@@ -53,6 +53,14 @@ class Poller {
   // that node and returns the latest samples for the others.
   Snapshot poll_now(const std::string& only = {});
 
+  // Like poll_now(), for callers that do not wait for a change in JetStream. It leaves /jsz to its
+  // regular schedule, which matters on servers with many streams and consumers.
+  Snapshot poll_health(const std::string& only = {});
+
+  // Makes the next poll of every node, or just of `only`, fetch /jsz at the faster rate for waiting
+  // callers (take_sample.h). poll_now() implies this.
+  void expedite_jetstream(const std::string& only = {});
+
   // Forces the next poll of every node to refresh its JetStream state, which is otherwise fetched
   // less often from servers with many streams and consumers (take_sample.h). This also happens
   // automatically when a newly added node first becomes healthy.

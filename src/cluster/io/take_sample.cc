@@ -58,7 +58,7 @@ Result<Clients> fetch_clients(MonitoringClient& server) {
 
 // Verified with 2.9.10, 2.10.27 and 2.15.1: sorting by "stop" returns the latest first, and rejected
 // connections include name and user.
-Result<AuthResults> fetch_logins(MonitoringClient& server) {
+Result<AuthResults> fetch_auth_results(MonitoringClient& server) {
   const auto closed = Json::object({{"state", kClosedConnections},
                                     {"sort", "stop"},
                                     {"auth", true},
@@ -188,7 +188,7 @@ class Poll {
     send_ahead();
     const bool is_responding =
         read_varz() && store(sample_.clients, clients_.get()) &&
-        store(sample_.routez, routez_.get()) && read_health() && read_logins() &&
+        store(sample_.routez, routez_.get()) && read_health() && read_auth_results() &&
         (!has_gateways(sample_) || store(sample_.gatewayz, gatewayz_.get())) &&
         (!has_leafs(sample_) || store(sample_.leafz, leafz_.get()));
     if (is_responding && has_jetstream(sample_)) read_jetstream();
@@ -212,7 +212,7 @@ class Poll {
     clients_.send_if(true);
     routez_.send_if(true);
     healthz_.send_if(true);
-    logins_.send_if(outline_.has_new_logins);
+    logins_.send_if(outline_.has_new_auth_results);
     gatewayz_.send_if(outline_.has_gateways);
     leafz_.send_if(outline_.has_leafs);
     jetstream_.send_if(outline_.has_healthy_jetstream && needs_jetstream());
@@ -242,7 +242,7 @@ class Poll {
     const bool is_same_process = sample_.varz->server_id == outline_.server_id;
     if (!is_same_process) discard_responses();
     outline_ = {.server_id = sample_.varz->server_id,
-                .has_new_logins = history_.needs_logins(*sample_.varz, clock_.now()),
+                .has_new_auth_results = history_.needs_auth_results(*sample_.varz, clock_.now()),
                 .has_gateways = has_gateways(sample_),
                 .has_leafs = has_leafs(sample_),
                 .jsz_timeout = kJszTimeout + kJszTimeoutPerSubscription *
@@ -263,11 +263,11 @@ class Poll {
     return true;
   }
 
-  bool read_logins() {
-    if (!sample_.varz || !outline_.has_new_logins) return true;
+  bool read_auth_results() {
+    if (!sample_.varz || !outline_.has_new_auth_results) return true;
     std::optional<AuthResults> logins;
     const bool is_responding = store(logins, logins_.get());
-    history_.store_logins(std::move(logins));
+    history_.store_auth_results(std::move(logins));
     return is_responding;
   }
 
@@ -322,7 +322,7 @@ class Poll {
   Query<Clients> clients_{[this] { return fetch_clients(server_); }};
   Query<nats::RoutePeers> routez_ = query<nats::RoutePeers>(MonitoringEndpoint::routez);
   Query<nats::Healthz> healthz_ = query<nats::Healthz>(MonitoringEndpoint::healthz);
-  Query<AuthResults> logins_{[this] { return fetch_logins(server_); }};
+  Query<AuthResults> logins_{[this] { return fetch_auth_results(server_); }};
   Query<nats::Gatewayz> gatewayz_ = query<nats::Gatewayz>(MonitoringEndpoint::gatewayz);
   Query<nats::Leafz> leafz_ = query<nats::Leafz>(MonitoringEndpoint::leafz);
   Query<JetStreamSample> jetstream_{[this] { return fetch_jetstream(); }};

@@ -60,6 +60,19 @@ TEST_SUITE("cluster: poller") {
     CHECK(polled_consumers(30'004, true) == 30'002);
   }
 
+  TEST_CASE("only callers that wait for JetStream make a large /jsz response due early") {
+    PollerFixture fixture;
+    fixture.cluster.change("A", [](auto& a) { a.jsz.emplace().consumers = 1500; });
+    support::eventually("A has a sample",
+                        [&] { return fixture.poller.poll_now().nodes["A"].jetstream; });
+    const auto first = fixture.poller.latest().nodes.at("A");
+    const auto due =
+        first.jetstream->taken + first.jetstream_interval / cluster::SampleHistory::kExpediteFactor;
+    support::eventually("an early request is allowed", [&] { return fixture.clock->now() > due; });
+    CHECK((fixture.poller.poll_health().nodes.at("A").jetstream == first.jetstream));
+    CHECK((fixture.poller.poll_now().nodes.at("A").jetstream != first.jetstream));
+  }
+
   TEST_CASE("requests beside the polls follow a server through its restart") {
     PollerFixture fixture;
     const auto lists_clients = [&] { return static_cast<bool>(fixture.poller.clients("A")); };
@@ -179,8 +192,8 @@ TEST_SUITE("cluster: sample history") {
     varz.server_id = "A-1";
     const auto requested_at = [&](std::optional<std::int64_t> total) {
       varz.total_connections = total;
-      const bool expected = samples.memory.needs_logins(varz, samples.now);
-      if (expected) samples.memory.store_logins(cluster::AuthResults());
+      const bool expected = samples.memory.needs_auth_results(varz, samples.now);
+      if (expected) samples.memory.store_auth_results(cluster::AuthResults());
       return expected;
     };
     CHECK(requested_at(7));
@@ -192,7 +205,7 @@ TEST_SUITE("cluster: sample history") {
     CHECK(requested_at(8));  // a login may have been late
     samples.now += 1s;
     CHECK_FALSE(requested_at(8));
-    samples.memory.store_logins(std::nullopt);  // no response
+    samples.memory.store_auth_results(std::nullopt);  // no response
     CHECK(requested_at(8));
     varz.server_id = "A-2";  // restarted
     CHECK(requested_at(8));
