@@ -21,7 +21,7 @@ namespace actions {
 const findings::Kind kReleaseChanged(
     {.id = "release-changed",
      .severity = findings::Severity::error,
-     .why = "natsctl has not checked these versions for compatibility.",
+     .why = "natsctl has not checked whether it is safe to upgrade to this version.",
      .explanation = "A package manager may upgrade nats-server along with other packages. natsctl "
                     "detects this after your command and stops before the next host. `natsctl "
                     "restart` then continues as an upgrade to that version, with the usual "

@@ -38,7 +38,8 @@ const findings::Kind kStorageOvercommitted(
      .why = "After a restart, this server would be unable to create or update streams.",
      .explanation =
          "The streams' max_bytes reservations exceed the storage limit that will apply after a "
-         "restart. Versions 2.12.5 and later still recover the streams. See `storage-limit`."});
+         "restart. Versions 2.12.5 and later load the existing streams anyway. See `natsctl "
+         "explain storage-limit`."});
 
 const findings::Kind kStoreDiskFull(
     {.id = "store-disk-full",

@@ -23,7 +23,7 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
 // Returns the clients on `node` that are safe to disconnect in an optional step, such as a
 // rebalance. Excludes:
 // - A subject's only subscriber (e.g. a responder), unless `expected` shows that it has reconnected
-//   before and its traffic has gaps.
+//   before and there are pauses between its messages.
 // - Recent connections that may belong to short-lived jobs, judging by the application's `closed`
 //   connections. Such clients may not reconnect.
 // - MQTT clients, since one was seen to reconnect without its subscription (MQTT.js on 2.15.1).

@@ -256,7 +256,8 @@ std::string explain_config_error(std::string_view error) {
   if (text.find("could not be parsed") != std::string::npos)
     return text + "; include quotes in the variable's value: NAME='\"value\"'";
   if (text.find("variable reference") != std::string::npos && text.ends_with("can not be found"))
-    return text + "; set it in the server's environment, or quote a value that begins with $";
+    return text +
+           "; set it in the server's environment or, if the $ is literal, put the value in quotes";
   return text;
 }
 

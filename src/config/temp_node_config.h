@@ -20,10 +20,10 @@
 // Omitted: JetStream (the temporary node must not join Raft groups), client_advertise, log and PID
 // files, and the leafnode, websocket and mqtt listeners, which would conflict with the member's.
 //
-// If the temporary node runs as a different user or on a different host than that member, its
-// privileges differ from those of the config's author. Its config is then sanitized with confine(),
-// and it may read TLS files on its host only if the plan accepts that risk (invariant I30). Findings about
-// the removed keys and the TLS files are appended to `found`.
+// If the temporary node runs as a different user or on a different host than that member, anyone who
+// can edit the member's config could gain its privileges. In that case, confine() sanitizes the
+// derived config, and the node may read TLS files on its host only if the plan accepts that risk
+// (invariant I30). The functions below report removed keys and TLS files in their `found` parameter.
 namespace config {
 
 // Returns whether the temporary node can accept both the cluster's existing users and the users

@@ -272,9 +272,9 @@ bool compare_stream(LimitedResults& problems,
   return false;
 }
 
-// A meta group knows the streams that no server runs, and /healthz reports them. A standalone server
-// that starts with an empty store is healthy. That all of its streams are gone is a sign of it even
-// if applications are quick to create them again. Returns the keys of these streams.
+// Detects standalone servers that started with an empty store, and returns the keys of their lost
+// streams. Unlike a clustered server, such a server passes /healthz. The symptom is that all of its
+// streams are missing or have been recreated.
 std::set<std::string> check_standalone_stores(LimitedResults& problems,
                                               const JetStreamContext& jetstream,
                                               const cluster::JetStreamBaseline& before,

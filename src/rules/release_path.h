@@ -44,7 +44,7 @@ Hops recommended_hops(const Rules& rules, const Facts& facts);
 // server two minor versions newer would store them when replaying the log. Waiting prevents this,
 // because a server compacts its logs within three minutes of startup. Compaction at shutdown is not
 // reliable.
-// Source: nats-server server/jetstream_cluster.go, monitorStream; seen from 2.10.18 to 2.12.15.
+// Source: nats-server server/jetstream_cluster.go, monitorStream; seen in an upgrade from 2.10.18 to 2.12.15.
 std::chrono::seconds time_to_settle(const std::string& previous, const std::string& hop);
 
 // Returns a copy of `facts` that describes one step of a multi-version upgrade: every server runs

@@ -240,7 +240,8 @@ void Execution::watch(const Step& step) {
   watched_at_ = context.clock.now();
 }
 
-// Returns whether a connection has failed since `interruptions` were counted, and all work again.
+// Waits out a network outage. Returns whether a connection was lost, and has been restored, since the
+// caller read the tunnels' `interruptions` counter.
 Result<bool> Execution::wait_for_connection(const Step& step, int interruptions) {
   const base::ProgressScope scope([&](const auto& text) { steps.report_progress(step, text); });
   bool was_offline = false;

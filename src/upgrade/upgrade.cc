@@ -280,7 +280,7 @@ std::optional<run::Reason> let_settle(Session& session,
   if (time_left && *time_left <= wait) return run::Reason::deadline_exceeded;
   if (time_left) *time_left -= wait;
   output::print_error(
-      fmt::format("waiting {} for {} to compact its Raft logs",
+      fmt::format("waiting {} for the servers on {} to compact their Raft logs",
                   base::format_duration(std::chrono::ceil<std::chrono::seconds>(wait)),
                   last_hop.release));
   session.clock->wait(wait, session.settings.graceful());
