@@ -93,7 +93,7 @@ try {
   const headline = (text) => page.getByRole("heading", { level: 1, name: text }).waitFor();
 
   let { exit } = await upgrade(page, plan("plan.yaml", "2.10.27", binary("2.10.27")));
-  await page.getByText(/2 of 3 servers are done\. \w+ is draining/).waitFor();
+  await page.getByText(/2 of 3 servers are done\. \w+ is restarting/).waitFor();
   await page.locator("[data-state=active] > .node").getByText(/· 1?\d clients?/).waitFor();
   const chart = await page.locator("figure").first().boundingBox();
   await page.screenshot({ path: `${output}/upgrade.png`, fullPage: true, clip: { x: 64, y: 0, width: 1152, height: chart.y + chart.height + 10 } });
