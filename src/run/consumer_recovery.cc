@@ -22,8 +22,11 @@ constexpr int kMaxClientsInCensus = 1024;
 bool is_jetstream_due(const cluster::Snapshot& now, base::Time time) {
   return std::ranges::all_of(now.nodes, [&](const auto& node) {
     const auto& sample = node.second;
-    const auto interval = sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor;
-    return !sample.jetstream || time - sample.taken >= std::min(interval, kCensusInterval);
+    return !sample.jetstream ||
+           time - sample.taken >=
+               std::min<base::nanoseconds>(
+                   sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor,
+                   kCensusInterval / 2);
   });
 }
 
