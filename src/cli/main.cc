@@ -16,7 +16,7 @@ namespace {
 constexpr int kMaxArenas = 2;
 
 // Keeps this much freed memory for the next poll. By default glibc returns the megabytes of each
-// /jsz response to the kernel, and the page faults for the next one cost more than parsing it.
+// /jsz response to the kernel, and must fault them in again for the next one.
 constexpr int kRetainedBytes = 32 << 20;
 
 }  // namespace

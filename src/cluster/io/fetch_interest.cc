@@ -91,7 +91,7 @@ Result<void> add_leafs(Interest& interest, MonitoringClient& server) {
 }
 
 Result<void> add_others(Interest& interest, MonitoringClient& server) {
-  // Only the detailed list identifies accounts, but it is about five times as large.
+  // Only the detailed list identifies accounts, but it is much larger.
   const auto options = Json::object(
       {{interest.accounts.size() > 1 ? "subscriptions_detail" : "subscriptions", true}});
   const auto routez = TRY(fetch_page<nats::Routez>(server, MonitoringEndpoint::routez, options));
