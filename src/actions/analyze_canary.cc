@@ -132,6 +132,7 @@ class CanaryStep {
     const auto requested = request_step_downs(context_, groups, moves);
     if (!requested || *requested == 0) return base::check_canceled();
     const auto started = context_.clock.now();
+    context_.poller.refresh_jetstream();
     TRY(wait_while(
         "waiting for an updated server to lead the active streams", std::chrono::seconds(1), [&] {
           return std::ranges::any_of(analysis_.untested_streams(),

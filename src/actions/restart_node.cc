@@ -77,7 +77,6 @@ Result<void> wait_for_eviction(Context& context) {
   TRY(DrainRecorder(context, *node).confirm_stop());
   // The controller ends the run if the eviction does not come.
   base::Wait wait;
-  const auto cache = std::make_shared<cluster::RaftGroupCache>();
   TRY(context.wait_until(wait, [&] {
     // The evictor may be slow, and another replica may fall behind before it retries.
     const auto now = context.poller.latest();
@@ -88,8 +87,7 @@ Result<void> wait_for_eviction(Context& context) {
                          now,
                          context.before,
                          context.clock.now(),
-                         context.temp_node_expected,
-                         cache}));
+                         context.temp_node_expected}));
     wait.progress = obstacle.text.empty()
                         ? playbook::kReadyForEviction
                         : node->name + " is no longer safe to evict: " + obstacle.text;

@@ -120,7 +120,7 @@ void Analysis::observe(const cluster::Snapshot& now,
     return true;
   });
   observe_clients(now);
-  groups_ = cache_.of(now, cluster::SampleSelection::latest);
+  groups_ = cluster::shared_raft_groups(now);
   observe_streams();
 }
 

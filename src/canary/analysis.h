@@ -141,7 +141,6 @@ class Analysis {
   std::set<std::string> old_servers_;
   base::WallTime time_;  // server time
   bool is_meta_leader_canary_ = false;
-  cluster::RaftGroupCache cache_;
   std::shared_ptr<const cluster::RaftGroups> groups_;
   std::vector<ApiCall> uncounted_;
   std::map<RequestKind, Requests> requests_;

@@ -92,9 +92,8 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
   const auto& now = input.now;
   const auto leaving = playbook::replacement_of(input.steps).all();
   gates::JetStreamContext jetstream;
-  cluster::RaftGroupCache cache;
-  jetstream.groups = cache.of(now, cluster::SampleSelection::latest);
-  jetstream.before = cache.of(now, cluster::SampleSelection::previous);
+  jetstream.groups = cluster::shared_raft_groups(now);
+  jetstream.before = cluster::shared_raft_groups(now, cluster::SampleSelection::previous);
   for (const auto& [key, group] : *jetstream.groups) {
     if (gates::may_be_incomplete(jetstream, key)) continue;
     const auto* leader = group.leader();

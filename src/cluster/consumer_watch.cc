@@ -215,7 +215,7 @@ void ConsumerWatch::update(TrackedConsumer& tracked,
 
 void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
   const std::lock_guard lock(mutex_);
-  const auto groups = cache_.of(now, SampleSelection::latest);
+  const auto groups = shared_raft_groups(now);
   if (std::exchange(groups_, groups) == groups) return;
   std::set<std::string> present;
   for (const auto& [group_key, group] : *groups) {

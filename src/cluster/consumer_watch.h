@@ -146,7 +146,6 @@ class ConsumerWatch {
   void note_pause(const TrackedConsumer& tracked);
 
   mutable std::mutex mutex_;
-  RaftGroupCache cache_;
   std::shared_ptr<const RaftGroups> groups_;
   std::map<std::string, TrackedConsumer> consumers_;  // by stable_consumer_key()
   ConsumerPause longest_;

@@ -204,18 +204,21 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
 
 std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {
   const std::lock_guard lock(mutex_);
-  const auto groups = cache_.of(now, SampleSelection::latest);
+  const auto groups = shared_raft_groups(now);
   if (std::exchange(groups_, groups) != groups) {
+    for (auto& [key, flow] : flows_)
+      flow.is_reported = false;
     for (const auto& [key, group] : *groups) {
       if (!is_watched(group)) continue;
       auto at = flows_.find(key);
       if (at == flows_.end()) at = flows_.emplace(key, Flow{.name = group.name()}).first;
+      at->second.is_reported = true;
       update(at->second, group);
     }
   }
   // A group that no server reports is offline along with its only server, unmonitored, or deleted.
   for (auto at = flows_.begin(); at != flows_.end();) {
-    const auto* server = groups->contains(at->first) ? nullptr : now.find(at->second.leader);
+    const auto* server = at->second.is_reported ? nullptr : now.find(at->second.leader);
     if (server && server->refused) {
       at->second.leaderless_since = at->second.leaderless_since.value_or(at->second.seen);
       note_silence(at->second, time);

@@ -11,6 +11,8 @@ namespace cluster {
 namespace {
 
 constexpr std::size_t kUsualReplicas = 3;
+// A health gate needs the latest and the previous samples, while other threads may be one poll ahead.
+constexpr std::size_t kMaxCachedSnapshots = 4;
 
 const nats::RaftGroup* find_raft_group(const GroupReplica& replica) {
   const auto& cluster = replica.consumer ? replica.consumer->cluster : replica.stream->cluster;
@@ -51,6 +53,21 @@ void add_all(RaftGroups& groups,
 
 const std::shared_ptr<const JetStreamSample>& data_of(const Sample& sample, SampleSelection which) {
   return which == SampleSelection::latest ? sample.jetstream : sample.jetstream_before;
+}
+
+// Sorts pointers, so that each of these large structs is moved only once.
+template <class Detail>
+void sort_details(std::vector<Detail>& details) {
+  std::vector<Detail*> order;
+  order.reserve(details.size());
+  for (auto& detail : details)
+    order.push_back(&detail);
+  std::ranges::sort(order, {}, &Detail::name);
+  std::vector<Detail> sorted;
+  sorted.reserve(details.size());
+  for (auto* detail : order)
+    sorted.push_back(std::move(*detail));
+  details = std::move(sorted);
 }
 
 template <class Detail>
@@ -194,20 +211,32 @@ std::vector<const RaftGroupView*> consumers_of(const RaftGroups& groups,
 std::shared_ptr<const RaftGroups> RaftGroupCache::of(const Snapshot& snapshot,
                                                      SampleSelection which) {
   std::vector<std::shared_ptr<const JetStreamSample>> samples;
-  for (const auto& [node, sample] : snapshot.nodes)
-    samples.push_back(data_of(sample, which));
-  auto& entry = entries_[which];
-  if (!entry || entry->samples != samples)
-    entry = std::make_shared<const Entry>(Entry{std::move(samples), raft_groups(snapshot, which)});
-  return {entry, &entry->groups};
+  for (const auto& [node, sample] : snapshot.nodes) {
+    if (const auto& data = data_of(sample, which)) samples.push_back(data);
+  }
+  const std::lock_guard lock(mutex_);
+  if (const auto at = std::ranges::find(entries_, samples, &Entry::samples); at != entries_.end()) {
+    std::rotate(at, at + 1, entries_.end());
+  } else {
+    if (entries_.size() == kMaxCachedSnapshots) entries_.erase(entries_.begin());
+    entries_.push_back(
+        std::make_shared<const Entry>(Entry{std::move(samples), raft_groups(snapshot, which)}));
+  }
+  return {entries_.back(), &entries_.back()->groups};
+}
+
+std::shared_ptr<const RaftGroups> shared_raft_groups(const Snapshot& snapshot,
+                                                     SampleSelection which) {
+  return snapshot.cache ? snapshot.cache->of(snapshot, which)
+                        : RaftGroupCache().of(snapshot, which);
 }
 
 void sort_by_name(nats::Jsz& jsz) {
-  std::ranges::sort(jsz.account_details, {}, &nats::AccountDetail::name);
+  sort_details(jsz.account_details);
   for (auto& account : jsz.account_details) {
-    std::ranges::sort(account.stream_detail, {}, &nats::StreamDetail::name);
+    sort_details(account.stream_detail);
     for (auto& stream : account.stream_detail)
-      std::ranges::sort(stream.consumer_detail, {}, &nats::ConsumerDetail::name);
+      sort_details(stream.consumer_detail);
   }
 }
 
@@ -331,7 +360,8 @@ void add_followed_sources(JetStreamBaseline& baseline,
 
 JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
   JetStreamBaseline result;
-  for (const auto& [key, group] : raft_groups(snapshot)) {
+  const auto groups = shared_raft_groups(snapshot);
+  for (const auto& [key, group] : *groups) {
     const auto* leader = group.leader();
     if (!leader || group.may_be_recreated()) continue;
     if (leader->consumer) {

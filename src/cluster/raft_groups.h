@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -77,12 +78,14 @@ RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which = SampleS
 std::vector<const RaftGroupView*> consumers_of(const RaftGroups& groups,
                                                const RaftGroupView& stream);
 
-// Caches the Raft groups, and rebuilds them only when a server's JetStream data changes. Not
-// thread-safe.
+// Like raft_groups(), but uses the snapshot's cache, and so returns the same pointer until a server's
+// JetStream data changes. The result keeps the samples alive and may outlive the snapshot.
+std::shared_ptr<const RaftGroups> shared_raft_groups(
+    const Snapshot& snapshot, SampleSelection which = SampleSelection::latest);
+
+// Holds the most recently used results of shared_raft_groups(). Thread-safe.
 class RaftGroupCache {
  public:
-  // Returns the snapshot's Raft groups, rebuilding them only if the samples have changed. Unlike
-  // the result of raft_groups(), this result keeps the samples alive and may outlive the snapshot.
   std::shared_ptr<const RaftGroups> of(const Snapshot& snapshot, SampleSelection which);
 
  private:
@@ -91,7 +94,8 @@ class RaftGroupCache {
     RaftGroups groups;
   };
 
-  std::map<SampleSelection, std::shared_ptr<const Entry>> entries_;
+  std::mutex mutex_;
+  std::vector<std::shared_ptr<const Entry>> entries_;  // least recently used first
 };
 
 // Sorts the accounts, streams and consumers in a /jsz response by name. replica_in() relies on this

@@ -100,9 +100,13 @@ bool is_clustered(const Sample& sample);
 bool has_gateways(const Sample& sample);
 bool has_leafs(const Sample& sample);
 
+class RaftGroupCache;
+
 // The latest sample of every polled node.
 struct Snapshot {
   std::map<std::string, Sample> nodes;
+  // Shared by all snapshots of one poller; may be null. See shared_raft_groups().
+  std::shared_ptr<RaftGroupCache> cache = {};
 
   const Sample* find(const std::string& node) const {
     const auto at = nodes.find(node);

@@ -48,8 +48,6 @@ struct GateContext {
   const cluster::Baseline& before;
   base::Time time;
   bool temp_node_expected = false;  // the temporary node was added and is part of the mesh
-  // Raft group cache, shared across conditions and polls.
-  std::shared_ptr<cluster::RaftGroupCache> cache = std::make_shared<cluster::RaftGroupCache>();
 };
 
 struct Condition {

@@ -57,14 +57,9 @@ base::Time GateWaiter::met_since(const GateRequest& request, base::Time now) con
     const auto time = since - kPollInterval;
     if (request.last_change && time < *request.last_change) break;
     const auto then = recall_(time);
-    if (!all_met(evaluate(gate.conditions,
-                          {request.plan,
-                           request.step,
-                           then,
-                           request.before,
-                           time,
-                           request.temp_node_expected,
-                           cache_})))
+    if (!all_met(evaluate(
+            gate.conditions,
+            {request.plan, request.step, then, request.before, time, request.temp_node_expected})))
       break;
     since = time;
   }
@@ -88,14 +83,9 @@ GateResult GateWaiter::wait(const GateRequest& request) {
     const auto now = poll_();
     const auto time = clock_.now();
     const bool is_first = result.results.empty();
-    result.results = evaluate(gate.conditions,
-                              {request.plan,
-                               request.step,
-                               now,
-                               request.before,
-                               time,
-                               request.temp_node_expected,
-                               cache_});
+    result.results = evaluate(
+        gate.conditions,
+        {request.plan, request.step, now, request.before, time, request.temp_node_expected});
     const bool was_met = std::exchange(is_met, all_met(result.results));
     if (!was_met) since = is_met && is_first ? met_since(request, time) : time;
     result.took = time - started;

@@ -75,7 +75,6 @@ class GateWaiter {
   base::Clock& clock_;
   Poll poll_;
   Recall recall_;
-  std::shared_ptr<cluster::RaftGroupCache> cache_ = std::make_shared<cluster::RaftGroupCache>();
 };
 
 }  // namespace gates

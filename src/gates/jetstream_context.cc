@@ -60,8 +60,10 @@ JetStreamContext make_jetstream_context(const GateContext& context, const std::s
   for (const auto& node : jetstream.members) {
     if (!jetstream.is_unavailable(node)) jetstream.samples.nodes[node] = context.now.nodes.at(node);
   }
-  jetstream.groups = context.cache->of(jetstream.samples, cluster::SampleSelection::latest);
-  jetstream.before = context.cache->of(jetstream.samples, cluster::SampleSelection::previous);
+  jetstream.samples.cache = context.now.cache;
+  jetstream.groups = cluster::shared_raft_groups(jetstream.samples);
+  jetstream.before =
+      cluster::shared_raft_groups(jetstream.samples, cluster::SampleSelection::previous);
   return jetstream;
 }
 

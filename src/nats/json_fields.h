@@ -208,6 +208,7 @@ class FieldReader {
 
   template <class T>
   static void read(const base::Json& json, std::vector<T>& values) {
+    values.reserve(json.items().size());
     for (const base::Json& item : json.items())
       read(item, values.emplace_back());
   }

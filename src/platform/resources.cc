@@ -10,14 +10,16 @@ namespace platform {
 namespace {
 
 // Arguments: PID DIRECTORY OTHER. Uses the server's root directory, /proc/PID/root, if it is
-// accessible. For a missing directory, uses its nearest existing parent.
+// accessible. For a missing directory, uses its nearest existing parent. The search for an encryption
+// key skips the Raft logs of consumers, of which there may be thousands.
 constexpr const char* kResourcesScript = R"sh(
 existing() { at=$1; while [ ! -e "$at" ]; do at=$(dirname "$at"); done; echo "$at"; }
 case $2 in
   /*) root=/proc/$1/root; [ -e "$root/" ] || root=; directory=$root$2 ;;
   *) directory=/proc/$1/cwd/$2 ;;
 esac
-[ -d "$directory" ] && find "$directory/" -maxdepth 5 -name meta.key 2>/dev/null | head -n 1 | sed 's/.*/encrypted 1/'
+[ -d "$directory" ] && find "$directory/" -maxdepth 5 -path '*/_js_/C-*' -prune -o -name meta.key -print 2>/dev/null |
+  head -n 1 | sed 's/.*/encrypted 1/'
 directory=$(existing "$directory")
 df -Pk "$directory/." 2>/dev/null | awk 'NR == 2 {print "free", $4}'
 [ "$(stat -c %d "$directory/.")" = "$(stat -c %d "$(existing "$3")/.")" ] && echo shared 1

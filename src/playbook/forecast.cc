@@ -32,10 +32,10 @@ constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to 
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
 // Measured by `make bench SUITE=disruption`, with three servers on one host with two cores.
-constexpr nanoseconds kLeaderTransfer = 1s;    // for which lame duck mode waits
-constexpr nanoseconds kRaftContact = 1s;       // until a started server has had its heartbeats
-constexpr nanoseconds kRestartPerGroup = 4ms;  // elections, recovery and catch-up
-constexpr nanoseconds kScalingPerGroup = 5ms;  // in each direction
+constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
+constexpr nanoseconds kRaftContact = 1s;        // until a started server has had its heartbeats
+constexpr nanoseconds kRestartPerGroup = 10ms;  // elections, recovery and catch-up
+constexpr nanoseconds kScalingPerGroup = 5ms;   // in each direction
 // If a hundred groups are scaled up together, one repeats its election in every other run.
 constexpr nanoseconds kRepeatedElection = 3s;
 // Before 2.11, each round returns half of the leaders to their server.

@@ -217,13 +217,12 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   const playbook::Step rejoining{
       .id = step.id, .action = step.action, .node = last_restarted(state)};
   gates::RejoinWatch rejoin;
-  const auto cache = std::make_shared<cluster::RaftGroupCache>();
   const auto on_results = [&](const std::vector<gates::ConditionResult>& results) {
     report_conditions(step, results);
     if (!gates::all_met(results)) context_.poller.expedite_jetstream();
     if (rejoining.node.empty()) return;
     const auto now = context_.poller.latest();
-    lag_ = rejoin.observe({plan, rejoining, now, state.before, context_.clock.now(), false, cache});
+    lag_ = rejoin.observe({plan, rejoining, now, state.before, context_.clock.now()});
     if (gates::all_met(results) || continues_through_split(plan)) lag_ = {};
   };
   const auto find_any_failure = [&, started = context_.clock.now()] {

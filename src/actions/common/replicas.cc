@@ -353,6 +353,7 @@ Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& ke
 Result<std::size_t> request_step_downs(const Context& context,
                                        const cluster::RaftGroups& groups,
                                        const cluster::LeaderMoves& moves) {
+  if (moves.empty()) return 0;
   Groups moved;
   const auto now = context.poller.latest();
   const auto latest = cluster::raft_groups(now);
@@ -409,12 +410,12 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
   if (first == before.end() || !first->second.jetstream ||
       first->second.jetstream->followed.empty())
     return keys;
-  const auto groups = cluster::raft_groups(now);
+  const auto groups = cluster::shared_raft_groups(now);
   std::set<std::string> with_leader;
-  for (const auto& [key, group] : groups) {
+  for (const auto& [key, group] : *groups) {
     if (group.consumer.empty() && group.leader()) with_leader.insert(group.stream);
   }
-  for (const auto& [key, group] : groups) {
+  for (const auto& [key, group] : *groups) {
     if (!group.consumer.empty() || !group.leader() || group.expected_replicas() == 1) continue;
     const auto& config = group.leader()->stream->config;
     if (!config.subjects.empty() || config.retention != "limits") continue;
@@ -422,7 +423,7 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
       return cluster::is_silent(*origin) && with_leader.contains(origin->name);
     };
     if (std::ranges::any_of(followed_origins(before, group), is_lost) &&
-        !cluster::compare_replicas(now, groups, group).damage)
+        !cluster::compare_replicas(now, *groups, group).damage)
       keys.insert(key);
   }
   return keys;

@@ -8,6 +8,7 @@
 #include "cluster/io/system_monitoring_client.h"
 #include "cluster/io/take_sample.h"
 #include "cluster/io/temp_node_monitoring_client.h"
+#include "cluster/raft_groups.h"
 #include "cluster/temp_node_access.h"
 
 #include <algorithm>
@@ -96,6 +97,7 @@ struct Poller::State {
 
   base::Clock& clock;
   const plan::Auth auth;
+  const std::shared_ptr<RaftGroupCache> cache = std::make_shared<RaftGroupCache>();
   std::unique_ptr<SystemAccount> system;
   mutable std::mutex mutex;
   bool has_access = false;  // to the system account; protected by mutex, as all that follows
@@ -289,7 +291,7 @@ void Poller::remove(const std::string& node) {
 
 Snapshot Poller::latest() const {
   const std::lock_guard lock(state_->mutex);
-  Snapshot snapshot;
+  Snapshot snapshot{.nodes = {}, .cache = state_->cache};
   for (const auto& [node, poller] : state_->pollers) {
     if (poller->latest) snapshot.nodes[node] = *poller->latest;
   }
@@ -298,7 +300,7 @@ Snapshot Poller::latest() const {
 
 Snapshot Poller::latest_at(base::Time time) const {
   const std::lock_guard lock(state_->mutex);
-  Snapshot snapshot;
+  Snapshot snapshot{.nodes = {}, .cache = state_->cache};
   for (const auto& [node, poller] : state_->pollers) {
     const auto& earlier = poller->earlier;
     const auto later = std::ranges::upper_bound(earlier, time, {}, &Sample::taken);

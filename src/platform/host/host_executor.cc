@@ -191,7 +191,8 @@ Result<Facts> HostExecutor::facts() {
   if (is_caching_facts() && node_.executor.container.empty() &&
       !find_cached_response(node_.executor, verbs.front())) {
     if (!staged_version_.empty()) verbs.push_back({"size", program_file(staged_version_).string()});
-    if (!recorded_process_ || recorded_process_ != seen_process_)
+    // This is often not needed, and pays off only where a second command costs a round trip.
+    if (node_.executor.is_remote() && (!recorded_process_ || recorded_process_ != seen_process_))
       verbs.push_back({"found-context"});
   }
   const auto response = TRY(run_verbs(verbs)).front();

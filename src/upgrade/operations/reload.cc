@@ -210,7 +210,8 @@ class Reload final : public Operation {
     }
     auto& release = session.plan.release;
     if (versions.size() == 1 && !versions.contains(release.version))
-      release = {.version = *versions.begin(), .mirror = release.mirror};
+      release = {
+          .version = *versions.begin(), .binary = {}, .sha256 = {}, .mirror = release.mirror};
   }
 
   base::Result<void> prepare_playbook(playbook::Playbook& playbook,
