@@ -48,6 +48,31 @@ void add_node(JetStreamContext& jetstream, const GateContext& context, const std
   }
 }
 
+// Uses only durations from the two servers, so their clocks need not agree.
+bool has_restarted_since_contact(const JetStreamContext& jetstream,
+                                 const nats::RaftPeer& peer,
+                                 const std::string& leader) {
+  const auto* sample = jetstream.samples.find(peer.name);
+  if (!sample || !sample->varz) return false;
+  const auto uptime = sample->varz->now - sample->varz->start;
+  if (uptime <= base::nanoseconds()) return false;  // its clock was set back
+  const auto contact = jetstream.samples.nodes.at(leader).jetstream->requested - peer.active;
+  return contact < sample->taken - uptime;
+}
+
+std::string contact_problem(const JetStreamContext& jetstream,
+                            const nats::RaftPeer& peer,
+                            const std::string& leader) {
+  if (peer.offline) return fmt::format("leader {} reports the peer as offline", leader);
+  if (peer.active >= kMaxPeerSilence) {
+    return fmt::format(
+        "no contact with leader {} for {}", leader, base::format_seconds(peer.active));
+  }
+  if (has_restarted_since_contact(jetstream, peer, leader))
+    return fmt::format("leader {} has not reported contact since the restart", leader);
+  return {};
+}
+
 }  // namespace
 
 JetStreamContext make_jetstream_context(const GateContext& context, const std::string& without) {
@@ -104,12 +129,10 @@ MetaView meta_view(const GateContext& context,
   return view;
 }
 
-std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader) {
-  if (peer.offline) return fmt::format("leader {} reports the peer as offline", leader);
-  if (peer.active >= kMaxPeerSilence) {
-    return fmt::format(
-        "no contact with leader {} for {}", leader, base::format_seconds(peer.active));
-  }
+std::string peer_problem(const JetStreamContext& jetstream,
+                         const nats::RaftPeer& peer,
+                         const std::string& leader) {
+  if (auto problem = contact_problem(jetstream, peer, leader); !problem.empty()) return problem;
   if (!peer.current || peer.lag > 0) {
     return fmt::format("leader {} reports the peer as {}current, {} entries behind",
                        leader,
@@ -123,8 +146,9 @@ std::string replica_problem(const JetStreamContext& jetstream,
                             const std::string& key,
                             const cluster::RaftGroupView& group,
                             const nats::RaftPeer& peer) {
-  auto problem = peer_problem(peer, group.leader()->node);
-  if (problem.empty() || peer.offline || peer.active >= kMaxPeerSilence) return problem;
+  const auto& leader = group.leader()->node;
+  auto problem = peer_problem(jetstream, peer, leader);
+  if (problem.empty() || !contact_problem(jetstream, peer, leader).empty()) return problem;
   const auto* replica = group.replica_on(peer.name);
   const auto earlier = replica ? leader_state_before(jetstream, key, *replica) : std::nullopt;
   return earlier && cluster::has_reached(*replica, *earlier) ? "" : problem;

@@ -71,8 +71,11 @@ MetaView meta_view(const GateContext& context,
                    const std::vector<std::string>& members);
 
 // Returns why the leader considers a peer unhealthy, e.g. "no contact with leader D for 4.2s".
-// Empty if the peer is healthy.
-std::string peer_problem(const nats::RaftPeer& peer, const std::string& leader);
+// Empty if the peer is healthy. Contact from before the peer's last restart does not count, because
+// the leader's /jsz sample can be older than a quick restart. `leader` must be in `jetstream.samples`.
+std::string peer_problem(const JetStreamContext& jetstream,
+                         const nats::RaftPeer& peer,
+                         const std::string& leader);
 
 // Returns why a replica of a stream or consumer is unhealthy, or an empty string if it is healthy.
 // A replica that the leader reports as lagging still counts as healthy if it has reached the

@@ -163,7 +163,7 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
       context,
       expected,
       [&](ConditionResults& results,
-          const JetStreamContext&,
+          const JetStreamContext& jetstream,
           const Names& members,
           const MetaView& meta) {
         if (!meta) return add_missing_leader(results);
@@ -173,7 +173,7 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
                 node, fmt::format("not listed as a peer by meta leader {}", meta.leader), expected);
         }
         for (const auto& peer : meta.view->replicas) {
-          const auto problem = peer_problem(peer, meta.leader);
+          const auto problem = peer_problem(jetstream, peer, meta.leader);
           if (!peer.has_name() || (!problem.empty() && !has_decreasing_lag(peer, meta.before)))
             results.not_met(peer.name,
                             "meta group: " + (problem.empty() ? "a peer without a name" : problem),

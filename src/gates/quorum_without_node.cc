@@ -81,7 +81,7 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         std::vector<std::string> remaining;
         if (meta.leader != node) remaining.push_back(meta.leader);
         for (const auto& peer : meta.view->replicas) {
-          if (peer.name != node && peer_problem(peer, meta.leader).empty())
+          if (peer.name != node && peer_problem(jetstream, peer, meta.leader).empty())
             remaining.push_back(peer.name);
         }
         const auto size = static_cast<std::size_t>(meta.view->cluster_size);

@@ -64,7 +64,7 @@ std::map<std::string, LaggingReplica> find_lagging_replicas(const GateContext& c
   for (const auto& [domain, members] : jetstream.domains) {
     const auto meta = meta_view(context, jetstream, members);
     const auto* peer = meta ? find_peer(meta.view->replicas, context.step.node) : nullptr;
-    if (peer && !peer_problem(*peer, meta.leader).empty())
+    if (peer && !peer_problem(jetstream, *peer, meta.leader).empty())
       lagging["the meta group"] = {.missing = peer->lag};
   }
   return lagging;

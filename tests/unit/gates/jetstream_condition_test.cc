@@ -158,6 +158,33 @@ TEST_SUITE("gates: jetstream") {
               "D: stream APP > ORDERS: no contact with leader A for 4.2s"));
   }
 
+  TEST_CASE("a leader's contact with a peer counts only if it came after the peer's restart") {
+    JetStreamFixture fixture;
+    auto now = fixture.now();
+    fixture.clock.advance(1s);
+    auto& restarted = now.nodes.at("D");
+    restarted = fixture.now().nodes.at("D");
+    fixture.step.node = "B";
+    const auto unmet = [&](const std::string& condition, base::milliseconds uptime) {
+      restarted.varz->start = restarted.varz->now - uptime;
+      return sentences(gates::evaluate(
+          {condition}, {fixture.plan, fixture.step, now, fixture.before, fixture.clock.now()}));
+    };
+    CHECK(has(unmet("replicas-current", 500ms),
+              "D: stream APP > ORDERS: leader A has not reported contact since the restart"));
+    // The leader's sample is 1 s old, and its last contact was 300 ms before that.
+    for (const std::string condition : {"meta-peers-current",
+                                        "replicas-current",
+                                        "meta-quorum-without-node",
+                                        "raft-quorum-without-node"}) {
+      CAPTURE(condition);
+      CHECK(unmet(condition, 500ms) != "");
+      CHECK(unmet(condition, 1200ms) != "");
+      CHECK(unmet(condition, 2s) == "");
+      CHECK(unmet(condition, -1h) == "");
+    }
+  }
+
   TEST_CASE("a peer called current and offline is offline") {
     JetStreamFixture fixture;
     fixture.show([](const auto& node, auto& jsz) {
