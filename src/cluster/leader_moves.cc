@@ -55,7 +55,6 @@ LeaderMoves moves_before_stop(const Snapshot& now,
   LeaderMoves moves;
   for (const auto* group : led) {
     if (supports_placement(now, node)) {
-      if (!is_in_use(*group) && !group->leader()->consumer->push_bound) continue;
       ++received[moves[group->key()] = best_follower(*group, rank)];
     } else if (group->consumer.empty() ? led.size() > kMaxQuickTransfers : is_in_use(*group)) {
       moves[group->key()] = "";

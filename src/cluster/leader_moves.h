@@ -23,8 +23,9 @@ bool is_in_use(const RaftGroupView& group);
 // all remaining leaders at once, to arbitrary servers. `later` lists the nodes that restart
 // afterwards, in order.
 //
-// Since 2.11, a step-down request can specify the next leader. The leader of each active group then
-// moves to a server that will not restart again or, failing that, to the server that restarts last.
+// Since 2.11, a step-down request can specify the next leader. Every leader then moves to a server
+// that will not restart again or, failing that, to the server that restarts last. This includes idle
+// consumers: hundreds of simultaneous elections in lame duck mode would stall the active streams.
 //
 // On older servers, the leaders of active consumers are moved. Stream leaders are worth moving only
 // if the server leads many groups, because a stream on these versions rejects publishes for 250 ms

@@ -354,16 +354,18 @@ Result<std::size_t> request_step_downs(const Context& context,
                                        const cluster::RaftGroups& groups,
                                        const cluster::LeaderMoves& moves) {
   if (moves.empty()) return 0;
-  Groups moved;
+  Groups active;
+  Groups idle;
   const auto now = context.poller.latest();
   const auto latest = cluster::raft_groups(now);
   for (const auto& [key, node] : moves) {
     // Nobody knows who wins the election.
-    if (!latest.contains(key) || !accepted_damage(context, now, latest, latest.at(key)))
-      moved.push_back(&groups.at(key));
+    if (latest.contains(key) && accepted_damage(context, now, latest, latest.at(key))) continue;
+    const auto& group = groups.at(key);
+    (cluster::is_in_use(group) ? active : idle).push_back(&group);
   }
   std::stable_partition(
-      moved.begin(), moved.end(), [](const auto* group) { return group->consumer.empty(); });
+      active.begin(), active.end(), [](const auto* group) { return group->consumer.empty(); });
   cluster::StreamAccess access(context.plan, context.poller);
   std::atomic<std::size_t> accepted = 0;
   const auto request = [&](const cluster::RaftGroupView& group) -> Result<void> {
@@ -373,7 +375,9 @@ Result<std::size_t> request_step_downs(const Context& context,
     // The group may be gone, or without a leader at this moment.
     return requested || requested.error().code == ErrorCode::timeout ? requested : Result<void>();
   };
-  TRY(for_each_group(context, "moving leaders", moved, Concurrency::requests, request));
+  // Clients wait for the elections of active groups, so the idle ones must not delay them.
+  TRY(for_each_group(context, "moving leaders", active, Concurrency::requests, request));
+  TRY(for_each_group(context, "moving idle leaders", idle, Concurrency::requests, request));
   return accepted.load();
 }
 

@@ -90,9 +90,10 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
 // permanently.
 base::Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys);
 
-// Asks the leader of each stream and consumer in `moves` to step down, streams first, without
-// retrying or waiting for the elections. Skips groups that have damaged replicas or that natsctl
-// cannot access. Returns the number of accepted requests, or an error if a request times out.
+// Asks the leader of each stream and consumer in `moves` to step down, without retrying or waiting
+// for the elections. Streams go first and idle consumers last. Each group must have a leader in
+// `groups`. Skips groups that have damaged replicas or that natsctl cannot access.
+// Returns the number of accepted requests, or an error if a request times out.
 base::Result<std::size_t> request_step_downs(const Context& context,
                                              const cluster::RaftGroups& groups,
                                              const cluster::LeaderMoves& moves);

@@ -51,11 +51,11 @@ struct LedByA {
 
 TEST_SUITE("cluster: leader moves") {
   TEST_CASE("leaders go to servers that do not restart anymore, or else to the last one") {
-    const LedByA leaders("2.11.0", 4);  // two consumers are idle
-    CHECK(leaders.next_leaders({"B", "D"}) == "DDD");
-    CHECK(leaders.next_leaders({"D", "B"}) == "BBB");
-    CHECK(leaders.next_leaders({"D"}) == "BBB");
-    CHECK(leaders.next_leaders({}) == "BDB");
+    const LedByA leaders("2.11.0", 3);
+    CHECK(leaders.next_leaders({"B", "D"}) == "DDDD");
+    CHECK(leaders.next_leaders({"D", "B"}) == "BBBB");
+    CHECK(leaders.next_leaders({"D"}) == "BBBB");
+    CHECK(leaders.next_leaders({}) == "BDBD");
     CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "B", {"D"}).empty());
   }
 
