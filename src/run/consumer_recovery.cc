@@ -18,11 +18,13 @@ constexpr int kCensusIdleFactor =
     10;  // times its duration, for many subscriptions or a slow network
 constexpr int kMaxClientsInCensus = 1024;
 
-// Servers with many consumers limit how often /jsz is fetched, so the regular polls are enough.
-bool is_worth_extra_polls(const cluster::Snapshot& now) {
-  return std::ranges::all_of(now.nodes, [](const auto& node) {
-    return node.second.jetstream_interval / cluster::SampleHistory::kExpediteFactor <
-           kCensusInterval / 2;
+// Limits the load on servers with many consumers.
+bool is_jetstream_due(const cluster::Snapshot& now, base::Time time) {
+  return std::ranges::all_of(now.nodes, [&](const auto& node) {
+    const auto& sample = node.second;
+    return !sample.jetstream ||
+           time - sample.jetstream->taken >=
+               sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor;
   });
 }
 
@@ -48,11 +50,13 @@ void ConsumerRecovery::work(const std::stop_token& stop) {
   const bool may_get_access = cluster::system_settings(plan_).has_value();
   auto due = clock_.now();
   do {
-    const bool is_unsettled = watch_.is_unsettled(clock_.now());
-    if (is_unsettled) poller_.expedite_jetstream();
+    const bool is_urgent = watch_.is_unsettled(clock_.now());
     auto now = poller_.latest();
-    const bool is_urgent = is_unsettled && is_worth_extra_polls(now);
-    if (is_urgent) now = poller_.poll_now();
+    if (is_urgent && is_jetstream_due(now, clock_.now())) {
+      // Unlike a health gate, a stalled client cannot wait until a restarted server has recovered.
+      poller_.refresh_jetstream();
+      now = poller_.poll_now();
+    }
     const auto time = clock_.now();
     watch_.observe(now, time);
     if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
