@@ -113,7 +113,7 @@ std::string describe_consumer_impact(const run::ConsumerReport& readers) {
     parts.push_back(
         fmt::format("stalled with a backlog: {}", base::first_few(readers.stalled, kMaxStalled)));
   if (readers.longest_pause >= std::chrono::seconds(1))
-    parts.push_back(fmt::format("longest consumer pause: {} ({})",
+    parts.push_back(fmt::format("longest pause of a consumer: {} ({})",
                                 rounded(readers.longest_pause),
                                 readers.paused_consumer));
   if (!readers.disconnected.empty())

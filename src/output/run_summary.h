@@ -23,7 +23,7 @@ std::string summary_text(const ProgressState& progress,
 // verified, or an empty string if there is nothing to report.
 std::string describe_verification(const run::RunState& state, const run::Ending& ending);
 
-// Describes the impact on consumers: "longest consumer pause: 3s (APP/ORDERS/DUR); 2 stalled
+// Describes the impact on consumers: "longest pause of a consumer: 3s (APP/ORDERS/DUR); 2 stalled
 // clients reconnected". Consumers that are still stalled come first. Pauses shorter than a second
 // are omitted.
 std::string describe_consumer_impact(const run::ConsumerReport& readers);

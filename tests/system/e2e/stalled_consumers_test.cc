@@ -131,7 +131,7 @@ TEST_SUITE("e2e: readers") {
     CAPTURE(result.text);
     CHECK(result.exit_code == 0);
     CHECK(testbed.is_reported(result, "stalled client"));
-    CHECK(result.has("longest consumer pause"));
+    CHECK(result.has("longest pause of a consumer"));
     support::eventually("the reader gets messages",
                         [&, before = fast.received.load()] { return fast.received > before; });
     CHECK(one_job.reconnects == 0);
