@@ -85,7 +85,7 @@ Result<void> change_files(Context& context,
         const auto config = TRY(config::read_server_config(node, source));
         if (config.new_files().empty() && operation != platform::FileOperation::keep) return {};
         return executor.change_files(
-            operation, {source_of_run(context).change, config.new_files(), config.files()});
+            operation, config::make_file_change(source_of_run(context).change, config, source));
       });
 }
 

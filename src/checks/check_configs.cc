@@ -95,9 +95,9 @@ const findings::Kind kConfigNotWritable(
      .explanation =
          "With --config, natsctl replaces regular files on a host, or files mounted into a "
          "container, and preserves their owner and mode. A compromised server could report any "
-         "file as its config or certificate. When running as root, natsctl therefore replaces only "
-         "files owned by the server's user, a config that a systemd unit passes with -c, and files "
-         "referenced by that config, provided the server's user cannot edit the config.\n\nOn "
+         "file as its config or certificate. natsctl therefore writes as the server's user, unless "
+         "you or the systemd unit have named the file. To name a file, put it under rootfs/ in the "
+         "--config directory: new/rootfs/etc/ssl/cert.pem replaces /etc/ssl/cert.pem.\n\nOn "
          "Kubernetes, change the ConfigMap with the tool that manages it."});
 
 const findings::Kind kJetStreamNeedsReload(
@@ -184,11 +184,11 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
 }
 
 findings::Findings check_writable(const RunningNode& running) {
-  const auto& files = running.config.new_files();
-  if (files.empty()) return {};
+  if (running.config.new_files().empty()) return {};
+  const auto source = playbook::file_source_of(running.input.steps);
   const auto tried = running.executor.change_files(
       platform::FileOperation::dry_run,
-      {playbook::file_source_of(running.input.steps).change, files, running.config.files()});
+      config::make_file_change(source.change, running.config, source));
   if (tried) return {};
   return {kConfigNotWritable.at(
       running.node.name,

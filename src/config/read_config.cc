@@ -80,6 +80,12 @@ base::Error describe_config_error(const base::Error& error, const ServerProcessC
   return {error.code, what};
 }
 
+// Returns where a file in a --config directory belongs: at an absolute path if it is under rootfs/,
+// and otherwise relative to the directory of the config.
+std::string destination_of(const std::string& name) {
+  return name.starts_with("rootfs/") ? name.substr(name.find('/')) : name;
+}
+
 // A single file is the node's config. The files of a directory belong in the directory of that config.
 base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const std::string& path) {
   constexpr std::size_t kMaxFiles = 1000;
@@ -101,7 +107,8 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
       entry.disable_recursion_pending();
     } else if (entry->is_regular_file(failure)) {
       const auto name = entry->path().lexically_relative(from);
-      files[config.parent_path() / name] = {TRY(base::read_file(entry->path())), name};
+      files[config.parent_path() / destination_of(name)] = {TRY(base::read_file(entry->path())),
+                                                            name};
     }
     if (files.size() > kMaxFiles)
       return mistake(from.string() + " contains too many files to be a config directory");
@@ -150,7 +157,9 @@ class NextFiles {
   // Certificates often live outside the config directory. The end of their path identifies them.
   base::Result<void> match_by_name(const std::set<plan::fs::path>& tls_files) {
     for (const auto& [path, file] : SuppliedFiles(supplied_)) {
-      if (file.name.empty() || used_.contains(path) || tls_files.contains(path)) continue;
+      if (file.name.empty() || destination_of(file.name) != file.name || used_.contains(path) ||
+          tls_files.contains(path))
+        continue;
       std::vector<std::string> matches;
       for (const auto& candidate : tls_files) {
         if (!supplied_.contains(candidate) && candidate.string().ends_with("/" + file.name))
@@ -220,6 +229,16 @@ base::Result<std::string> identify_change(const plan::Plan& plan,
     return base::Error(base::ErrorCode::invalid, base::join({errors.begin(), errors.end()}, "\n"));
   return (source.restores.empty() ? "" : "undo-") +
          base::sha256(base::join({digests.begin(), digests.end()}, "\n")).substr(0, kDigits);
+}
+
+platform::FileChange make_file_change(const std::string& id,
+                                      const ServerConfig& config,
+                                      const playbook::FileSource& source) {
+  platform::FileChange change{.id = id, .files = config.new_files(), .restores = source.restores};
+  for (const auto& [name, is_used] : config.supplied_files()) {
+    if (is_used) change.destinations.push_back(destination_of(name));
+  }
+  return change;
 }
 
 base::Result<ServerConfig> read_server_config(const plan::Node& node,

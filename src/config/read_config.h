@@ -26,6 +26,12 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
 base::Result<std::string> identify_change(const plan::Plan& plan,
                                           const playbook::FileSource& source);
 
+// Returns the change with the given ID that installs the new files of `config`, which was read
+// with `source`.
+platform::FileChange make_file_change(const std::string& id,
+                                      const ServerConfig& config,
+                                      const playbook::FileSource& source);
+
 // Each node's config, or the error from reading it, keyed by node name.
 using ServerConfigs = std::map<std::string, base::Result<ServerConfig>>;
 

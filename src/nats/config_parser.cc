@@ -196,7 +196,7 @@ class Parser {
     };
     if (context_.includes >= kMaxIncludeDepth) return wrap("included too deeply");
     const auto text = context_.read_text(path);
-    if (!text && text.error().code == base::ErrorCode::refused) return wrap(text.error().what);
+    if (!text && text.error().code != base::ErrorCode::not_found) return wrap(text.error().what);
     if (!text) return wrap("open " + path.string() + ": no such file or directory");
     auto included =
         Parser(*text, path, {context_.environment, context_.read_text, context_.includes + 1})

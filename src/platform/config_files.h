@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace platform {
 
@@ -17,14 +18,17 @@ using Files =
 enum class FileOperation {
   dry_run,  // only checks that natsctl can replace the files
   keep,     // backs up the files that will change; see backup_path()
-  replace,  // replaces each file atomically; completes even if natsctl exits
+  replace,  // atomic per file where possible; completes even if natsctl exits
 };
 
 // The config files that `natsctl reload` replaces on a single host.
 struct FileChange {
   std::string id;  // identifies the backup of the replaced files
   Files files;
-  std::set<std::string> sources = {};  // config files, as opposed to the files they refer to
+  // The paths that the operator has named: absolute, or relative to the directory of the config.
+  // Must not contain anything that was discovered.
+  std::vector<std::string> destinations = {};
+  std::string restores = {};  // the ID of the change that this one reverts, if any
 };
 
 // Changes the config files of one node's server, for `natsctl reload`. One of the interfaces that
@@ -39,12 +43,12 @@ class ConfigFiles {
     return managed_config_error();
   }
 
-  // Checks, backs up or replaces config files, depending on the operation. Files and their backups
-  // keep their owner and mode, and new files are readable only by the server's user. The backups of
-  // the last two changes are kept. Idempotent.
+  // Checks, backs up or replaces config files, depending on the operation. Files keep their mode
+  // and, if the writer can preserve it, their owner. New files are readable only by the server's
+  // user. The backups of the last two changes are kept. Idempotent.
   //
-  // To prevent privilege escalation, natsctl writes a file as root only if the server's user could
-  // write it too, or has no control over its path (invariant I30). Fails if the server's user is unknown.
+  // Root writes only files that the operator, the systemd unit or the container engine has named.
+  // All others are written as the server's user (invariant I30). Fails if that user is unknown.
   virtual base::Result<void> change_files(FileOperation, const FileChange&) {
     return managed_config_error();
   }

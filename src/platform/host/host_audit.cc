@@ -92,8 +92,11 @@ Result<findings::Findings> HostExecutor::audit_release(const plan::Release& rele
 std::vector<std::string> HostExecutor::describe_change(const plan::Release& release) {
   if (!node_.executor.start.empty())
     return {"the new binary is passed to the plan's executor commands"};
-  if (node_.executor.service.empty())
-    return {"the binary's path will change; update your start scripts"};
+  if (node_.executor.service.empty()) {
+    // The placeholder lets the sentences of all nodes be merged.
+    const auto directory = dir_.filename() == node_.name ? dir_.parent_path() / "{node}" : dir_;
+    return {"update your start scripts to run " + (directory / "current/nats-server").string()};
+  }
   const auto program = unit_binary(release.version);
   if (!program || program->path.empty()) return {};  // the checks report it
   return {describe_binary_change(*program, release)};

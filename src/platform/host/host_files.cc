@@ -2,6 +2,7 @@
 #include "platform/host/host_files.h"
 
 #include "base/base64.h"
+#include "base/text.h"
 
 #include <fmt/format.h>
 
@@ -18,12 +19,11 @@ HostCall make_change_files_call(FileOperation operation,
                  spec.dir.string(),
                  pid == 0 ? "" : std::to_string(pid),
                  spec.is_container() ? "" : spec.service,
-                 spec.is_container() ? "" : node.config.string(),
+                 spec.is_container() ? "container" : "process",
                  kOperations[static_cast<int>(operation)],
-                 change.id}};
-  if (!spec.is_container())
-    call.verb.insert(call.verb.end(), change.sources.begin(), change.sources.end());
-  call.verb.emplace_back("--");
+                 change.id,
+                 change.restores,
+                 base::join(change.destinations, "\n")}};
   for (const auto& file : files) {
     call.verb.push_back(file.path.string());
     call.options.input += fmt::format("{} {} {}\n",

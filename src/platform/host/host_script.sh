@@ -36,7 +36,7 @@ as_user() {
 case $1 in sudo*) [ "$own_user" = 0 ] || root=as_root admin=as_root ;; esac
 case $1 in sudo-password*) read_sudo_password ;; esac
 case $1 in *,user) as_user ;; esac
-unchecked_directory=$2
+unchecked_directory=$2 is_directory_shared=''
 verb=$3
 shift 3
 echo natsctl-host
@@ -284,10 +284,11 @@ put() {
       { rm -f "$part"; exit 1; }' sh "$2" "$3" "${4-}" || exit 1
 }
 
-copy_binary() { # FROM TO [USER]: fails if FROM belongs to that user
+copy_binary() { # FROM TO [IDENTITY]: fails if that user can modify FROM
   make_directory "$root" "${2%/*}" && $root sh -c 'exec <"$1"
-    [ -z "$3" ] || [ "$(stat -Lc %u /dev/stdin)" != "$3" ] || { echo "$1 belongs to user $3, but the binary in the unit does not" >&2; exit 1; }
-    exec cat >"$2"' sh "$1" "$2.part" "${3-}" && $root chmod 755 "$2.part" && $root sync "$2.part" &&
+    [ -z "$3" ] || { [ "$(stat -Lc %u /dev/stdin)" != "${3%%:*}" ] && [ "$(cd / && $4)" = denied ]; } ||
+      { echo "user ${3%%:*} can modify $1, but not the binary in the unit; restart the unit" >&2; exit 1; }
+    exec cat >"$2"' sh "$1" "$2.part" "${3-}" "${3:+$(access_probe "$3")}" && $root chmod 755 "$2.part" && $root sync "$2.part" &&
     $root mv -f "$2.part" "$2" || { $root rm -f "$2.part"; exit 1; }
 }
 
@@ -341,6 +342,7 @@ verb_facts() {
   listening 'listener '
   observe "$@" && echo "restarting yes"
   find_identity "$arg_dir" "$pid" "$arg_unit"
+  check_directory_group "$arg_dir" "$identity"
   echo "identity $identity"
   start=
   [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
@@ -522,7 +524,7 @@ verb_keep() {
   # A rollback installs the copy, so a binary of the server's user must not take the place of another user's.
   refused=
   [ -n "$arg_unit" ] && find_program "$arg_dir" "$arg_unit" && [ "${identity%%:*}" != 0 ] && [ "${identity%%:*}" != "$own_user" ] &&
-    ! controls "$identity" "$named" && refused=${identity%%:*}
+    ! controls "$identity" "$named" && refused=$identity
   $root rm -f "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && copy_binary "/proc/$arg_pid/exe" "$arg_file" "$refused"
 }
 

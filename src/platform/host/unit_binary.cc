@@ -67,7 +67,15 @@ void check_replaceable(AuditReport& report, const UnitBinary& program) {
   } else if (program.is_protected && program.natsctl_is_root) {
     report.add(kProgramNotReplaceable,
                fmt::format("{} is immutable, or on a read-only file system.", program.path),
-               "Make the binary writable for the duration of the upgrade.");
+               "Upgrade with the tool that manages this file, such as nixos-rebuild, or point the "
+               "unit at a copy in a writable directory, such as /opt/nats.");
+  } else if (!program.unnamed_path.empty()) {
+    report.add(kProgramNotReplaceable,
+               fmt::format("The server claims to run {}, but its unit does not name that binary.",
+                           program.unnamed_path),
+               fmt::format(
+                   "If the path is correct, add `AssertFileIsExecutable={}` to the [Unit] section.",
+                   program.unnamed_path));
   } else if (program.is_redirectable) {
     report.add(
         kProgramNotReplaceable,
@@ -94,9 +102,10 @@ UnitBinary UnitBinary::read(const HostResponse& response) {
           .bytes = number_in(response, "bytes"),
           .free_bytes = 1024 * number_in(response, "free"),
           .is_protected = response.is_set("protected"),
-          .is_redirectable = response.is_set("redirectable"),
+          .is_redirectable = !response.value("redirectable").empty(),
           .has_own_root = response.is_set("own_root"),
           .natsctl_is_root = response.is_set("root"),
+          .unnamed_path = response.value("unnamed"),
           .installed_version = parse_version_output(response.value("installed")),
           .running_version = parse_version_output(response.value("running")),
           .release = response.value("release"),

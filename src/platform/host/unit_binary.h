@@ -33,6 +33,8 @@ struct UnitBinary {
   bool is_redirectable = false;  // the server's user controls the path but cannot replace the file
   bool has_own_root = false;     // the unit has RootDirectory= or RootImage=
   bool natsctl_is_root = false;  // directly or with sudo
+  // The path that the process reports, if the unit does not name it and only root can replace it.
+  std::string unnamed_path = {};
   // The versions of the file on disk and of the running process. Empty if unknown.
   std::string installed_version = {};
   std::string running_version = {};

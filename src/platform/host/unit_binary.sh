@@ -22,9 +22,11 @@ staged_as() (
   done
   exit 1 )
 
+is_script() { [ ! -p "$1" ] && [ "$(as_reader "$1" head -c 2 "$1" 2>/dev/null </dev/null | tr -d '\0')" = '#!' ]; } # PATH
+
 is_server_binary() { # PATH; it is not run, since a script would start a server
   case ${1##*/} in nats-server* | nats-broker*) ;; *) return 1 ;; esac
-  [ "$(as_reader "$1" head -c 2 "$1" 2>/dev/null | tr -d '\0')" != '#!' ]
+  ! is_script "$1"
 }
 
 started_program() { property ExecStart "$1" | sed -n '1s/^{ path=\(.*\) ; argv\[\]=.*/\1/p'; } # UNIT
@@ -52,18 +54,32 @@ named_program() (
 
 program_of() ( named=$(named_program "$1" "$2") && resolve "$named" ) # DIR UNIT -> the same without symbolic links
 
-# DIR UNIT: sets `file` to the unit's program, `identity` to that of its server, and the variables of find_package. `writer` is the
-# prefix of commands that change the file. They run as the server's user if that user can make the path lead elsewhere.
+# UNIT IDENTITY -> the server binaries that the unit names: in ExecStart=, in AssertFileIsExecutable=, or in a wrapper script that the
+# server's user cannot edit. A wrapper such as env or sh is not one of them, even if the process claims its name.
+unit_binaries() (
+  started=$(started_program "$1")
+  case $started in /* | '') ;; *) started=$(command -v "$started") ;; esac
+  if is_server_binary "$started" || ! $root test -e "$started"; then echo "$started"; exit; fi
+  is_script "$started" || ! as_reader "$started" grep -qE 'nats-(server|broker)' "$started" || echo "$started"
+  systemctl cat -- "$1" 2>/dev/null | sed -n 's/^AssertFileIsExecutable=//p'
+  property ExecStart "$1" | split_words | while read -r word; do
+    echo "$word"
+    case $word in /*) ! is_script "$word" || controls "$2" "$word" || as_reader "$word" sed '/^[[:space:]]*#/d' "$word" ;; esac
+  done | split_words | grep -E '^(/.*/)?nats-(server|broker)[^/]*$' | while read -r word; do
+    case $word in /*) ;; *) word=$(command -v "$word") || continue ;; esac
+    echo "$word"
+    controls "$2" "$word" path || resolve "$word"
+  done )
+
+split_words() { tr -s " \t\"';=" '\n' | sort -u; }
+
+# DIR UNIT: sets `file` to the unit's program, `identity` to that of its server, and the variables of choose_writer and find_package
 find_program() {
   named=$(named_program "$1" "$2") && file=$(resolve "$named") || return 1
   find_identity "$1" "$(main_pid "$2")" "$2"
   [ -n "$identity" ] || return 1
-  if controls "$identity" "$named" way; then
-    writer="as_server $identity" package='' listed=$file original=$file
-  else
-    writer=$root
-    find_package "$file" || :
-  fi
+  package='' listed=$file original=$file
+  ! choose_writer "$identity" "$named" "$(unit_binaries "$2" "$identity")" || find_package "$file" || :
 }
 
 remember_program() { # DIR UNIT: for the time when the server is stopped
@@ -120,7 +136,7 @@ can_move_link() {
   case $next_target in /*) next_file=$next_target ;; *) next_file=${link%/*}/$next_target ;; esac
   next_file=$next_file/$below
   next_file=${next_file%/}
-  [ "$writer" != "$root" ] || ! controls "$identity" "$next_file" way || return 1
+  [ -n "$distrust" ] || (choose_writer "$identity" "$next_file" "$next_file") || return 1
   next_file=$($writer readlink -m "$next_file") && [ "$next_file" = "$(with_version "$file" "$1" "$2")" ] &&
     $writer test -w "${link%/*}/" && may_create "${next_file%/*}/"
 }
@@ -309,7 +325,7 @@ install_release() {
 describe_program() {
   find_program "$1" "$2" || { ! main_pid "$2" >/dev/null; return; }
   field program "$file"
-  [ "$writer" = "$root" ] || $writer test -w "${file%/*}/" || echo "redirectable yes"
+  [ -z "$distrust" ] || $writer test -w "${file%/*}/" || field "$distrust" "$named"
   # Nobody may write to an immutable file, and only root's test shows that.
   $root test -w "${file%/*}/" && { ! is_root || ! $root test -e "$file" || $root test -w "$file"; } || echo "protected yes"
   [ -z "$(property RootDirectory "$2")$(property RootImage "$2")" ] || echo "own_root yes"

@@ -241,7 +241,7 @@ TEST_SUITE("lab: machines") {
     require_success(site.natsctl(operators.command()));
     CHECK(errors() == errors_before);
     CHECK(site.on(2, "stat -c '%U:%G %a' /etc/nats-server.conf /var/lib/natsctl/n2/config/*/*") ==
-          "root:nats 640\nroot:nats 640\n");
+          "root:nats 640\nroot:root 600\n");
 
     operators.edit("lame_duck_duration: 30s", "lame_duck_duration: 31s");
     require_success(
@@ -305,11 +305,11 @@ setsid -f sh -c "until grep -q debug conf/x.conf; do sleep .02; done; mv conf ol
     REQUIRE(base::write_file(site.hosts.dir() / "alice/new.conf",
                              "server_name: n1\nhttp: 8222\ndebug: true\n"));
     const auto failed = site.natsctl({"reload", "--yes", "--config", "new.conf"}, "h1");
-    CHECK_MESSAGE(failed.has("does not own"), failed.text);
+    CHECK_MESSAGE(failed.has("redirect"), failed.text);
     CHECK(site.on(1, "cat /etc/other/*; pgrep -u root nats-server || true") == "# of root\n");
   }
 
-  TEST_CASE("root replaces a certificate only if the server's user cannot have chosen its path") {
+  TEST_CASE("root replaces a certificate outside the config directory only if it is named") {
     const Machines site(1, 1);
     const support::Authority authority;
     const auto issued = authority.issue("server", "server");
@@ -323,16 +323,21 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
             base::shell_word(*base::read_file(issued.key))));
     support::eventually("it runs", [&] { return site.ask(1, "varz").is_object(); });
     site.hosts.as_operator("alice", "deploy", {});
+    const auto original = *base::read_file(issued.cert);
     authority.shorten(issued, 24h * 90);
     REQUIRE(base::create_directory(site.hosts.dir() / "alice/new"));
     REQUIRE(
         base::write_file(site.hosts.dir() / "alice/new/cert.pem", *base::read_file(issued.cert)));
     const auto refused = site.natsctl({"reload", "--yes", "--config", "new"}, "h1");
     CHECK_MESSAGE(support::finds(refused.text, "config-not-writable"), refused.text);
-    CHECK(refused.has("/srv/tls/cert.pem"));
-    site.on(1, "chown root /etc/nats-server.conf");
+    CHECK(refused.has("rootfs/srv/tls/cert.pem"));
+    const auto supplied = site.hosts.dir() / "alice/new";
+    std::filesystem::create_directories(supplied / "rootfs/srv/tls");
+    std::filesystem::rename(supplied / "cert.pem", supplied / "rootfs/srv/tls/cert.pem");
     require_success(site.natsctl({"reload", "--yes", "--config", "new"}, "h1"));
     CHECK(site.on(1, "cat /srv/tls/cert.pem") == *base::read_file(issued.cert));
+    require_success(site.natsctl({"rollback", "--yes"}, ""));
+    CHECK(site.on(1, "cat /srv/tls/cert.pem") == original);
   }
 
   TEST_CASE("a host that would not come back is refused, and one that does not pauses the run") {

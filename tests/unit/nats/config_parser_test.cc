@@ -218,6 +218,16 @@ TEST_SUITE("nats: config parser") {
           "open " + (dir.path / "x").string() + ": no such file or directory");
   }
 
+  TEST_CASE("an unreadable include is not reported as missing") {
+    const auto deny = [](const std::filesystem::path&) -> base::Result<std::string> {
+      return base::Error(base::ErrorCode::io, "permission denied");
+    };
+    const auto config =
+        nats::parse_config("include a.conf\n", "main.conf", nats::process_environment(), deny);
+    REQUIRE_FALSE(config);
+    CHECK(config.error().what == "error parsing include file 'a.conf', permission denied");
+  }
+
   TEST_CASE("a file that includes itself is refused") {
     const Directory dir;
     CHECK_FALSE(nats::read_config(dir.file("a.conf", "include a.conf\n")));

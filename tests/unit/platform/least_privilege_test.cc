@@ -110,6 +110,11 @@ TEST_SUITE("platform: least privilege") {
           *base::sha256_of_file(support::old_server().binary));
   }
 
+  TEST_CASE_FIXTURE(SharedHost, "the new path of a plain process's binary is shown") {
+    CHECK(executor->describe_change({}).at(0).ends_with(
+        (dir / "state/current/nats-server").string()));
+  }
+
   TEST_CASE_FIXTURE(SharedHost, "a command runs as the server's user, also after it has exited") {
     if (lacks_root()) return;
     start_foreign();

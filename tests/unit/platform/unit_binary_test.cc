@@ -30,7 +30,12 @@ findings::Findings audit_for(const std::string& version, const std::string& othe
 TEST_SUITE("platform: the program of a unit") {
   TEST_CASE("a program that cannot be replaced blocks an upgrade, but not a restart") {
     CHECK(audit_for("2.10.27").empty());
-    for (const auto* obstacle : {"protected yes\n", "own_root yes\n", "free 9\n", "root no\n"}) {
+    for (const auto* obstacle : {"protected yes\n",
+                                 "own_root yes\n",
+                                 "free 9\n",
+                                 "root no\n",
+                                 "unnamed /opt/nats-server\n",
+                                 "redirectable /opt/nats-server\n"}) {
       CAPTURE(obstacle);
       CHECK(support::problem_ids(audit_for("2.10.27", obstacle)) ==
             support::Ids{"program-not-replaceable"});
