@@ -27,14 +27,22 @@ using SuppliedFiles = std::map<plan::fs::path, SuppliedFile>;  // by path on the
 // `natsctl reload --edit`. A draft can be used as a playbook::FileSource path. Files with the same
 // name and content on several servers share one copy:
 //
-//   all/users.conf   n1/nats.conf   n2+1/nats.conf   .manifest.json
+//   1-n1-nats.conf   2-all-users.conf   3-n2+1-nats.conf   .manifest.json
 //
+// The names are flat and generated, because editors and their plugins act on files such as
+// .git/config, and the server's user chooses the paths on the host (invariant I30).
 // The manifest maps each node's files to their copies and records the original checksums.
 bool is_draft(const plan::fs::path& directory);
 
 // Reads the node's config files, including any edits, from the `natsctl reload --edit` working
 // copies in `directory`.
 base::Result<SuppliedFiles> read_draft(const plan::fs::path& directory, const std::string& node);
+
+// Fetches the node's config and the files that it includes, either on the host or in the draft in
+// `directory`, which need not exist. Certificates and keys are not fetched. The config may be
+// invalid; includes after the first error are found once the draft has fixed that error.
+base::Result<platform::Files> fetch_editable_files(const plan::fs::path& directory,
+                                                   const plan::Node& node);
 
 using FilesByNode = std::map<std::string, platform::Files>;
 

@@ -8,7 +8,11 @@
 #include "config/read_config.h"
 #include "output/console.h"
 #include "platform/fact_cache.h"
+#include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "run/journal.h"
+
+#include <mutex>
 
 namespace upgrade {
 
@@ -23,8 +27,24 @@ plan::fs::path draft_directory(const Session& session) {
          base::sha256(base::join({configs.begin(), configs.end()}, "\n")).substr(0, 8);
 }
 
-// Reads only what the config parser reads, so certificates and keys stay on the hosts.
+// Returns where a draft is moved when it conflicts with the files on the hosts.
+std::string conflict_directory(const plan::fs::path& draft) {
+  return draft.string() + ".old";
+}
+
+// Returns whether `natsctl resume` would read the draft.
+bool is_draft_in_use(const run::RunStore& store, const plan::fs::path& directory) {
+  return std::ranges::any_of(store.runs(), [&](const std::string& id) {
+    const auto events = run::load_journal(store.journal_of(id));
+    if (!events) return false;
+    const auto state = run::fold(*events);
+    return state.phase != run::Phase::finished &&
+           playbook::file_source_of(state.steps).path == directory;
+  });
+}
+
 base::Result<config::FilesByNode> fetch_config_files(const Session& session) {
+  std::vector<const plan::Node*> nodes;
   for (const auto& node : session.plan.nodes) {
     if (platform::traits_of(node.executor).starts_from_template)
       return base::Error(base::ErrorCode::invalid,
@@ -32,14 +52,19 @@ base::Result<config::FilesByNode> fetch_config_files(const Session& session) {
                          "reload without --edit");
     if (node.config.empty())
       return base::Error(base::ErrorCode::invalid, node.name + " is running without a config file");
+    nodes.push_back(&node);
   }
   const platform::FactCacheScope look;
   config::FilesByNode files;
-  for (const auto& [node, config] : config::read_server_configs(session.plan)) {
-    if (!config) return base::Error(config.error()).in(node);
-    for (const plan::fs::path file : config->files())
-      files[node][file.lexically_normal()] = TRY(session.executors.at(node)->read_file(file));
-  }
+  std::mutex mutex;
+  const auto errors = platform::collect_sentences(nodes, [&](const plan::Node& node) {
+    auto fetched = config::fetch_editable_files(draft_directory(session), node);
+    if (!fetched) return platform::Sentences{node.name + ": " + fetched.error().what};
+    const std::lock_guard guard(mutex);
+    files[node.name] = *std::move(fetched);
+    return platform::Sentences();
+  });
+  if (!errors.empty()) return base::Error(base::ErrorCode::io, base::join(errors, "\n"));
   return files;
 }
 
@@ -54,7 +79,7 @@ base::Result<std::vector<std::string>> open_draft(const plan::fs::path& director
       output::print_error("reopening your last edit, which was not applied");
       break;
     case config::DraftState::conflict: {
-      const auto aside = directory.string() + ".old";
+      const auto aside = conflict_directory(directory);
       plan::fs::remove_all(aside, failure);
       plan::fs::rename(directory, aside, failure);
       output::print_error(
@@ -93,7 +118,11 @@ int with_edited_configs(Session& session, const std::function<int()>& apply) {
     session.source.files.path = directory;
     exit_code = apply();
   }
-  if (has_edit && exit_code != run::kSuccess) {
+  if (!config::is_draft(directory)) return exit_code;
+  if (is_draft_in_use(session.settings.store(), directory)) {
+    output::print_error("your edit is kept until the run completes or is rolled back");
+  } else if (has_edit && exit_code != run::kSuccess &&
+             !session.settings.graceful().stop_requested()) {
     output::print_error("run the same command to reopen your edit; to discard it, delete\n  " +
                         directory.string());
   } else {
@@ -101,6 +130,19 @@ int with_edited_configs(Session& session, const std::function<int()>& apply) {
     plan::fs::remove_all(directory, ignored);
   }
   return exit_code;
+}
+
+void remove_finished_draft(const Session& session, const run::RunState& state) {
+  const auto directory = draft_directory(session);
+  if (state.phase != run::Phase::finished || !config::is_draft(directory)) return;
+  // After a failure or an abort, repeating the command reopens the edit.
+  if (state.reason != run::Reason::rolled_back && !state.remaining_steps().empty()) return;
+  const auto source = playbook::file_source_of(state.steps);
+  const auto change = config::identify_change(session.plan, {.path = directory});
+  if (!change || (*change != source.change && *change != source.restores)) return;
+  std::error_code ignored;
+  plan::fs::remove_all(directory, ignored);
+  plan::fs::remove_all(conflict_directory(directory), ignored);
 }
 
 }  // namespace upgrade

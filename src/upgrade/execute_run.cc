@@ -25,6 +25,7 @@
 #include "run/control_request.h"
 #include "run/rollback_checks.h"
 #include "run/runner.h"
+#include "upgrade/edit_configs.h"
 #include "upgrade/oversight.h"
 #include "upgrade/release_path.h"
 #include "upgrade/stop_conditions.h"
@@ -394,6 +395,7 @@ RunSummary run_steps(Session& session,
   }();
   const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();
   active_run.store.clear_request(active_run.run);
+  remove_finished_draft(session, runner.state());
   active_run.lock.reset();  // the view may have to wait for its reader
   write_report(active_run, journal, options.html);
   view.reset();  // waits until it has printed all

@@ -239,6 +239,9 @@ std::string Scenario::normalized(std::string text) const {
     text = base::replace_all(text, run, run.substr(0, run.rfind('-')));
   }
   text = base::replace_all(text, directory_.path().string(), "~");
+  constexpr std::string_view kDrafts = "/edits/";  // followed by a hash of the config paths
+  if (const auto at = text.find(kDrafts); at != std::string::npos)
+    text.replace(at + kDrafts.size(), 8, "DRAFT");
   text = base::replace_all(text, base::user_at_host(), "user@laptop");
   return base::replace_all(text, fmt::format("process {}", ::getpid()), "process 100");
 }

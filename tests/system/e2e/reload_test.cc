@@ -560,7 +560,7 @@ TEST_CASE("--edit opens shared files once, keeps a failed edit, and detects a co
     return servers.reload({"--edit"});
   };
   const auto untouched =
-      edit(R"sh(echo "$# files:" $(stat -c %a "$@" "${1%/*/*}"); echo "${1%/*/*}" >"$0.draft")sh");
+      edit(R"sh(echo "$# files:" $(stat -c %a "$@" "${1%/*}"); echo "${1%/*}" >"$0.draft")sh");
   CHECK_MESSAGE(untouched.has("4 files: 600 600 600 600 700"), untouched.text);
   const fs::path draft(base::trim(*base::read_file(testbed.path("editor.draft"))));
   CHECK_FALSE(fs::exists(draft));
