@@ -5,6 +5,7 @@
 #include "actions/common/for_each_group.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/replicas.h"
+#include "base/file_name.h"
 #include "base/files.h"
 #include "base/first_few.h"
 #include "base/printable.h"
@@ -143,11 +144,8 @@ Result<void> back_up_all_streams(Context& context) {
 Result<base::fs::path> back_up_stream(Context& context,
                                       const cluster::RaftGroupView& stream,
                                       base::fs::path directory) {
-  for (const auto& name : {stream.domain, stream.account, stream.stream}) {
-    if (name == ".." || name.find('/') != std::string::npos)
-      return Error(ErrorCode::invalid, base::quoted(name) + " is not a valid directory name");
-    directory /= name;
-  }
+  for (const auto& name : {stream.domain, stream.account, stream.stream})
+    directory /= base::to_file_name(name);
   const auto data = directory / "stream.tar.s2";
   const auto metadata = directory / "backup.json";  // written last
   if (base::read_file(metadata) && verify_backup(data)) return directory;

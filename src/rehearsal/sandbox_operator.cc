@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/digest.h"
+#include "base/file_name.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "config/config_editor.h"
@@ -117,7 +118,7 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
                                account,
                                servers.front().node.name));
     }
-    const auto file = directory / (base::url_encode(account) + ".creds");
+    const auto file = directory / (base::to_file_name(account) + ".creds");
     const auto content = TRY(make_creds_text(account, signing_key));
     TRY(base::write_file(file, content, base::FileMode::secret));
     credentials[account] = {.creds = file};

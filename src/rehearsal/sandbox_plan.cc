@@ -5,6 +5,7 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "plan/codec.h"
 #include "rehearsal/sandbox_certificates.h"
 #include "rehearsal/sandbox_config.h"
 #include "rehearsal/sandbox_operator.h"
@@ -27,9 +28,24 @@ using base::Result;
 
 // Server names are untrusted, and are used as file names in the sandbox.
 Result<void> check_file_name(const std::string& name) {
-  if (name != "." && name != ".." && name.find('/') == std::string::npos) return {};
+  if (plan::is_node_name(name)) return {};
   return Error(ErrorCode::invalid,
                fmt::format("node {}: the name is not a valid file name", base::quoted(name)));
+}
+
+// nats-server appends an account's name to the store directory without escaping it.
+// Source: nats-server server/jetstream.go, Account.EnableJetStream.
+Result<void> check_account_names(const NodeSnapshot& node) {
+  for (const auto& account : node.config.accounts()) {
+    if (("/" + account + "/").find("/../") == std::string::npos) continue;
+    return Error(
+        ErrorCode::invalid,
+        fmt::format(
+            "{}: account {} could make the server write outside the sandbox; rename the account",
+            node.name,
+            base::quoted(account)));
+  }
+  return {};
 }
 
 // Gives a server its addresses and its directory.
@@ -86,6 +102,7 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
       return Error(ErrorCode::not_found,
                    node.name + ": not in the snapshot; take a new snapshot with this plan");
     }
+    TRY(check_account_names(*original));
     server.original_config = original->config;
     server.certificates = original->certificates;
     const auto varz = original->monitoring.find("varz");

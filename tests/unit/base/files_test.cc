@@ -2,6 +2,7 @@
 #include "base/files.h"
 
 #include "base/digest.h"
+#include "base/file_name.h"
 
 #include <csignal>
 #include <filesystem>
@@ -226,4 +227,15 @@ TEST_SUITE("base: digest") {
     CHECK(*base::sha256_of_file(dir / "a") == base::sha256("abc"));
     CHECK_FALSE(base::sha256_of_file(dir / "none"));
   }
+}
+
+TEST_CASE("an untrusted name becomes a single visible path component") {
+  CHECK(base::to_file_name("KV_my-bucket") == "KV_my-bucket");
+  CHECK(base::to_file_name("$G") == "$G");
+  CHECK(base::to_file_name(".git") == "%2Egit");
+  CHECK(base::to_file_name("%2Egit") == "%252Egit");
+  CHECK(base::to_file_name("../a") == "%2E.%2Fa");
+  const std::string slashes(255, '/');
+  CHECK(base::to_file_name(slashes).size() < 200);
+  CHECK(base::to_file_name(slashes) != base::to_file_name(slashes + "a"));
 }

@@ -30,3 +30,19 @@ TEST_CASE("the names of nodes and accounts lead to no file outside the sandbox")
   CHECK(make("A", "../APP"));
   CHECK(std::distance(std::filesystem::directory_iterator(dir.path()), {}) == 1);
 }
+
+TEST_CASE("an account name cannot move the JetStream store out of the sandbox") {
+  const auto is_accepted = [](const std::string& account) {
+    const support::TempDir dir;
+    plan::Plan plan;
+    plan.nodes.emplace_back().name = "A";
+    rehearsal::ClusterSnapshot cluster;
+    cluster.nodes.push_back(
+        {.name = "A",
+         .config = support::server_config("accounts { '" + account + "': { jetstream: on } }")});
+    const rehearsal::Releases releases{.before = {}, .path = {plan.release}};
+    return static_cast<bool>(rehearsal::make_sandbox({plan, cluster, releases}, dir.path()));
+  };
+  CHECK(is_accepted("team/orders"));
+  CHECK_FALSE(is_accepted("a/../../../../../home"));
+}
