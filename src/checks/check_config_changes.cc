@@ -195,11 +195,22 @@ std::string text_or_none(const std::string& value) {
   return value.empty() ? "none" : value;
 }
 
+// Returns whether the server accepts clients without credentials both now and with its next config.
+bool stays_open(const RunningNode& running) {
+  if (!config::is_open(running.config)) return false;
+  if (!running.varz.auth_required) return true;
+  const auto* current = running.config.replaced();
+  return current != nullptr && config::is_open(*current) &&
+         !config::find_pending_edit({running.node, running.varz, running.executor, &running.host},
+                                    *current);
+}
+
 void add_changed_settings(ConfigChanges& changes,
                           const RunningNode& running,
                           const std::vector<std::string>& accounts) {
   for (const auto& [key, present, on_disk] :
        config::changed_settings(running.node, running.sample, accounts, running.config)) {
+    if (key == "authorization" && stays_open(running)) continue;
     ConfigChange change{
         key,
         fmt::format(

@@ -206,4 +206,11 @@ std::optional<std::string> next_account(const nats::ConnInfo& client, const Auth
   return std::nullopt;
 }
 
+bool is_open(const ServerConfig& config) {
+  const auto logins = config.client_auth();
+  if (!logins || !logins->anonymous || config.has_no_auth_user()) return false;
+  return !logins->needed || (config.accounts() == std::vector{config.system_account()} &&
+                             !has_key(config.tree(), "authorization"));
+}
+
 }  // namespace config

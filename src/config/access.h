@@ -32,4 +32,9 @@ std::string account_of(const nats::ConnInfo& client);
 // if the client would be rejected.
 std::optional<std::string> next_account(const nats::ConnInfo& client, const AuthSettings& logins);
 
+// Returns whether clients can use the global account without credentials or restrictions. This is
+// also true if the config defines only the system account, although the server then reports
+// auth_required. Source: nats-server server/server.go, configureAccounts.
+bool is_open(const ServerConfig& config);
+
 }  // namespace config

@@ -188,15 +188,6 @@ std::string text_with_header(const plan::Plan& plan, const ServerConfig& config)
       config.text());
 }
 
-// Returns whether clients can join the global account without credentials.
-// Source: nats-server server/server.go, configureAccounts.
-bool is_open(const ServerConfig& config) {
-  const auto logins = config.client_auth();
-  if (!logins || !logins->anonymous || config.has_no_auth_user()) return false;
-  return !logins->needed || (config.accounts() == std::vector{config.system_account()} &&
-                             !has_key(config.tree(), "authorization"));
-}
-
 std::string new_password() {
   return nats::make_nkey(nats::NkeyKind::user).seed;
 }
