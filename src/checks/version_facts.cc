@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "checks/version_facts.h"
 
+#include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 
 #include <algorithm>
+#include <set>
 
 namespace checks {
 
@@ -16,27 +18,44 @@ bool is_near_limit(std::uint64_t used, std::int64_t limit) {
   return limit > 0 && used >= static_cast<std::uint64_t>(limit - limit / 10);
 }
 
-AssetFacts asset_of(const std::string& account, const nats::StreamDetail& stream) {
-  const nats::StreamSettings& config = stream.config;
-  AssetFacts asset{.name = account + "/" + stream.name,
-                   .level = nats::required_level(config.metadata),
-                   .settings = config.reported};
-  const auto& state = stream.state;
-  const bool rejects = nats::rejects_when_full(config);
-  const auto next_size = state.bytes / std::max<std::uint64_t>(state.messages, 1);
-  const std::pair<const char*, bool> derived[] = {
-      {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
-      {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
-      {"has_initial_message", config.first_seq > 0 && state.first_seq <= config.first_seq},
-      {"has_messages", state.messages > 0},
-      {"is_unused", state.last_seq == 0},
-  };
-  for (const auto& [key, holds] : derived) {
-    if (holds) asset.settings.set(key, true);
+// The state of a stream, combined from all of its replicas. A replica may lag, and a server reports
+// only the consumers that it hosts.
+class CombinedState {
+ public:
+  void add(const nats::StreamDetail& replica, bool has_publishers) {
+    const auto& config = replica.config;
+    const auto& state = replica.state;
+    const bool rejects = nats::rejects_when_full(config);
+    const auto next_size = state.bytes / std::max<std::uint64_t>(state.messages, 1);
+    const std::pair<const char*, bool> derived[] = {
+        {"near_max_msgs", rejects && is_near_limit(state.messages + 1, config.max_msgs)},
+        {"near_max_bytes", rejects && is_near_limit(state.bytes + next_size, config.max_bytes)},
+        {"has_initial_message", config.first_seq > 0 && state.first_seq <= config.first_seq},
+        {"has_messages", state.messages > 0},
+        {"publishers", has_publishers},
+    };
+    for (const auto& [key, holds] : derived) {
+      if (holds) true_keys_.insert(key);
+    }
+    is_unused_ = is_unused_ && state.last_seq == 0;
+    max_consumer_count_ = std::max(max_consumer_count_, state.consumer_count);
+    for (const auto& consumer : replica.consumer_detail)
+      consumers_.insert(consumer.name);
   }
-  asset.settings.set("consumer_count", state.consumer_count);
-  return asset;
-}
+
+  void add_keys_to(base::Json& settings) const {
+    for (const auto& key : true_keys_)
+      settings.set(key, true);
+    if (is_unused_) settings.set("is_unused", true);
+    settings.set("consumer_count", std::max<std::uint64_t>(max_consumer_count_, consumers_.size()));
+  }
+
+ private:
+  std::set<std::string> true_keys_;  // true for at least one replica
+  std::set<std::string> consumers_;
+  std::uint64_t max_consumer_count_ = 0;
+  bool is_unused_ = true;
+};
 
 AssetFacts asset_of(const std::string& name,
                     const nats::StreamSettings& stream,
@@ -56,16 +75,19 @@ class Assets {
  public:
   explicit Assets(bool has_clients) : has_clients_(has_clients) {}
 
-  void add(const nats::Jsz& jsz) {
+  // `prefix` distinguishes streams with the same name in different JetStream domains.
+  void add(const nats::Jsz& jsz, const std::string& prefix) {
     for (const auto& account : jsz.account_details) {
       for (const auto& stream : account.stream_detail) {
         if (nats::is_internal(stream)) {
-          add_internal(account.name, stream);
+          add_internal(prefix + account.name, stream);
           continue;
         }
-        auto asset = asset_of(account.name, stream);
-        if (has_clients_ && nats::was_written_recently(stream, jsz.now))
-          asset.settings.set("publishers", true);
+        AssetFacts asset{.name = prefix + account.name + "/" + stream.name,
+                         .level = nats::required_level(stream.config.metadata),
+                         .settings = stream.config.reported};
+        states_[asset.name].add(stream,
+                                has_clients_ && nats::was_written_recently(stream, jsz.now));
         for (const auto& consumer : stream.consumer_detail)
           add_asset(asset_of(asset.name, stream.config, consumer));
         add_asset(std::move(asset));
@@ -74,6 +96,8 @@ class Assets {
   }
 
   std::vector<AssetFacts> take() {
+    for (const auto& [name, state] : states_)
+      state.add_keys_to(by_name_.at(name).settings);
     const auto by_origin = sources_by_origin();
     std::vector<AssetFacts> list;
     for (auto& [name, asset] : by_name_) {
@@ -114,15 +138,12 @@ class Assets {
 
   void add_asset(AssetFacts asset) {
     auto& entry = by_name_[asset.name];
-    // A server counts only the consumers that it has itself.
-    if (const auto& count = entry.settings["consumer_count"];
-        count.integer() > asset.settings["consumer_count"].integer())
-      asset.settings.set("consumer_count", count);
     entry = std::move(asset);
   }
 
   bool has_clients_;
   std::map<std::string, AssetFacts> by_name_;
+  std::map<std::string, CombinedState> states_;  // by stream name
 };
 
 // Those of leaf nodes and of excluded servers are unknown.
@@ -131,6 +152,15 @@ bool may_have_clients(const plan::Plan& plan, const cluster::Snapshot& now) {
     const auto& varz = node.second.varz;
     return cluster::client_count(node.second) > 0 || (varz && varz->leafnodes > 0);
   });
+}
+
+// Returns "DOMAIN/" if the servers are in more than one JetStream domain.
+std::string domain_prefix(const cluster::Snapshot& now, const cluster::Sample& sample) {
+  const auto domain = cluster::domain_of(sample);
+  const auto is_in_other_domain = [&](const auto& node) {
+    return cluster::has_jetstream(node.second) && cluster::domain_of(node.second) != domain;
+  };
+  return !domain.empty() && std::ranges::any_of(now.nodes, is_in_other_domain) ? domain + "/" : "";
 }
 
 rules::ServerFacts server_of(const plan::Node& node,
@@ -144,6 +174,8 @@ rules::ServerFacts server_of(const plan::Node& node,
   server.cluster = varz.cluster.name;
   server.version = varz.version;
   server.jetstream = cluster::has_jetstream(*sample);
+  server.is_clustered =
+      cluster::is_clustered(*sample) || (sample->jetstream && sample->jetstream->jsz.meta_cluster);
   server.has_leaf_nodes = varz.leafnodes > 0;
   server.pool_size = varz.cluster.pool_size;
   return server;
@@ -165,7 +197,7 @@ rules::Facts version_facts(const plan::Plan& plan,
     if (facts.servers.back().jetstream == false) continue;
     const auto* jsz = sample && sample->jetstream ? &sample->jetstream->jsz : nullptr;
     all_known = all_known && jsz && !jsz->disabled;
-    if (jsz) assets.add(*jsz);
+    if (jsz) assets.add(*jsz, domain_prefix(now, *sample));
   }
   (all_known ? facts.assets.emplace() : facts.seen_assets) = assets.take();
   return facts;

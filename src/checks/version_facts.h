@@ -13,7 +13,7 @@ namespace checks {
 //
 // In addition to a stream's config, patterns in rules.yaml can match these derived keys:
 //
-//   consumer_count       the number of consumers
+//   consumer_count       the number of consumers on all servers
 //   near_max_msgs        the stream rejects messages when full and is at 90% of max_msgs
 //   near_max_bytes       the same for max_bytes
 //   has_initial_message  first_seq is configured and the first message has not been removed

@@ -29,20 +29,27 @@ Matches jetstream(const ConditionInput& input) {
     known = known && server.jetstream.has_value();
     if (server.jetstream.value_or(false)) with.push_back(server.name);
   }
-  const bool clustered = input.argument.text() == "clustered";
-  if (with.size() >= (clustered ? 2U : 1U)) return {Status::yes, with};
+  const auto is_clustered = [&](const ServerFacts& server) {
+    return server.jetstream.value_or(false) && server.is_clustered.value_or(with.size() > 1);
+  };
+  const bool holds = input.argument.text() == "clustered"
+                         ? std::ranges::any_of(input.facts.servers, is_clustered)
+                         : !with.empty();
+  if (holds) return {Status::yes, with};
   return {known ? Status::no : Status::unknown, with};
 }
 
 Matches pool_sizes_differ(const ConditionInput& input) {
-  std::set<int> sizes;
+  std::map<std::string, std::set<int>> sizes;  // by cluster, since routes stay within a cluster
+  for (const auto& server : input.facts.servers) {
+    if (server.pool_size) sizes[server.cluster].insert(*server.pool_size);
+  }
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
-    if (!server.pool_size) continue;
-    sizes.insert(*server.pool_size);
-    matches.push_back(fmt::format("{}: {}", server.name, *server.pool_size));
+    if (server.pool_size && sizes.at(server.cluster).size() > 1)
+      matches.push_back(fmt::format("{}: {}", server.name, *server.pool_size));
   }
-  return make_result(sizes.size() > 1 ? matches : std::vector<std::string>());
+  return make_result(std::move(matches));
 }
 
 Matches names_with_blanks(const ConditionInput& input) {
@@ -201,9 +208,11 @@ Matches is_prerelease(const ConditionInput& input) {
 const std::vector<Condition>& conditions() {
   static const std::vector<Condition> table = {
       {"jetstream",
-       "on: JetStream is enabled on at least one server; clustered: on at least two servers",
+       "on: JetStream is enabled on at least one server; clustered: on a cluster member",
        jetstream},
-      {"pool_size", "differs: the servers have different route pool sizes", pool_sizes_differ},
+      {"pool_size",
+       "differs: servers of one cluster have different route pool sizes",
+       pool_sizes_differ},
       {"names",
        "with-blanks: the name of a server or the cluster contains a space",
        names_with_blanks},

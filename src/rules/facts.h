@@ -19,7 +19,8 @@ struct ServerFacts {
   std::string cluster = {};
   std::string version = {};  // the running version; empty if unknown
   std::optional<bool> jetstream = {};
-  std::optional<int> pool_size = {};  // route pool size; not reported by 2.9
+  std::optional<bool> is_clustered = {};  // its peers need not be in Facts::servers
+  std::optional<int> pool_size = {};      // route pool size; not reported by 2.9
   bool has_leaf_nodes = false;
   std::optional<nats::ConfigValue> config = {};
   // Errors from `nats-server -t`, keyed by the version that reported them.
@@ -28,7 +29,7 @@ struct ServerFacts {
 
 // The properties of a stream or consumer that the compatibility rules can test.
 struct AssetFacts {
-  std::string name;  // "ACCOUNT/STREAM/CONSUMER"
+  std::string name;  // "ACCOUNT/STREAM/CONSUMER", after "DOMAIN/" if there are several domains
   int level = 0;     // the required JetStream API level, from the _nats.req.level metadata
   // The config fields that are not false, 0 or empty, plus the derived keys listed in
   // checks/version_facts.h.

@@ -141,6 +141,60 @@ TEST_SUITE("checks: versions") {
     CHECK_FALSE(is_found(1000));
   }
 
+  TEST_CASE_FIXTURE(CheckFixture, "a stream's consumers are counted once across all servers") {
+    plan.release.version = "2.15.1";
+    const auto host_consumers = [&](const char* node, int first, const std::string& domain = {}) {
+      auto orders = stream("ORDERS", R"({"num_replicas":2})");
+      orders.state.consumer_count = 600;
+      for (int i = first; i < first + 600; ++i)
+        orders.consumer_detail.push_back({.name = std::to_string(i)});
+      nats::Jsz jsz;
+      jsz.config.domain = domain;
+      jsz.account_details = {{.name = "APP", .stream_detail = {orders}}};
+      cluster.change(node, [&](auto& server) { server.jsz = jsz; });
+    };
+    host_consumers("A", 0);
+    host_consumers("B", 400);
+    CHECK_FALSE(finds(findings(checks::check_versions), "thousand-consumers"));
+    host_consumers("B", 401);
+    CHECK(finds(findings(checks::check_versions), "thousand-consumers"));
+    host_consumers("B", 401, "edge");  // a different stream with the same name
+    CHECK_FALSE(finds(findings(checks::check_versions), "thousand-consumers"));
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture, "a rule matches a stream if it matches any of its replicas") {
+    nats::Jsz jsz;
+    jsz.account_details = {
+        {.name = "APP",
+         .stream_detail = {stream("IDS", R"({"storage":"file","first_seq":1000})")}}};
+    for (const auto* node : {"A", "B"}) {
+      auto& state = jsz.account_details[0].stream_detail[0].state;
+      state.first_seq = 1001;
+      enable_jetstream(*this, jsz);
+      state.first_seq = 1000;
+      cluster.change(node, [&](auto& server) { server.jsz = jsz; });
+      CHECK(finds(findings(checks::check_versions), "lost-at-restart"));
+    }
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture, "JetStream is clustered even if the plan has only one member") {
+    plan.release.version = "2.15.1";
+    nats::Jsz jsz;
+    jsz.account_details = {
+        {.name = "APP",
+         .stream_detail = {stream("COPY", R"({"num_replicas":3,"mirror":{"name":"ORDERS"}})")}}};
+    enable_jetstream(*this, jsz);
+    SUBCASE("one member of a cluster") {
+      plan.nodes.pop_back();
+      CHECK(finds(findings(checks::check_versions), "raft-delete-range"));
+    }
+    SUBCASE("two standalone servers") {
+      for (const auto* node : {"A", "B"})
+        cluster.change(node, [](auto& server) { server.route.port = 0; });
+      CHECK_FALSE(finds(findings(checks::check_versions), "raft-delete-range"));
+    }
+  }
+
   TEST_CASE_FIXTURE(CheckFixture, "the server's own streams count only for retained messages") {
     plan.release.version = "2.15.1";
     nats::Jsz jsz;

@@ -150,6 +150,9 @@ TEST_CASE("route pools of several sizes are refused up to 2.11.1") {
   facts.target = "2.11.2";
   CHECK(verdict(facts, "pool-sizes") == "");
   facts.target = "2.10.27";
+  auto two_clusters = facts;
+  two_clusters.servers[2].cluster = "other";
+  CHECK(verdict(two_clusters, "pool-sizes") == "");
   facts.servers[2].pool_size = 3;
   CHECK(verdict(facts, "pool-sizes") == "");
 }
