@@ -4,7 +4,9 @@
 #include "actions/common/meta_peers.h"
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
+#include "actions/repair_streams.h"
 #include "base/text.h"
+#include "cluster/affected_groups.h"
 #include "cluster/io/orphaned_streams.h"
 #include "cluster/offline_peers.h"
 #include "playbook/repair.h"
@@ -86,11 +88,11 @@ Result<void> wait_for_new_replicas(Context& context) {
 
 Result<void> remove_named_peers(Context& context) {
   const auto before = TRY(poll_all_streams(context));
-  for (const auto& gone : named_peers(context, before)) {
+  const auto peers = named_peers(context, before);
+  if (!peers.empty()) TRY(elect_good_replicas(context));
+  for (const auto& gone : peers) {
     TRY(scale_consumers_up(context, [&](const cluster::RaftGroupView& stream, const auto&) {
-      return stream.leader() && std::ranges::any_of(stream.leader()->replicas(), [&](auto& peer) {
-               return peer.name == gone.peer.name;
-             });
+      return stream.leader() && cluster::is_peer_of(stream, gone.label());
     }));
     if (auto removed = remove_peer(context, gone); !removed)
       return std::move(removed).error().in("cannot remove " + gone.label());

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/repair_streams.h"
+
 #include "actions/action_factories.h"
 #include "actions/backup_streams.h"
 #include "actions/common/manual_commands.h"
@@ -188,17 +190,19 @@ Result<void> check_named_replica(Context& context,
       {cluster::dropped_messages(path, named, dropped.count, dropped.description)}, {});
 }
 
-Result<void> repair_damaged_streams(Context& context) {
-  // A stream that an earlier attempt has left with one replica is good, and only needs the others back.
-  if (has_shrunk(context.scaled)) TRY(require_success(restore_groups(context)));
-  const auto options = playbook::repair_options_of({.list = {context.step}});
+// Returns the node of the good replica, by stream key, for each stream that needs a repair and
+// that `is_selected` accepts.
+Result<std::map<std::string, std::string>> choose_good_replicas(
+    Context& context, bool (*is_selected)(const cluster::RaftGroupView&)) {
+  const auto options = playbook::repair_options_of(
+      context.steps ? *context.steps : playbook::Steps{.list = {context.step}});
   TRY(poll_all_streams(context));  // without the response of a server, its damage would not show
   const auto damages = cluster::compare_streams(context.poller).damages;
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);
   std::map<std::string, std::string> good_by_key;
   for (const auto& [key, stream] : groups) {
-    if (!stream.consumer.empty() ||
+    if (!stream.consumer.empty() || !is_selected(stream) ||
         (!damages.contains(key) && !options.names_stream(stream.path())))
       continue;
     Result<std::string> good = options.good_server(stream.path());
@@ -211,7 +215,17 @@ Result<void> repair_damaged_streams(Context& context) {
     if (!good) return std::move(good).error().in(stream.path());
     good_by_key[key] = *good;
   }
+  return good_by_key;
+}
+
+Result<void> repair_damaged_streams(Context& context) {
+  // A stream that an earlier attempt has left with one replica is good, and only needs the others back.
+  if (has_shrunk(context.scaled)) TRY(require_success(restore_groups(context)));
+  const auto good_by_key = TRY(choose_good_replicas(context, [](const auto&) { return true; }));
+  const auto now = TRY(poll_all_streams(context));
+  const auto groups = cluster::raft_groups(now);
   for (const auto& [key, good] : good_by_key) {
+    if (!groups.contains(key)) continue;
     const auto& stream = groups.at(key);
     if (auto rebuilt = StreamRebuilder(context, stream, good).run(); !rebuilt)
       return std::move(rebuilt).error().in("cannot repair " + stream.path());
@@ -221,6 +235,15 @@ Result<void> repair_damaged_streams(Context& context) {
 }
 
 }  // namespace
+
+Result<void> elect_good_replicas(Context& context) {
+  // A single remaining replica leaves no choice.
+  const auto has_lost_peer = [](const cluster::RaftGroupView& stream) {
+    return stream.replicas.size() > 1 && std::ssize(stream.replicas) < stream.expected_replicas();
+  };
+  const auto good_by_key = TRY(choose_good_replicas(context, has_lost_peer));
+  return require_success(transfer_leaders(context, good_by_key));
+}
 
 Action repair_streams() {
   return {.name = "repair-streams",

@@ -87,19 +87,44 @@ bool is_to_be_removed(const playbook::RepairOptions& options, const cluster::Met
 bool is_followed_as_meta_leader(const cluster::Snapshot& now, const std::string& name) {
   return std::ranges::any_of(now.nodes, [&](const auto& node) {
     const auto& jetstream = node.second.jetstream;
-    return jetstream && jetstream->jsz.meta_cluster && jetstream->jsz.meta_cluster->leader == name;
+    return jetstream && jetstream->jsz.meta_cluster &&
+           cluster::is_same_peer(jetstream->jsz.meta_cluster->leader, name);
   });
 }
 
-// A new meta leader counts its election as a contact with every peer.
-bool falls_silent(const Input& input, const std::string& name) {
-  const auto is_silent = base::wait_until(
-      {"waiting to confirm that " + name + " is down", std::chrono::seconds(15)}, [&] {
-        return std::ranges::any_of(
-            cluster::peers_outside_of(input.poller->poll_now()),
-            [&](const auto& peer) { return peer.label() == name && peer.is_silent(); });
+// A new meta leader either counts its election as a contact with every peer, or reports no contact
+// at all. In the second case, natsctl has to measure the silence itself.
+bool is_confirmed_down(const Input& input, const cluster::MetaPeer& gone) {
+  const auto& clock = base::current_clock();
+  const auto long_enough = clock.now() + std::chrono::seconds(10);
+  const auto is_down = [&](const cluster::MetaPeer& one) {
+    return one.is_named(gone.label()) && one.is_silent() &&
+           (one.peer.offline || one.peer.active > base::nanoseconds() ||
+            clock.now() >= long_enough);
+  };
+  if (is_down(gone)) return true;
+  const auto confirmed = base::wait_until(
+      {"waiting to confirm that " + gone.label() + " is down", std::chrono::seconds(15)}, [&] {
+        return std::ranges::any_of(cluster::peers_outside_of(input.poller->poll_now()), is_down);
       });
-  return is_silent && *is_silent;
+  return confirmed && *confirmed;
+}
+
+findings::Finding assess_data_loss(const Input& input, const cluster::MetaPeer& gone) {
+  const auto orphaned =
+      cluster::find_orphaned_streams(input.plan, *input.poller, input.now, gone.domain);
+  // In operator mode, a server lists only the accounts that it has loaded.
+  const bool knows_accounts = std::ranges::all_of(input.configs, [](const auto& config) {
+    return config.second && !config.second->is_operator_mode();
+  });
+  if (!knows_accounts || !orphaned.is_complete || !orphaned.names.empty() ||
+      !cluster::raft_groups(input.now).empty())
+    return kPeerDataLost.at(
+        gone.label(), describe(orphaned), platform::missing_server_remedy(input.plan));
+  auto note = kPeerDataLost.at(gone.label(), "The cluster has no streams.");
+  note.severity = findings::Severity::note;
+  note.why = "Removing this peer loses no data.";
+  return note;
 }
 
 findings::Findings check_peers(const Input& input, const playbook::RepairOptions& options) {
@@ -118,16 +143,13 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
           "This meta group peer is not one of the running servers in the plan.",
           platform::missing_server_remedy(input.plan) +
               " If the server is permanently gone, add --remove-peer " + name + "."));
-    } else if (!gone.is_silent() && !falls_silent(input, name)) {
+    } else if (!is_confirmed_down(input, gone)) {
       found.push_back(kCannotRepair.at(
           name,
           "The meta leader heard from this peer recently, so it may still be running.",
           "Stop the server, then check again."));
     } else {
-      const auto orphaned =
-          cluster::find_orphaned_streams(input.plan, *input.poller, input.now, gone.domain);
-      found.push_back(
-          kPeerDataLost.at(name, describe(orphaned), platform::missing_server_remedy(input.plan)));
+      found.push_back(assess_data_loss(input, gone));
     }
   }
   return found;

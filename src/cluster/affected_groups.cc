@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/affected_groups.h"
 
+#include "cluster/offline_peers.h"
+
 #include <algorithm>
 
 namespace cluster {
 
 bool is_peer_of(const RaftGroupView& group, const std::string& server) {
   return std::ranges::any_of(group.replicas, [&](const GroupReplica& replica) {
-    return replica.node == server ||
-           std::ranges::count(replica.replicas(), server, &nats::RaftPeer::name) > 0;
+    return replica.node == server || std::ranges::any_of(replica.replicas(), [&](const auto& peer) {
+             return is_peer(peer, server);
+           });
   });
 }
 

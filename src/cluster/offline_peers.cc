@@ -1,14 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/offline_peers.h"
 
+#include "base/digest.h"
+
 #include <algorithm>
 
 namespace cluster {
 
+namespace {
+
+// Source: nats-server server/events.go, getHash.
+std::string peer_id_of(const std::string& server_name) {
+  constexpr std::string_view kDigits =
+      "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+  constexpr std::size_t kLength = 8;
+  const auto hex = base::sha256(server_name);
+  std::string id;
+  for (std::size_t i = 0; i < kLength; ++i)
+    id += kDigits[std::stoul(hex.substr(2 * i, 2), nullptr, 16) % kDigits.size()];
+  return id;
+}
+
+}  // namespace
+
+bool is_same_peer(const std::string& one, const std::string& other) {
+  return one == other || peer_id_of(one) == other || one == peer_id_of(other);
+}
+
+bool is_peer(const nats::RaftPeer& peer, const std::string& name_or_id) {
+  return peer.peer == name_or_id ||
+         (peer.has_name() ? peer.name == name_or_id : peer.peer == peer_id_of(name_or_id));
+}
+
 // A peer that has never answered this leader has no time of its last contact.
 bool MetaPeer::is_silent() const {
   constexpr auto kMinSilence = std::chrono::seconds(10);
-  return peer.offline || peer.active >= kMinSilence || !peer.has_name();
+  return peer.offline || peer.active >= kMinSilence || !peer.has_name() ||
+         (peer.active == base::nanoseconds() && !peer.current);
 }
 
 std::vector<MetaPeer> peers_outside_of(const Snapshot& now) {
@@ -17,8 +45,10 @@ std::vector<MetaPeer> peers_outside_of(const Snapshot& now) {
     const auto* meta = led_meta_group(sample);
     if (meta == nullptr) continue;
     for (const auto& peer : meta->replicas) {
-      const auto* server = now.find(peer.name);
-      if (server == nullptr || !server->varz) peers.push_back({peer, domain_of(sample)});
+      const auto responds = [&](const auto& server) {
+        return server.second.varz && is_peer(peer, server.first);
+      };
+      if (std::ranges::none_of(now.nodes, responds)) peers.push_back({peer, domain_of(sample)});
     }
   }
   return peers;

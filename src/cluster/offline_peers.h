@@ -10,6 +10,12 @@
 // Finds JetStream meta group peers that are no longer running. No I/O.
 namespace cluster {
 
+// Returns whether both arguments identify the same server. Each is a server name or a peer ID.
+bool is_same_peer(const std::string& one, const std::string& other);
+
+// Returns whether `peer` is the given server, even if the reporting server does not know its name.
+bool is_peer(const nats::RaftPeer& peer, const std::string& name_or_id);
+
 struct MetaPeer {
   nats::RaftPeer peer;  // as reported by the meta leader
   std::string domain;
@@ -18,7 +24,7 @@ struct MetaPeer {
   // the names of the peers that it has heard from.
   const std::string& label() const { return peer.has_name() ? peer.name : peer.peer; }
 
-  bool is_named(const std::string& name) const { return peer.name == name || peer.peer == name; }
+  bool is_named(const std::string& name) const { return is_peer(peer, name); }
 
   bool is_silent() const;
 };

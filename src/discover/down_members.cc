@@ -2,6 +2,7 @@
 #include "discover/down_members.h"
 
 #include "base/contains.h"
+#include "cluster/offline_peers.h"
 #include "platform/platform.h"
 #include "platform/runbook.h"
 
@@ -50,14 +51,19 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
       return {};
     const auto& meta = server.varz.jetstream["meta"];
     if (meta["leader"].text() != server.varz.server_name) continue;
-    for (const auto& peer : meta["replicas"].items())
-      absent.push_back(peer["name"].text());
+    for (const auto& peer : meta["replicas"].items()) {
+      const cluster::MetaPeer listed{
+          .peer = {.name = peer["name"].text(), .peer = peer["peer"].text()}, .domain = {}};
+      absent.push_back(listed.label());
+    }
   }
-  // A leader that started after a peer went down does not know that peer's name.
+  // The name of a server that is down may have been guessed.
   std::size_t unmatched = 0;
   for (const auto& server : servers) {
-    if (std::erase(absent, server.varz.server_name) == 0 && server.installation.is_down)
-      ++unmatched;
+    const auto is_server = [&](const auto& peer) {
+      return cluster::is_same_peer(peer, server.varz.server_name);
+    };
+    if (std::erase_if(absent, is_server) == 0 && server.installation.is_down) ++unmatched;
   }
   return absent.size() > unmatched ? absent : std::vector<std::string>();
 }

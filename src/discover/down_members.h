@@ -11,7 +11,7 @@
 namespace discover {
 
 // Returns the names of the JetStream peers that the meta leader lists but that are missing from
-// `servers`.
+// `servers`. A peer whose name is unknown is listed by its ID.
 std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& servers);
 
 // Returns the configured route addresses that do not point to any of `servers`. Each indicates

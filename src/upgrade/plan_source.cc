@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/without_repeats.h"
+#include "cluster/offline_peers.h"
 #include "discover/discover_cluster.h"
 #include "nats/url.h"
 #include "plan/codec.h"
@@ -283,7 +284,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   const auto departing = operation_for(source.playbook).departing(source);
   findings::Findings unplanned;
   for (const auto& name : discovered->down) {
-    if (!discovered->plan.is_member(name) && !base::contains(departing, name))
+    const auto is_this_server = [&](const auto& peer) { return cluster::is_same_peer(peer, name); };
+    if (!discovered->plan.is_member(name) && std::ranges::none_of(departing, is_this_server))
       unplanned.push_back(kMemberDown.at(
           name,
           "This server is down.",

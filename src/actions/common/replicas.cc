@@ -6,7 +6,9 @@
 #include "base/text.h"
 #include "cluster/io/leaders.h"
 #include "cluster/leader_moves.h"
+#include "cluster/offline_peers.h"
 #include "cluster/restart_risks.h"
+#include "playbook/repair.h"
 
 #include <algorithm>
 #include <atomic>
@@ -45,19 +47,35 @@ Error not_yet(const std::string& reason) {
   return {ErrorCode::timeout, reason};
 }
 
+std::set<std::string> find_truncated(const gates::JetStreamContext& jetstream,
+                                     const cluster::RaftGroupView& group) {
+  return cluster::compare_replicas(jetstream.samples, *jetstream.groups, group)
+      .damage.value_or(cluster::Damage())
+      .truncated;
+}
+
 // `truncated`: nodes whose replica will never have the last messages.
+// `lost`: names or IDs of peers that will never respond again.
 Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
                                     const std::string& key,
-                                    const std::set<std::string>& truncated = {}) {
+                                    const std::set<std::string>& truncated = {},
+                                    const std::vector<std::string>& lost = {}) {
   const auto& group = jetstream.groups->at(key);
   const auto* leader = group.leader();
   if (!leader) return not_yet("no leader");
   const auto expected = leader->expected_replicas();
-  for (const auto count : {group.replicas.size(), leader->replicas().size() + 1}) {
+  const auto is_lost = [&](const nats::RaftPeer& peer) {
+    return std::ranges::any_of(lost,
+                               [&](const auto& name) { return cluster::is_peer(peer, name); });
+  };
+  const auto lost_count =
+      static_cast<std::size_t>(std::ranges::count_if(leader->replicas(), is_lost));
+  for (const auto count : {group.replicas.size() + lost_count, leader->replicas().size() + 1}) {
     if (std::cmp_not_equal(count, expected))
       return not_yet(fmt::format("{}, expected {}", base::count_of(count, "replica"), expected));
   }
   for (const auto& peer : leader->replicas()) {
+    if (is_lost(peer)) continue;
     const auto problem = gates::replica_problem(jetstream, key, group, peer);
     if (!problem.empty()) return not_yet(peer.name + ": " + problem);
   }
@@ -320,7 +338,11 @@ Result<Failures> wait_for_replicas(Context& context,
       if (!keys.contains(selected) || group.is_ephemeral() || group.may_be_recreated() ||
           cluster::is_known_unhealthy(context.plan, group))
         continue;
-      if (auto checked = check_replicas_current(jetstream, key); !checked) {
+      // A repair rebuilds truncated replicas only after it has removed the lost peers.
+      const auto truncated = context.step.type().effect == playbook::Effect::removes_peers
+                                 ? find_truncated(jetstream, group)
+                                 : std::set<std::string>();
+      if (auto checked = check_replicas_current(jetstream, key, truncated); !checked) {
         const auto prefix = selected == key ? "" : "consumer " + group.consumer + ": ";
         failures.emplace(selected, prefix + checked.error().what);
       }
@@ -386,6 +408,7 @@ Result<Failures> transfer_leaders(Context& context,
                                   base::nanoseconds patience) {
   constexpr int kMaxElections = 30;
   Elections elections(context, kMaxElections);
+  const auto lost = playbook::repair_options_of({.list = {context.step}}).peers;
   const auto transfer = [&](const Round& round,
                             const cluster::RaftGroupView& group) -> Result<void> {
     const auto& node = node_by_key.at(group.key());
@@ -396,11 +419,9 @@ Result<Failures> transfer_leaders(Context& context,
     if (accepted && (accepted->lacking.contains(node) || !accepted->is_majority_full()))
       return Error(ErrorCode::invalid, "the replica on " + node + " may be damaged");
     elections.observe(group);
-    auto truncated = cluster::compare_replicas(jetstream.samples, *jetstream.groups, group)
-                         .damage.value_or(cluster::Damage())
-                         .truncated;
+    auto truncated = find_truncated(jetstream, group);
     truncated.erase(node);
-    TRY(check_replicas_current(jetstream, group.key(), truncated));
+    TRY(check_replicas_current(jetstream, group.key(), truncated, lost));
     const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);
     TRY(elections.request(round, group, can_choose ? node : ""));
     return Error(ErrorCode::timeout, node + " has not been elected leader");

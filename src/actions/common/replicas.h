@@ -61,6 +61,7 @@ base::Result<Failures> wait_for_replicas(Context& context,
 // current. Before 2.11, this can take several elections. Ignores groups with no replica on the
 // target node. A group fails after 30 elections, after 10 s without a leader, if no transfer
 // completes within `patience`, or if the target replica may be damaged (damaged_leaders.h).
+// Does not wait for the replicas of peers that the current step removes.
 base::Result<Failures> transfer_leaders(Context& context,
                                         const std::map<std::string, std::string>& node_by_key,
                                         base::nanoseconds patience = std::chrono::seconds(30));

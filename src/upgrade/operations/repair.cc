@@ -3,7 +3,6 @@
 // `natsctl repair`: rebuilds damaged replicas, and removes peers that are gone.
 #include "playbook/repair.h"
 
-#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
@@ -42,8 +41,9 @@ class Repair final : public Operation {
   }
 
   base::Result<void> prepare_plan(plan::Plan& plan, const PlanSource& source) const override {
-    std::erase_if(plan.nodes,
-                  [&](const auto& node) { return base::contains(source.repair.peers, node.name); });
+    for (const auto& peer : source.repair.peers)
+      std::erase_if(plan.nodes,
+                    [&](const auto& node) { return cluster::is_same_peer(peer, node.name); });
     if (plan.nodes.empty())
       return base::Error(base::ErrorCode::invalid,
                          "--remove-peer: cannot remove every server in the cluster");

@@ -33,8 +33,11 @@ Json change(World& world, const std::string& leader, std::function<void()> apply
 void place(World& world, FakeStream& stream, const std::string& avoided = {}) {
   for (const auto& peer : world.jetstream.peers) {
     if (std::ssize(stream.copies) < stream.replicas && peer != avoided &&
-        world.has_jetstream(peer) && !base::contains(stream.copies, peer))
+        world.has_jetstream(peer) && !base::contains(stream.copies, peer)) {
+      if (stream.ends_at.contains(stream.leader))
+        world.violations.push_back("I11: " + stream.name + " was copied from a damaged replica");
       stream.copies.push_back(peer);
+    }
   }
   for (const auto& peer : std::vector(stream.copies)) {
     if (std::ssize(stream.copies) <= stream.replicas || peer == stream.leader) continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/discover.h"
 
+#include "cluster/offline_peers.h"
 #include "cluster/temp_node_access.h"
 #include "discover/down_members.h"
 #include "discover/membership.h"
@@ -326,6 +327,27 @@ TEST_SUITE("discover: discover") {
     CHECK(discover::absent_meta_peers(servers) == std::vector<std::string>{"c"});
     servers.emplace_back(server("known by another name", 0)).installation.is_down = true;
     CHECK(discover::absent_meta_peers(servers).empty());
+  }
+
+  TEST_CASE("a JetStream peer whose name is unknown is identified by its ID") {
+    std::vector servers = {server("n1", 0)};
+    servers[0].varz.jetstream = *base::Json::parse(R"json({"meta": {"leader": "n1", "replicas": [
+        {"name": "Server name unknown at this time (peerID: C7B8kAbl)", "peer": "C7B8kAbl"}]}})json");
+    CHECK(discover::absent_meta_peers(servers) == std::vector<std::string>{"C7B8kAbl"});
+    servers.push_back(server("n4", 0));
+    CHECK(discover::absent_meta_peers(servers).empty());
+
+    const nats::RaftPeer peer{.name = "Server name unknown at this time", .peer = "C7B8kAbl"};
+    CHECK(cluster::is_peer(peer, "C7B8kAbl"));
+    CHECK(cluster::is_peer(peer, "n4"));
+    CHECK_FALSE(cluster::is_peer(peer, "n5"));
+  }
+
+  TEST_CASE("a peer that has never responded to a new meta leader is silent") {
+    cluster::MetaPeer listed{.peer = {.name = "n2", .lag = 4}, .domain = {}};  // from 2.12.15
+    CHECK(listed.is_silent());
+    listed.peer.active = 1s;
+    CHECK_FALSE(listed.is_silent());
   }
 
   TEST_CASE("a member that is down is planned from its config, or else like the others") {
