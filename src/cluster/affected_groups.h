@@ -19,7 +19,7 @@ bool is_peer_of(const RaftGroupView& group, const std::string& server);
 std::vector<const RaftGroupView*> streams_on(const RaftGroups& groups, const std::string& server);
 
 // Returns the names of the groups that can tolerate a single server failure but would lose quorum
-// if all of `servers` went down, e.g. "the meta group" or "stream APP > ORDERS".
+// if all of `servers` went down, e.g. "the meta group" or "stream APP/ORDERS".
 std::vector<std::string> groups_without_quorum(const Snapshot& now,
                                                const std::set<std::string>& servers);
 

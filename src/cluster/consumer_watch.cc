@@ -62,7 +62,7 @@ bool is_recreated_at_once(const RaftGroupView& group) {
 
 std::string stable_consumer_key(const RaftGroupView& group) {
   if (!is_ordered(group)) return group.key();
-  return group.stream_key() + " > " + group.consumer.substr(0, find_serial(group.consumer) + 1);
+  return group.stream_key() + "/" + group.consumer.substr(0, find_serial(group.consumer) + 1);
 }
 
 void Deliveries::add(std::uint64_t count, const JetStreamSample& sample) {

@@ -111,7 +111,7 @@ std::uint64_t max_acknowledged(const JetStreamBaseline& before,
   if (detail.config.retention != "workqueue" ||
       before.streams.at(stream.key()).has_expiring_consumer)
     return kAnyNumber;
-  const auto prefix = stream.key() + " > ";
+  const auto prefix = stream.key() + "/";
   for (auto at = before.consumers.lower_bound(prefix);
        at != before.consumers.end() && at->first.starts_with(prefix);
        ++at) {

@@ -232,10 +232,9 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     if (stall.cause != Stall::Cause::no_messages) known.insert(stall.key);
   }
   std::vector<std::string> news;
-  std::string stalled_prefix;  // a stream precedes its consumers
+  std::set<std::string> leaderless;  // a stream precedes its consumers
   for (const auto& [key, flow] : flows_) {
-    if (flow.advances == 0 || (!stalled_prefix.empty() && key.starts_with(stalled_prefix)))
-      continue;
+    if (flow.advances == 0 || leaderless.contains(key.substr(0, key.rfind('/')))) continue;
     if (auto stall = find_stall(key, *groups)) {
       // A cron job also stops publishing or pulling, so a step is not blamed for that.
       if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)
@@ -243,7 +242,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
                                           ? ""
                                           : "; the stall began with step " + stall->step));
       if (stall->may_skip_messages) in_doubt_.insert(path_of(key));
-      if (stall->cause == Stall::Cause::no_leader) stalled_prefix = key + " > ";
+      if (stall->cause == Stall::Cause::no_leader) leaderless.insert(key);
       stalls_.push_back(*std::move(stall));
     } else if (known.contains(key) && flow.seen - flow.last_advance < kMinStall) {
       news.push_back(flow.name + " is no longer stalled");

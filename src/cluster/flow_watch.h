@@ -44,7 +44,7 @@ struct Stall {
   };
 
   std::string key;   // key in RaftGroups
-  std::string what;  // e.g. "consumer APP > EV > W has not delivered any messages for 16s"
+  std::string what;  // e.g. "consumer APP/EV/W has not delivered any messages for 16s"
   std::string step;  // ID of the step during which the stall began
   Cause cause = Cause::no_deliveries;
   // The leader before the stall. Set only if a leader change may have caused the stall.

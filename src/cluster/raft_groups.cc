@@ -44,7 +44,7 @@ void add_all(RaftGroups& groups,
       const auto stream_key = RaftGroupView{domain, account.name, stream.name, {}, {}}.key();
       add(stream_key, account.name, {node, &sample, &stream, nullptr});
       for (const auto& consumer : stream.consumer_detail) {
-        key.assign(stream_key).append(" > ").append(consumer.name);
+        key.assign(stream_key).append("/").append(consumer.name);
         add(key, account.name, {node, &sample, &stream, &consumer});
       }
     }
@@ -98,8 +98,7 @@ const std::vector<nats::RaftPeer>& GroupReplica::replicas() const {
 }
 
 std::string RaftGroupView::name() const {
-  auto text = (consumer.empty() ? "stream " : "consumer ") + account + " > " + stream;
-  if (!consumer.empty()) text += " > " + consumer;
+  const auto text = (consumer.empty() ? "stream " : "consumer ") + path();
   return domain.empty() ? text : text + " in domain " + domain;
 }
 
@@ -121,13 +120,13 @@ Storage RaftGroupView::storage() const {
   return is_in_memory() ? Storage::one_memory : Storage::one_disk;
 }
 
-// "APP > ORDERS", "leaf: APP > ORDERS"
+// "APP/ORDERS", "leaf: APP/ORDERS"
 std::string RaftGroupView::stream_key() const {
-  return (domain.empty() ? "" : domain + ": ") + account + " > " + stream;
+  return (domain.empty() ? "" : domain + ": ") + account + "/" + stream;
 }
 
 std::string RaftGroupView::key() const {
-  return consumer.empty() ? stream_key() : stream_key() + " > " + consumer;
+  return consumer.empty() ? stream_key() : stream_key() + "/" + consumer;
 }
 
 const GroupReplica* RaftGroupView::replica_on(const std::string& node) const {
@@ -201,7 +200,7 @@ RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which) {
 std::vector<const RaftGroupView*> consumers_of(const RaftGroups& groups,
                                                const RaftGroupView& stream) {
   std::vector<const RaftGroupView*> consumers;
-  const auto prefix = stream.stream_key() + " > ";
+  const auto prefix = stream.stream_key() + "/";
   for (auto at = groups.lower_bound(prefix); at != groups.end() && at->first.starts_with(prefix);
        ++at)
     consumers.push_back(&at->second);
@@ -241,12 +240,8 @@ void sort_by_name(nats::Jsz& jsz) {
 }
 
 std::string path_of(const std::string& key) {
-  std::vector<std::string> words;
-  for (const auto& word : base::split(key, '>'))
-    words.emplace_back(base::trim(word));
-  const auto domain = words.front().find(": ");
-  if (domain != std::string::npos) words.front().erase(0, domain + 2);
-  return base::join(words, "/");
+  const auto domain = key.find(": ");
+  return domain == std::string::npos ? key : key.substr(domain + 2);
 }
 
 std::optional<GroupReplica> replica_in(const RaftGroupView& group,
@@ -309,7 +304,7 @@ bool is_silent(const nats::SourceInfo& source) {
   return source.active < base::nanoseconds{} || source.active > kMaxInactivity;
 }
 
-// Returns a name like "APP > COPY < ORDERS".
+// Returns a name like "APP/COPY < ORDERS".
 std::string source_name(const std::string& key, const nats::SourceInfo& source) {
   return key + " < " + source.name;
 }

@@ -35,7 +35,7 @@ struct RaftGroupView {
   std::string consumer;                // empty if the group is a stream
   std::vector<GroupReplica> replicas;  // ordered by node name
 
-  std::string name() const;        // "stream APP > ORDERS", "consumer APP > ORDERS > DUR"
+  std::string name() const;        // "stream APP/ORDERS", "consumer APP/ORDERS/DUR"
   std::string path() const;        // as the subject of a finding: "APP/ORDERS", "APP/ORDERS/DUR"
   std::string key() const;         // key in RaftGroups
   std::string stream_key() const;  // key of the stream, or of a consumer's parent stream

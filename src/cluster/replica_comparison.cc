@@ -156,7 +156,7 @@ class KeptMessages {
         std::ranges::any_of(consumers_of(groups_, stream_), is_new))
       return true;
     if (!first()) return false;
-    const auto prefix = stream_.stream_key() + " > ";
+    const auto prefix = stream_.stream_key() + "/";
     const auto& known = first()->consumers;
     for (auto at = known.lower_bound(prefix); at != known.end() && at->first.starts_with(prefix);
          ++at) {

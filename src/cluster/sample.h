@@ -122,7 +122,7 @@ enum class Storage {
 };
 
 // Point-in-time JetStream state as reported by the Raft leaders, used as the reference for
-// detecting data loss. Keys are "ACCOUNT > STREAM" and "ACCOUNT > STREAM > CONSUMER". Omits
+// detecting data loss. Keys are "ACCOUNT/STREAM" and "ACCOUNT/STREAM/CONSUMER". Omits
 // consumers that clients recreate; see RaftGroupView::may_be_recreated().
 struct StreamBaseline {
   std::uint64_t messages = 0;

@@ -24,7 +24,7 @@ inline constexpr base::nanoseconds kMaxTimeWithoutProgress = std::chrono::second
 // The Raft groups that a restarted server has not rejoined.
 struct Lag {
   std::string node = {};
-  std::set<std::string> names = {};  // "stream APP > ORDERS", "the meta group"; empty: no lag
+  std::set<std::string> names = {};  // "stream APP/ORDERS", "the meta group"; empty: no lag
   std::set<std::string> streams =
       {};  // paths of the affected streams, including those of consumers
   base::nanoseconds without_progress{};
@@ -34,7 +34,7 @@ struct Lag {
 
   bool is_stuck() const { return without_progress >= kPatience; }
 
-  // Describes the lag, e.g. "n1 cannot rejoin stream APP > ORDERS and 2 more, and has made no
+  // Describes the lag, e.g. "n1 cannot rejoin stream APP/ORDERS and 2 more, and has made no
   // progress for 45s".
   std::string describe() const;
 };

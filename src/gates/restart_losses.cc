@@ -22,7 +22,7 @@ constexpr auto kMaxRestartTime = std::chrono::minutes(15);
 
 // Returns the key of the stream of a consumer, or of the account of a stream.
 std::string parent_of(const std::string& key) {
-  return key.substr(0, key.rfind(" > "));
+  return key.substr(0, key.rfind('/'));
 }
 
 // Returns the accounts whose streams, and the streams whose consumers, were deleted or replaced between

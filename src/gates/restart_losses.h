@@ -22,7 +22,7 @@ namespace gates {
 
 struct RestartLoss {
   std::string key;   // key in cluster::RaftGroups
-  std::string what;  // "stream APP > ORDERS is missing 823 of its 2000 messages"
+  std::string what;  // "stream APP/ORDERS is missing 823 of its 2000 messages"
 };
 
 // Returns the data that `node` lost in its restart, excluding losses covered by an accepted risk.

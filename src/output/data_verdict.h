@@ -26,7 +26,7 @@ struct DataVerdict {
   std::uint64_t messages_after = 0;
   bool has_smaller_stream = false;
   // One explanation for each stream or consumer that could not be verified as intact, with streams
-  // listed first. Example: "stream APP > ORDERS no longer exists".
+  // listed first. Example: "stream APP/ORDERS no longer exists".
   std::vector<std::string> differences = {};
   bool is_verified = false;  // the run succeeded and included the `verify` step
 };

@@ -26,7 +26,7 @@ struct StreamModel {
 
   std::string name() const { return config["name"].text(); }
 
-  std::string title() const { return account + " > " + name(); }
+  std::string title() const { return account + "/" + name(); }
 
   base::Json to_json() const;
   static StreamModel from_json(const base::Json& json);

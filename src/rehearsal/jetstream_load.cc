@@ -373,7 +373,7 @@ struct JetStreamLoad::State {
                      stop);
       if (!made) {
         return std::move(made).error().in(
-            fmt::format("the sandbox rejected consumer {} > {}", stream.model.title(), consumer));
+            fmt::format("the sandbox rejected consumer {}/{}", stream.model.title(), consumer));
       }
     }
     return {};

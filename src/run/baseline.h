@@ -11,8 +11,8 @@ namespace run {
 //
 //   {"A": {"server_id": "NA…", "version": "2.10.27", "clients": 3, …, "has_jetstream": true},
 //    "":  {"jetstream": {"peers": ["A", "B", "D"],
-//                        "streams": {"APP > ORDERS": [messages, first_seq, last_seq, …]},
-//                        "consumers": {"APP > ORDERS > DUR": [ack_floor, …]}}}}
+//                        "streams": {"APP/ORDERS": [messages, first_seq, last_seq, …]},
+//                        "consumers": {"APP/ORDERS/DUR": [ack_floor, …]}}}}
 base::Json to_json(const cluster::Baseline& baseline);
 cluster::Baseline baseline_from_json(const base::Json& json);
 

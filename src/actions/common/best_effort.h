@@ -45,7 +45,7 @@ struct BestEffortTask {
 // - The `attempt` callback returns an error and the task has a `risk` callback.
 base::Result<void> run_best_effort(Context& context, const BestEffortTask& task);
 
-// Formats group keys for a message, e.g. "APP > A, APP > B and 3 more".
+// Formats group keys for a message, e.g. "APP/A, APP/B and 3 more".
 std::string name_groups(const GroupKeys& keys);
 
 // Adds one note per distinct failure reason, prefixed with `failure`.

@@ -67,7 +67,7 @@ TEST_SUITE("e2e: impact") {
         testbed.natsctl({"upgrade", "--yes", "--accept", "skip-releases", testbed.plan()});
     CAPTURE(result.text);
     CHECK(support::ended_with(result, run::Reason::failed_and_rolled_back));
-    CHECK(result.has("cannot rejoin stream $G > ORDERS"));
+    CHECK(result.has("cannot rejoin stream $G/ORDERS"));
     check_all_run(testbed, options);
     support::eventually("all replicas are current", [&] {
       const auto peers = client.api("STREAM.INFO.ORDERS")["cluster"]["replicas"].items();
@@ -179,7 +179,7 @@ TEST_SUITE("e2e: impact") {
     const auto result = testbed.natsctl(
         {"restart", "--yes", "--only", leader, "--accept", "edited-filter", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(result.has("consumer $G > EV > W has not delivered any messages"));
+    CHECK(result.has("consumer $G/EV/W has not delivered any messages"));
     CHECK(result.has("leader-returned"));
     CHECK(result.has("messages-skipped"));
     CHECK_FALSE(result.has("is complete"));

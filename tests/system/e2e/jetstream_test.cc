@@ -162,9 +162,9 @@ TEST_SUITE("e2e: jetstream") {
       // The loss is reported. The second run finds the stream empty, but cannot vouch for it.
       const auto reported =
           line == "2.10"
-              ? fmt::format("after; stream $G > CACHE: last sequence was {}, now 0\n", kMessages)
+              ? fmt::format("after; stream $G/CACHE: last sequence was {}, now 0\n", kMessages)
               : std::string(
-                    "after; stream $G > CACHE was not verified because stream-lost was accepted\n");
+                    "after; stream $G/CACHE was not verified because stream-lost was accepted\n");
       CHECK(report.find(reported) != std::string::npos);
     }
     const int taken = traffic.finish();

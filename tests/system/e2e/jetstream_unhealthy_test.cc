@@ -121,7 +121,7 @@ class Servers {
     auto& sample = seen.nodes.at(name);
     sample.jetstream = sample.jetstream_before;
     const auto groups = cluster::raft_groups(seen);
-    const auto at = groups.find("$G > ORDERS");
+    const auto at = groups.find("$G/ORDERS");
     const auto* copy = at == groups.end() ? nullptr : at->second.replica_on(name);
     return copy ? copy->stream->state.last_seq : 0;
   }
@@ -214,7 +214,7 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
     support::eventually(
         "the remaining servers report ok, and the missing stream leader is detected",
         [&] {
-          return servers.message("raft-groups-have-leader", "stream $G > ORDERS has no leader") &&
+          return servers.message("raft-groups-have-leader", "stream $G/ORDERS has no leader") &&
                  servers.is_met("healthz-ok");
         },
         Servers::kLong);
@@ -237,7 +237,7 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
         "the stream is too old to be excused for a missing replica",
         [&] {
           const auto now = servers.poll_now();
-          return !cluster::raft_groups(now).at("$G > ORDERS").is_forming();
+          return !cluster::raft_groups(now).at("$G/ORDERS").is_forming();
         },
         Servers::kLong);
     servers.server(away).start();
@@ -247,7 +247,7 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
         Servers::kLong);
     REQUIRE(servers.seen().nodes.at(away).jetstream);
     const auto groups = cluster::raft_groups(servers.seen());
-    CHECK(groups.at("$G > ORDERS").replica_on(away)->stream->state.last_seq >= messages);
+    CHECK(groups.at("$G/ORDERS").replica_on(away)->stream->state.last_seq >= messages);
   }
 
   TEST_CASE("a server with another cluster name is not part of the mesh") {

@@ -269,7 +269,7 @@ void check_backup_and_restore(const std::string& from, const std::string& to) {
   const auto directory = shop.testbed.path("backups") / shop.testbed.newest_run().filename();
   const auto report = shop.testbed.natsctl({"report"});
   CHECK(report.has("nats stream restore " + directory.string()));
-  CHECK(report.has("(in-memory or unhealthy): SHOP > MEMORY") == (from != "newest"));
+  CHECK(report.has("(in-memory or unhealthy): SHOP/MEMORY") == (from != "newest"));
   shop.expect(run::Reason::aborted, {"abort"});
 
   REQUIRE(shop.client->api("STREAM.DELETE.FILE")["success"].boolean());
@@ -494,7 +494,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     shop.add_consumer("FILE");
     shop.set_policy("backup: backups");
     const auto result = shop.expect(0, {"rehearse", shop.testbed.plan(), "--data", "1MB"});
-    CHECK_MESSAGE(result.has("replica count restored: SHOP > FILE, SHOP > MEMORY"), result.text);
+    CHECK_MESSAGE(result.has("replica count restored: SHOP/FILE, SHOP/MEMORY"), result.text);
     CHECK_FALSE(std::filesystem::exists(shop.testbed.path("backups")));
   }
 

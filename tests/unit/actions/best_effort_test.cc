@@ -81,20 +81,20 @@ TEST_SUITE("actions: help") {
 
   TEST_CASE_FIXTURE(StubbornLeaders, "a group gets a limited number of elections") {
     const auto failures =
-        actions::transfer_leaders(context, {{"APP > S0", "B"}}, std::chrono::hours(1));
+        actions::transfer_leaders(context, {{"APP/S0", "B"}}, std::chrono::hours(1));
     REQUIRE(failures);
-    CHECK(failures->contains("APP > S0"));
+    CHECK(failures->contains("APP/S0"));
     CHECK(step_downs == 30);
   }
 
   TEST_CASE_FIXTURE(StubbornLeaders, "a group that has the wanted leader gets no election") {
-    CHECK(actions::transfer_leaders(context, {{"APP > S0", "A"}})->empty());
+    CHECK(actions::transfer_leaders(context, {{"APP/S0", "A"}})->empty());
     CHECK(step_downs == 0);
   }
 
   TEST_CASE_FIXTURE(StubbornLeaders, "the deadline ends the elections") {
     context.deadline = clock.now() + std::chrono::seconds(1);
-    const auto failures = actions::transfer_leaders(context, {{"APP > S0", "B"}});
+    const auto failures = actions::transfer_leaders(context, {{"APP/S0", "B"}});
     REQUIRE_FALSE(failures);
     CHECK(failures.error().code == base::ErrorCode::canceled);
     CHECK(step_downs < 10);
@@ -105,7 +105,7 @@ TEST_SUITE("actions: help") {
     const actions::BestEffortTask task{
         .failure = "task failed",
         .attempt = []() -> base::Result<Failures> {
-          return Failures{{"APP > S0", "no room"}, {"APP > DELETED", "not found"}};
+          return Failures{{"APP/S0", "no room"}, {"APP/DELETED", "not found"}};
         },
         .undo =
             [&](const actions::GroupKeys& keys) {
@@ -119,7 +119,7 @@ TEST_SUITE("actions: help") {
     const auto refused = actions::run_best_effort(context, task);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().risks == std::vector<std::string>{"stream-offline:APP/S0"});
-    CHECK(undone.contains("APP > S0"));
+    CHECK(undone.contains("APP/S0"));
     plan.policy.accept.add("stream-offline");
     CHECK(actions::run_best_effort(context, task));
   }

@@ -16,6 +16,6 @@ TEST_SUITE("cluster: dependence") {
     CHECK(cluster::groups_without_quorum(now, {"A"}).empty());
     const auto groups = cluster::groups_without_quorum(now, {"A", "B"});
     CHECK(std::ranges::count(groups, "the meta group") == 1);
-    CHECK(std::ranges::count(groups, "stream APP > ORDERS") == 1);
+    CHECK(std::ranges::count(groups, "stream APP/ORDERS") == 1);
   }
 }

@@ -35,7 +35,7 @@ struct Replicas {
 
   std::optional<cluster::Damage> damage() {
     const auto all = cluster::compare_streams(cluster.snapshot(clock.now())).damages;
-    return all.empty() ? std::nullopt : std::optional(all.at("APP > ORDERS"));
+    return all.empty() ? std::nullopt : std::optional(all.at("APP/ORDERS"));
   }
 
   Lacking lacking() { return damage().value_or(cluster::Damage()).lacking; }
@@ -141,7 +141,7 @@ TEST_SUITE("cluster: damage") {
     configure = [](auto& stream) { stream.config.allow_msg_ttl = true; };
     poll_twice({state(600, 600), state(600, 600), state(470, 600)});
     CHECK_FALSE(damage());
-    CHECK(unknown().at("APP > ORDERS").replicas.at("D") == cluster::Verdict::unknown);
+    CHECK(unknown().at("APP/ORDERS").replicas.at("D") == cluster::Verdict::unknown);
     const auto found = cluster::to_findings({.unknown = unknown()});
     CHECK(found.at(0).id == "stream-not-compared");
     CHECK(findings::blocking(found, {}).empty());

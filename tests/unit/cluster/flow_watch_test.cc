@@ -68,10 +68,9 @@ TEST_SUITE("cluster: flow watch") {
     pass(12);
     CHECK(news.empty());
     pass(10);
-    CHECK(news ==
-          std::vector<std::string>{
-              "consumer APP > ORDERS > DUR has not delivered any messages for 15s, although "
-              "clients are waiting; the stall began with step A/step-down"});
+    CHECK(news == std::vector<std::string>{
+                      "consumer APP/ORDERS/DUR has not delivered any messages for 15s, although "
+                      "clients are waiting; the stall began with step A/step-down"});
     REQUIRE(watch.stalls().size() == 1);
     CHECK(watch.stalls()[0].previous_leader == "A");
     CHECK(watch.consumers_in_doubt().empty());
@@ -82,7 +81,7 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.consumers_in_doubt() == std::set<std::string>{"APP/ORDERS/DUR"});
     delivers = true;
     pass(1);
-    CHECK(news.back() == "consumer APP > ORDERS > DUR is no longer stalled");
+    CHECK(news.back() == "consumer APP/ORDERS/DUR is no longer stalled");
     CHECK(watch.stalls().empty());
   }
 
@@ -103,7 +102,7 @@ TEST_SUITE("cluster: flow watch") {
     publishes = delivers = false;
     pass(20);
     REQUIRE(watch.stalls().size() == 1);
-    CHECK(watch.stalls()[0].key == "APP > ORDERS");
+    CHECK(watch.stalls()[0].key == "APP/ORDERS");
     CHECK(watch.stalls()[0].cause == Cause::no_leader);
   }
 

@@ -62,21 +62,21 @@ TEST_SUITE("cluster: leader moves") {
   TEST_CASE("before 2.11 a few streams and idle consumers are left to lame duck mode") {
     const LedByA leaders("2.10.27", 4);
     CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "A", {"B", "D"}) ==
-          LeaderMoves{{"APP > ORDERS > 0", ""}, {"APP > ORDERS > 3", ""}});
+          LeaderMoves{{"APP/ORDERS/0", ""}, {"APP/ORDERS/3", ""}});
   }
 
   TEST_CASE("before 2.11 streams step down if their server leads a hundred groups") {
     const LedByA leaders("2.10.27", 100);
     CHECK(cluster::moves_before_stop(leaders.now, leaders.groups, "A", {"B", "D"}) ==
-          LeaderMoves{{"APP > ORDERS", ""}, {"APP > ORDERS > 0", ""}, {"APP > ORDERS > 3", ""}});
+          LeaderMoves{{"APP/ORDERS", ""}, {"APP/ORDERS/0", ""}, {"APP/ORDERS/3", ""}});
   }
 
   TEST_CASE("a rebalance moves only the leaders above 1.2 times the mean, and idle ones first") {
     const auto moves = LedByA("2.11.0", 30).balance_consumers();
     CHECK(moves.size() == 18);
     CHECK(std::ranges::count(moves, "B", &LeaderMoves::value_type::second) == 9);
-    CHECK_FALSE(moves.contains("APP > ORDERS > 0"));
+    CHECK_FALSE(moves.contains("APP/ORDERS/0"));
     CHECK(LedByA("2.11.0", 1).balance_consumers().empty());
-    CHECK(LedByA("2.10.27", 2).balance_consumers() == LeaderMoves{{"APP > ORDERS > 1", ""}});
+    CHECK(LedByA("2.10.27", 2).balance_consumers() == LeaderMoves{{"APP/ORDERS/1", ""}});
   }
 }

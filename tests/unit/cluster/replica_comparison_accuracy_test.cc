@@ -349,7 +349,7 @@ std::vector<Answer> recorded_answers() {
       answers.push_back({file.stem().stem(),
                          Row::of(name),
                          lacking.texts(),
-                         cluster::compare_replicas(now, groups, groups.at("$G > " + name))});
+                         cluster::compare_replicas(now, groups, groups.at("$G/" + name))});
     }
   }
   return answers;

@@ -155,7 +155,7 @@ TEST_SUITE("gates: jetstream") {
     CHECK(has(fixture.unmet("meta-peers-current"),
               "D: meta group: no contact with leader A for 4.2s"));
     CHECK(has(fixture.unmet("replicas-current"),
-              "D: stream APP > ORDERS: no contact with leader A for 4.2s"));
+              "D: stream APP/ORDERS: no contact with leader A for 4.2s"));
   }
 
   TEST_CASE("a leader's contact with a peer counts only if it came after the peer's restart") {
@@ -171,7 +171,7 @@ TEST_SUITE("gates: jetstream") {
           {condition}, {fixture.plan, fixture.step, now, fixture.before, fixture.clock.now()}));
     };
     CHECK(has(unmet("replicas-current", 500ms),
-              "D: stream APP > ORDERS: leader A has not reported contact since the restart"));
+              "D: stream APP/ORDERS: leader A has not reported contact since the restart"));
     // The leader's sample is 1 s old, and its last contact was 300 ms before that.
     for (const std::string condition : {"meta-peers-current",
                                         "replicas-current",
@@ -284,7 +284,7 @@ TEST_SUITE("gates: jetstream") {
     fixture.stream().leader.clear();
     fixture.show_twice();
     CHECK(has(fixture.unmet("raft-groups-have-leader"),
-              "stream APP > ORDERS has no leader: A reports none, B reports none, D reports none"));
+              "stream APP/ORDERS has no leader: A reports none, B reports none, D reports none"));
     CHECK_FALSE(fixture.is_met({"raft-quorum-without-node"}));
   }
 
@@ -300,8 +300,7 @@ TEST_SUITE("gates: jetstream") {
     fixture.stream().copies = {"A", "B"};
     fixture.stream().consumers = {{}};
     fixture.show_twice();
-    CHECK(
-        has(fixture.unmet("replicas-complete"), "stream APP > ORDERS has 2 replicas, expected 3"));
-    CHECK(has(fixture.unmet("replicas-complete"), "consumer APP > ORDERS > DUR has 2 replicas"));
+    CHECK(has(fixture.unmet("replicas-complete"), "stream APP/ORDERS has 2 replicas, expected 3"));
+    CHECK(has(fixture.unmet("replicas-complete"), "consumer APP/ORDERS/DUR has 2 replicas"));
   }
 }

@@ -41,7 +41,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_met({"replicas-current"}));
     CHECK(has(
         fixture.unmet("streams-caught-up"),
-        "D: stream APP > ORDERS ends at sequence 1484, but its leader A had already reached 5028"));
+        "D: stream APP/ORDERS ends at sequence 1484, but its leader A had already reached 5028"));
   }
 
   // 2.10.27 reported this for an empty replica in one of ten restarts, for a few milliseconds.
@@ -54,9 +54,9 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice([](const auto& node, auto& jsz) {
       if (node == "A") jsz.account_details.front().stream_detail.front().cluster->leader = "A";
     });
-    CHECK(has(
-        fixture.unmet("streams-caught-up"),
-        "A: stream APP > ORDERS ends at sequence 0, but its leader B had already reached 20000"));
+    CHECK(
+        has(fixture.unmet("streams-caught-up"),
+            "A: stream APP/ORDERS ends at sequence 0, but its leader B had already reached 20000"));
     CHECK(fixture.is_met({"raft-groups-have-leader"}));
   }
 
@@ -75,7 +75,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice([](const auto& node, auto& jsz) {
       if (node == "D") jsz.account_details.clear();
     });
-    CHECK(has(fixture.unmet("streams-caught-up"), "D: does not report stream APP > ORDERS yet"));
+    CHECK(has(fixture.unmet("streams-caught-up"), "D: does not report stream APP/ORDERS yet"));
   }
 
   TEST_CASE("under load a replica may lag by the messages since the previous sample") {
@@ -159,7 +159,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
 
   TEST_CASE("such a stream is found although publishers have refilled it") {
     DuringRun fixture;
-    fixture.before[cluster::kWholeCluster].jetstream->streams["APP > ORDERS"].last_time =
+    fixture.before[cluster::kWholeCluster].jetstream->streams["APP/ORDERS"].last_time =
         *base::parse_time(DuringRun::kBefore);
     fixture.stream().last = 300;
     const auto is_met_with = [&](std::uint64_t first, const char* time) {
@@ -400,7 +400,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     show_with(100);
     CHECK(fixture.is_met({"no-stream-data-lost"}));
     show_with(101);
-    CHECK(has(fixture.unmet("no-stream-data-lost"), "D: stream APP > ORDERS exceeds its limit"));
+    CHECK(has(fixture.unmet("no-stream-data-lost"), "D: stream APP/ORDERS exceeds its limit"));
   }
 
   TEST_CASE("a replica has the oldest messages of its leader, also under load") {
@@ -484,7 +484,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(is_met_with(-1, 6, 0));
     CHECK(is_met_with(2, 6, 10));
     CHECK_FALSE(is_met_with(2, 60, 10));
-    fixture.before[cluster::kWholeCluster].jetstream->streams["APP > ORDERS"].delivered = 60;
+    fixture.before[cluster::kWholeCluster].jetstream->streams["APP/ORDERS"].delivered = 60;
     CHECK(is_met_with(2, 60, 10));  // they may be from before the run
   }
 
@@ -502,7 +502,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().consumers[0].ack_floor = 4;
     fixture.show_twice();
     CHECK(has(fixture.unmet("no-consumer-state-lost"),
-              "the ack floor of consumer APP > ORDERS > DUR dropped from 5 to 4"));
+              "the ack floor of consumer APP/ORDERS/DUR dropped from 5 to 4"));
     fixture.stream().consumers[0].ack_floor = 0;
     fixture.show_twice([](const auto&, auto& jsz) {
       first_stream(jsz).consumer_detail[0].num_ack_pending = 1;  // it holds the floor down
@@ -515,7 +515,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.show_twice([](const auto& node, auto& jsz) {
       if (node == "D") jsz.account_details[0].stream_detail.clear();
     });
-    CHECK(has(fixture.unmet("streams-caught-up"), "does not report stream APP > ORDERS"));
+    CHECK(has(fixture.unmet("streams-caught-up"), "does not report stream APP/ORDERS"));
     CHECK(gates::main_cause(fixture.evaluate({"streams-caught-up"})).hint == "");
   }
 
@@ -541,7 +541,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     });
     CHECK(has(
         fixture.unmet("raft-quorum-without-node"),
-        "D: stopping this server would leave stream APP > ORDERS (R3) without a quorum (remaining: "
+        "D: stopping this server would leave stream APP/ORDERS (R3) without a quorum (remaining: "
         "A), expected 2 current replicas"));
     fixture.step.node = "B";  // this replica is already offline
     CHECK(fixture.is_met({"raft-quorum-without-node"}));
@@ -580,10 +580,10 @@ TEST_SUITE("gates: jetstream data and quorum") {
          {.name = "PAIR", .copies = {"B", "D"}, .leader = "B", .replicas = 2},
          {.name = "ELSEWHERE", .copies = {"B"}, .leader = "B", .replicas = 1}});
     const auto unmet = fixture.unmet("offline-accepted");
-    CHECK(has(unmet, "stream APP > SINGLE has one replica"));
+    CHECK(has(unmet, "stream APP/SINGLE has one replica"));
     CHECK(fixture.risks("offline-accepted") ==
           Risks{"stream-offline:APP/PAIR", "stream-offline:APP/SINGLE"});
-    CHECK(has(unmet, "stream APP > PAIR has two replicas"));
+    CHECK(has(unmet, "stream APP/PAIR has two replicas"));
     CHECK_FALSE(has(unmet, "ELSEWHERE"));
     CHECK(fixture.is_met({"raft-quorum-without-node", "loss-accepted"}));
     fixture.plan.policy.accept = {{"stream-offline:SINGLE", "stream-offline:APP/PAIR"}};
@@ -599,7 +599,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
         .name = "CACHE", .copies = {"D"}, .leader = "D", .replicas = 1, .storage = "memory"});
     fixture.plan.policy.accept = {{"stream-offline"}};
     CHECK(has(fixture.unmet("loss-accepted"),
-              "stream APP > CACHE stores its 100 messages only in memory on D"));
+              "stream APP/CACHE stores its 100 messages only in memory on D"));
     fixture.plan.policy.accept = {{"stream-lost:CACHE"}};
     CHECK(fixture.is_met(kStop));
     fixture.stream().last = fixture.stream().messages = fixture.stream().first = 0;
@@ -610,7 +610,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
   TEST_CASE("a consumer with fewer replicas than its stream is reported unless it is ephemeral") {
     JetStreamFixture fixture(
         FakeStream{.consumers = {{.name = "ONE", .leader = "D", .replicas = 1}}});
-    CHECK(has(fixture.unmet("offline-accepted"), "consumer APP > ORDERS > ONE has one replica"));
+    CHECK(has(fixture.unmet("offline-accepted"), "consumer APP/ORDERS/ONE has one replica"));
     fixture.show([](const auto& node, auto& jsz) {
       if (node == "D")
         jsz.account_details[0].stream_detail[0].consumer_detail[0].config = {.num_replicas = 1};
@@ -625,7 +625,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
                                  {.name = "FILE", .leader = "D", .replicas = 1}}});
     fixture.plan.policy.accept = {{"stream-offline"}};
     const auto unmet = fixture.unmet("loss-accepted");
-    CHECK(has(unmet, "consumer APP > ORDERS > ONE stores its acks only in memory on D"));
+    CHECK(has(unmet, "consumer APP/ORDERS/ONE stores its acks only in memory on D"));
     CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/ONE"});
     CHECK_FALSE(has(unmet, "THREE"));
     CHECK_FALSE(has(unmet, "FILE"));
@@ -636,7 +636,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     fixture.stream().storage = "memory";
     fixture.show_twice();
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
-    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > FILE stores"));
+    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP/ORDERS/FILE stores"));
   }
 
   TEST_CASE("a non-durable memory consumer is reported too, unless it has no acknowledgments") {
@@ -652,7 +652,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     };
     with_policy("explicit");
     CHECK(fixture.is_met({"offline-accepted"}));
-    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP > ORDERS > R4nd0m stores"));
+    CHECK(has(fixture.unmet("loss-accepted"), "consumer APP/ORDERS/R4nd0m stores"));
     CHECK(fixture.risks("loss-accepted") == Risks{"stream-lost:APP/ORDERS/*"});
     fixture.before = support::make_baseline(fixture.plan, fixture.now());
     fixture.stream().consumers[0].ack_floor = 0;

@@ -18,9 +18,9 @@ TEST_SUITE("gates: jetstream flow") {
     fixture.show_twice(mirror);
     fixture.show_twice(mirror);
     CHECK(has(fixture.unmet("sources-followed"),
-              "stream APP > COPY mirrors stream ORDERS: the mirror is at sequence 100, but APP > "
+              "stream APP/COPY mirrors stream ORDERS: the mirror is at sequence 100, but APP/"
               "ORDERS is at 120"));
-    fixture.before[cluster::kWholeCluster].jetstream->streams["APP > ORDERS"].last_seq = 110;
+    fixture.before[cluster::kWholeCluster].jetstream->streams["APP/ORDERS"].last_seq = 110;
     CHECK(fixture.is_met({"sources-followed"}));
   }
 

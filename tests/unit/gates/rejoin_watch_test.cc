@@ -43,8 +43,7 @@ TEST_SUITE("gates: rejoining") {
   TEST_CASE_FIXTURE(Rejoining, "a replica that nobody hears is stuck, whatever other streams do") {
     auto& busy = jetstream.streams.back();
     const auto lag = pass(45, [&] { busy.messages = ++busy.last; });
-    CHECK(lag.describe() ==
-          "D cannot rejoin stream APP > ORDERS, and has made no progress for 45s");
+    CHECK(lag.describe() == "D cannot rejoin stream APP/ORDERS, and has made no progress for 45s");
     CHECK(lag.is_stuck());
     CHECK(lag.is_only_cut_off);
     CHECK(lag.streams == std::set<std::string>{"APP/ORDERS"});

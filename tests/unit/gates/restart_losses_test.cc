@@ -90,17 +90,17 @@ TEST_SUITE("gates: losses in a restart") {
     std::string risk = "data-lost:APP/ORDERS";
     SUBCASE("a stream") {
       jetstream.streams.erase(jetstream.streams.begin());
-      expected = "D: stream APP > ORDERS is gone";
+      expected = "D: stream APP/ORDERS is gone";
     }
     SUBCASE("a consumer") {
       stream().consumers.clear();
-      expected = "consumer APP > ORDERS > DUR is gone";
+      expected = "consumer APP/ORDERS/DUR is gone";
       risk += "/DUR";
     }
     SUBCASE("messages") {
       stream().messages -= 30;
       publish(50);
-      expected = "stream APP > ORDERS is missing 30 of its 100 messages";
+      expected = "stream APP/ORDERS is missing 30 of its 100 messages";
     }
     api["D"] = {.total = 2, .errors = 2};  // a failed request changes nothing
     start();
@@ -283,7 +283,7 @@ TEST_SUITE("gates: losses in a restart") {
     const auto middle = cluster::make_later_baseline(now(), first, before["D"].at_stop);
     publish(1000);  // which does not hide it
     report();
-    CHECK(cluster::make_later_baseline(now(), first, middle).streams.at("APP > ORDERS").removed ==
+    CHECK(cluster::make_later_baseline(now(), first, middle).streams.at("APP/ORDERS").removed ==
           expected);
   }
 

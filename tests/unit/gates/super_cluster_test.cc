@@ -245,9 +245,9 @@ TEST_SUITE("gates: JetStream's domains") {
       seen.nodes[name] = std::move(other);
     }
     const auto groups = cluster::raft_groups(seen);
-    CHECK(groups.contains("leaf: APP > ORDERS"));
-    CHECK(groups.at("leaf: APP > ORDERS").name() == "stream APP > ORDERS in domain leaf");
-    CHECK(cluster::raft_groups(fixture.now()).contains("APP > ORDERS"));
+    CHECK(groups.contains("leaf: APP/ORDERS"));
+    CHECK(groups.at("leaf: APP/ORDERS").name() == "stream APP/ORDERS in domain leaf");
+    CHECK(cluster::raft_groups(fixture.now()).contains("APP/ORDERS"));
   }
 }
 

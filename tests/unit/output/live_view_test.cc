@@ -11,7 +11,7 @@ TEST_SUITE("output: live view") {
     waiting.conditions.push_back(
         {.condition = "loss-accepted",
          .node = "B",
-         .actual = "stream APP > CACHE has its messages only in the memory of B",
+         .actual = "stream APP/CACHE has its messages only in the memory of B",
          .expected = "three replicas, or --accept stream-lost:APP/CACHE"});
     output::ProgressState progress;
     progress.state.current = "B/wait";

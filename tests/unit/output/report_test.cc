@@ -274,10 +274,10 @@ TEST_CASE("a report states whether JetStream data was preserved") {
   cluster::Baseline baseline;
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"1", "A"}, {"2", "B"}, {"3", "D"}};
-  held.streams["APP > ORDERS"] = {.messages = 90, .first_seq = 1, .last_seq = 90};
-  held.consumers["APP > ORDERS > DUR"] = {.ack_floor = 9};
+  held.streams["APP/ORDERS"] = {.messages = 90, .first_seq = 1, .last_seq = 90};
+  held.consumers["APP/ORDERS/DUR"] = {.ack_floor = 9};
   events.insert(events.begin() + 1, run::Event{.data = run::BaselineRecorded{baseline}});
-  held.streams["APP > ORDERS"] = {.messages = 120, .first_seq = 1, .last_seq = 120};
+  held.streams["APP/ORDERS"] = {.messages = 120, .first_seq = 1, .last_seq = 120};
   final_ending(events).jetstream = baseline;
   CHECK(has(output::text_report(events),
             "peers A, B, D unchanged; 1 of 1 stream and 1 of 1 consumer remain, 90 messages before "
@@ -285,7 +285,7 @@ TEST_CASE("a report states whether JetStream data was preserved") {
             "after; no data lost"));
   held.peers = {{"1", "A"}, {"2", "B"}};
   held.streams.clear();
-  held.consumers["APP > ORDERS > DUR"].ack_floor = 3;
+  held.consumers["APP/ORDERS/DUR"].ack_floor = 3;
   final_ending(events).jetstream = baseline;
   const auto text = output::text_report(events);
   CHECK(has(text, "peers A, B changed"));
@@ -298,13 +298,13 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
   auto events = upgraded();
   cluster::Baseline baseline;
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
-  held.streams["APP > JOBS"] = {.messages = 40, .last_seq = 40, .may_have_dead_letters = true};
-  held.streams["APP > ORDERS"] = {.messages = 1, .last_seq = 1};
-  held.consumers["APP > JOBS > W"] = {};
-  held.consumers["APP > JOBS > R4nd0m"] = {.expires = true};
+  held.streams["APP/JOBS"] = {.messages = 40, .last_seq = 40, .may_have_dead_letters = true};
+  held.streams["APP/ORDERS"] = {.messages = 1, .last_seq = 1};
+  held.consumers["APP/JOBS/W"] = {};
+  held.consumers["APP/JOBS/R4nd0m"] = {.expires = true};
   events.insert(events.begin() + 1, run::Event{.data = run::BaselineRecorded{baseline}});
-  held.consumers.erase("APP > JOBS > R4nd0m");
-  held.streams["APP > JOBS"].messages = 0;
+  held.consumers.erase("APP/JOBS/R4nd0m");
+  held.streams["APP/JOBS"].messages = 0;
   std::string line = "1 of 2 streams verified: ";
   std::string report;
   SUBCASE("acknowledged messages") {
@@ -312,19 +312,19 @@ TEST_CASE("the result counts against the start, and calls only verified streams 
     report = "41 messages before and 1 after; all removed messages are accounted for by limits";
   }
   SUBCASE("removed messages") {
-    held.streams["APP > JOBS"].removed = 40;
-    report = "stream APP > JOBS: 40 messages deleted or lost";
+    held.streams["APP/JOBS"].removed = 40;
+    report = "stream APP/JOBS: 40 messages deleted or lost";
     line += report;
   }
   SUBCASE("dead letters") {
     events.insert(events.begin() + 1, run::Event{.data = run::RisksAccepted{{"dead-letters"}}});
-    report = "stream APP > JOBS was not verified because dead-letters was accepted";
+    report = "stream APP/JOBS was not verified because dead-letters was accepted";
     line += report;
   }
   SUBCASE("another stream in place of one") {
-    held.streams["APP > NEW"] = held.streams.extract("APP > JOBS").mapped();
+    held.streams["APP/NEW"] = held.streams.extract("APP/JOBS").mapped();
     held.consumers.clear();
-    line += "stream APP > JOBS no longer exists; 0 of 1 consumer left";
+    line += "stream APP/JOBS no longer exists; 0 of 1 consumer left";
     report = "1 of 2 streams and 0 of 1 consumer remain";
   }
   SUBCASE("a run that has not succeeded") {

@@ -193,7 +193,7 @@ TEST_CASE("a stream is described by its leader, with the consumers of all server
       };
   const auto streams = rehearsal::merge_streams({page("A", "3", "Z"), page("B", "7", "Y")});
   REQUIRE(streams.size() == 1);
-  CHECK(streams.front().title() == "APP > ORDERS");
+  CHECK(streams.front().title() == "APP/ORDERS");
   CHECK(streams.front().messages == 7);
   REQUIRE(streams.front().consumers.size() == 2);
   CHECK(streams.front().consumers.front()["durable_name"].text() == "Y");

@@ -14,7 +14,7 @@ namespace {
 struct HalfUpgraded {
   run::RunState state;
   run::ImpactEvidence evidence{.reason = run::Reason::step_failed};
-  gates::Lag lag{.node = "A", .names = {"stream APP > ORDERS"}, .streams = {"APP/ORDERS"}};
+  gates::Lag lag{.node = "A", .names = {"stream APP/ORDERS"}, .streams = {"APP/ORDERS"}};
 
   HalfUpgraded() {
     runner_fixture::RunnerFixture fixture;
@@ -44,7 +44,7 @@ TEST_SUITE("run: impact") {
 
   TEST_CASE_FIXTURE(HalfUpgraded, "a stall is named at every stop, with the step that began it") {
     evidence.reason = run::Reason::succeeded;
-    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/move-clients"}};
+    evidence.stalls = {{.key = "APP/EV", .what = "EV is silent", .step = "A/move-clients"}};
     CHECK(says("EV is silent",
                "Rolling back won't fix this: the stall began with step A/move-clients"));
     evidence.stalls[0].cause = cluster::Stall::Cause::no_requests;
@@ -67,7 +67,7 @@ TEST_SUITE("run: impact") {
     evidence.is_rollback_blocked = true;
     CHECK(says("rejected by A", "There is no safe rollback"));
     evidence.risks = {"data-lost:APP/ORDERS"};
-    evidence.stalls = {{.key = "APP > EV", .what = "EV is silent", .step = "A/restart-node"}};
+    evidence.stalls = {{.key = "APP/EV", .what = "EV is silent", .step = "A/restart-node"}};
     CHECK(says("Data was lost in APP/ORDERS", "Resuming or rolling back won't"));
     evidence.risks.clear();
     evidence.stalls.clear();

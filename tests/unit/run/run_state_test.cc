@@ -92,7 +92,7 @@ TEST_CASE("a resumed run restores the replica counts again if some were left") {
     playbook::Steps steps;
     steps.list = {EventBuilder::step("cluster/restore", "restore-replicas", "")};
     run::ReplicasRecorded replicas;
-    if (is_left) replicas.scaled["APP > LOGS"] = {};
+    if (is_left) replicas.scaled["APP/LOGS"] = {};
     EventBuilder events;
     events.add_event({.data = run::RunStarted{.steps = steps}});
     events.add_event({.data = replicas}).done("cluster/restore");
@@ -184,20 +184,20 @@ TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();
   held.peers = {{"fjFyEjc1", "A"}, {"44jzkV9D", "B"}};
   held.taken = base::WallTime(std::chrono::hours(500'000));
-  held.followed = {"APP > COPY < ORDERS"};
-  held.streams["APP > ORDERS"] = {.messages = 3,
-                                  .first_seq = 1,
-                                  .last_seq = 18446744073709551615ULL,
-                                  .last_time = held.taken,
-                                  .delivered = 2,
-                                  .storage = cluster::Storage::one_disk,
-                                  .standalone = "A",
-                                  .bytes = 120,
-                                  .first_time = held.taken,
-                                  .has_expiring_consumer = true,
-                                  .may_have_dead_letters = true,
-                                  .removed = 1};
-  held.consumers["APP > ORDERS > DUR"] = {
+  held.followed = {"APP/COPY < ORDERS"};
+  held.streams["APP/ORDERS"] = {.messages = 3,
+                                .first_seq = 1,
+                                .last_seq = 18446744073709551615ULL,
+                                .last_time = held.taken,
+                                .delivered = 2,
+                                .storage = cluster::Storage::one_disk,
+                                .standalone = "A",
+                                .bytes = 120,
+                                .first_time = held.taken,
+                                .has_expiring_consumer = true,
+                                .may_have_dead_letters = true,
+                                .removed = 1};
+  held.consumers["APP/ORDERS/DUR"] = {
       .ack_floor = 3, .acknowledged = 2, .created = held.taken, .expires = true};
   held.requests = {{"A1", 7}};
   held.has_clients = true;
