@@ -132,6 +132,7 @@ void add_plan_options(CLI::App& app, upgrade::PlanSource& source) {
   add_cluster_options(app, source);
   app.add_option(
          "--playbook", source.playbook, "Built-in playbook name, or path to a playbook file")
+      ->each([&source](const std::string&) { source.saves_playbook = true; })
       ->type_name("NAME");
 }
 

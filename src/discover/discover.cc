@@ -219,8 +219,8 @@ class Discovery {
     if (options_.version.empty()) {
       result_.comments["release"] =
           image == servers.end()
-              ? "The running version. Change it to the target version, and remove `binary`\nto "
-                "download the official release."
+              ? "The running version. Change it to the target version. natsctl downloads\nthe "
+                "official release unless `binary` is set."
               : "The running version. Change it to the target version and image.";
     }
     has_processes_ = program != servers.end();

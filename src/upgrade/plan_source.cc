@@ -295,6 +295,11 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};
   discovered->plan.release.via = release->via;
+  // The running binary would contradict the version that the operator enters in the file. It
+  // stays only for unmonitored servers, which natsctl cannot check without a binary.
+  const bool is_written = !source.save.empty() || source.purpose == discover::Purpose::draft;
+  if (is_written && !plan::is_watched_through_temp_node(discovered->plan))
+    discovered->plan.release.binary = release->binary;
   return {.plan = std::move(discovered->plan),
           .comments = std::move(discovered->comments),
           .down = std::move(discovered->down)};
@@ -322,16 +327,19 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   if (!loaded.plan) return loaded;
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
-  auto& playbook = loaded.plan->policy.playbook;
-  if (!is_file && !source.names_release()) playbook = "restart";
+  auto playbook = is_file || source.names_release() ? loaded.plan->policy.playbook : "restart";
   if (!source.playbook.empty())
     playbook = plan::resolve_playbook(source.playbook, fs::absolute("."));
   if (is_saved) {
     loaded.plan->file = file;
+    if (source.saves_playbook) loaded.plan->policy.playbook = playbook;
     if (const int exit_code = save_plan(loaded)) return {.exit_code = exit_code};
-    return read_plan_file(settings, {.locations = {source.save}}, files);
+    auto saved = read_plan_file(settings, {.locations = {source.save}}, files);
+    if (!saved.plan) return saved;
+    loaded.plan = std::move(saved.plan);
   }
-  if (is_file) return loaded;
+  loaded.plan->policy.playbook = playbook;
+  if (is_file || is_saved) return loaded;
   move_into_own_directory(*loaded.plan);
   auto valid = validate(settings, *loaded.plan);
   valid.down = std::move(loaded.down);

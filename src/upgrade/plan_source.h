@@ -32,8 +32,9 @@ struct PlanSource {
   std::string image = {};
   std::vector<std::string> via = {};  // intermediate versions, formatted like `to`, or "none"
 
-  std::string save = {};      // new file to save the plan to
-  std::string playbook = {};  // built-in playbook or file; overrides the plan's playbook
+  std::string save = {};        // new file to save the plan to
+  std::string playbook = {};    // built-in playbook or file; overrides the plan's playbook
+  bool saves_playbook = false;  // `playbook` comes from --playbook, not from the command
 
   playbook::RepairOptions repair = {};     // options of `natsctl repair`
   playbook::Replacement replacement = {};  // the server to remove, and its replacement
@@ -65,7 +66,8 @@ enum class NamedFiles { checked, unchecked };
 // Reads the plan file or discovers a plan from the running cluster, validates the plan, and saves
 // it if `source.save` is set. A discovered plan that is not saved is assigned a path in the state
 // directory, where execute_run() later writes it. If no target release is given, a discovered plan
-// restarts the servers on their current version.
+// restarts the servers on their current version. A saved plan is valid for any later command, so it
+// does not include the playbook that this command implies.
 LoadedPlan load_plan(const Settings& settings,
                      const PlanSource& source,
                      NamedFiles files = NamedFiles::checked);
