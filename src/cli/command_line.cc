@@ -143,6 +143,31 @@ void complete_auth(plan::Auth& auth, const char* variable) {
   }
 }
 
+// Returns the command's own or global option with this name, or null.
+const CLI::Option* find_option(const CLI::App& command, const std::string& name) {
+  if (!name.starts_with('-')) return nullptr;
+  const auto* option = command.get_option_no_throw(name);
+  return option != nullptr ? option : command.get_parent()->get_option_no_throw(name);
+}
+
+// Throws a CLI::ParseError if an option has no value, as happens with an unset shell variable. CLI11
+// would take the next option as the value, so that `--report --dry-run` would start a real run.
+void require_values(const CLI::App& command, const std::vector<const char*>& words) {
+  for (std::size_t i = 1; i + 1 < words.size() && std::string_view(words[i]) != "--"; ++i) {
+    std::string name = words[i];
+    if (name.ends_with('=')) name.pop_back();
+    const auto* option = find_option(command, name);
+    if (option == nullptr || option->get_items_expected_min() == 0) continue;
+    const std::string value = words[++i];
+    // An empty target must not select the default one.
+    const bool is_target = option->get_group() == "Release" || name == "--only";
+    if (value.empty() ? is_target
+                      : find_option(command, value.substr(0, value.find('='))) != nullptr)
+      throw CLI::ArgumentMismatch(
+          fmt::format("{}: expected {}, but got '{}'", name, option->get_type_name(), value));
+  }
+}
+
 // Returns an option value in a form that is valid from any directory. `option` is null for a
 // positional argument.
 std::string for_any_directory(const CLI::App& command,
@@ -170,8 +195,7 @@ std::vector<std::string> repeatable_arguments(const CLI::App& command,
       continue;
     }
     const auto name = word.substr(0, word.find('='));
-    const auto* option = command.get_option_no_throw(name);
-    if (option == nullptr) option = command.get_parent()->get_option_no_throw(name);
+    const auto* option = find_option(command, name);
     if (option == nullptr || option->get_items_expected_min() == 0 ||
         (name == word && i + 1 == words.size())) {
       arguments.push_back(word);
@@ -228,7 +252,6 @@ bool read_acceptances(Globals& globals, const std::vector<std::string>& lists) {
 
 void add_help(CLI::App& app) {
   app.name("natsctl");
-  app.set_version_flag("--version", std::string(base::kNatsctlVersion));
   app.footer(
       "  natsctl upgrade --to 2.14 --ssh h1,h2,h3 --sudo\n"
       "  natsctl upgrade --to 2.14 --statefulset nats --namespace shop\n"
@@ -239,8 +262,13 @@ void add_help(CLI::App& app) {
       "--help-all", [] { throw CLI::CallForAllHelp(); }, "Print all commands and global options");
 }
 
-// Runs what the completion scripts and the build call. Returns nothing for any other command.
+// Runs `natsctl --version`, and the commands for the completion scripts and the build. Returns nothing
+// for any other command. As a global option, --version would make `upgrade --version 2.14` succeed.
 std::optional<int> run_internal_command(CLI::App& app, int argc, char** argv) {
+  if (argc == 2 && std::string_view(argv[1]) == "--version") {
+    print_line(std::string(base::kNatsctlVersion));
+    return run::kSuccess;
+  }
   if (argc > 1 && argv[1] == kCompleteCommand) {
     print_completions(app, {argv + 2, argv + argc});
     return run::kSuccess;
@@ -287,14 +315,13 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     }
     add_default_web_address(words);
     app.parse(static_cast<int>(words.size()), words.data());
+    require_values(*app.get_subcommands().front(), words);
   } catch (const CLI::CallForAllHelp&) {
     print(app.get_formatter()->make_help(&app, "natsctl", CLI::AppFormatMode::Normal));
     return run::kSuccess;
   } catch (const CLI::CallForHelp&) {
     print(app.get_subcommands().empty() ? overview(app) : app.help());
     return run::kSuccess;
-  } catch (const CLI::Success& success) {
-    return app.exit(success);
   } catch (const CLI::ParseError& wrong) {
     print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : overview(app));
     return run::kUsageError;

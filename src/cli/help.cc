@@ -42,6 +42,9 @@ std::string describe_unknown_word(const CLI::App& command, const std::string& wo
   };
   if (word.starts_with('-')) {
     const auto name = word.substr(0, word.find('='));
+    if (name == "--version")
+      return describe(
+          "option", name, command.get_option_no_throw("--to") ? "--to" : "natsctl version");
     return describe("option", name, base::nearest(name, option_names(command)));
   }
   std::vector<std::string> names;

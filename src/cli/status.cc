@@ -18,6 +18,8 @@ Command status_command() {
       [](CLI::App& app) -> Run {
         auto options = std::make_shared<upgrade::StatusOptions>();
         add_cluster_options(app, options->source);
+        for (const auto* unused : {"--to", "--binary", "--image", "--via"})
+          app.remove_option(app.get_option(unused));
         app.add_flag("-w,--watch", options->watch, "Refresh until interrupted");
         app.add_option("--interval", options->interval, "Refresh interval")->type_name("DURATION");
         return

@@ -131,11 +131,19 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
   return release;
 }
 
+bool has_kubernetes_options(const platform::Search& search) {
+  const auto& access = search.kubernetes;
+  return !access.name_space.empty() || !access.context.empty() || !access.kubeconfig.empty();
+}
+
 LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, NamedFiles files) {
   const auto& file = source.locations.front();
-  if (!platform::is_empty(source.search)) {
+  const auto& search = source.search;
+  if (!platform::is_empty(search) || search.sudo || search.podman || !search.ssh_config.empty() ||
+      !search.socket.empty() || has_kubernetes_options(search)) {
     output::print_error(file +
-                        " already lists the servers; pass either a plan file or discovery options");
+                        " already lists the servers and how to access them; pass either a plan "
+                        "file or discovery options");
     return {.exit_code = run::kUsageError};
   }
   base::Problems problems;
@@ -247,6 +255,10 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
     output::print_error(
         "no cluster given; pass a plan file or a URL like http://127.0.0.1:8222, or use\n--ssh, "
         "--compose, --container, --statefulset or --context");
+    return {.exit_code = run::kUsageError};
+  }
+  if (has_kubernetes_options(source.search) && source.search.stateful_set.empty()) {
+    output::print_error("--namespace, --kube-context and --kubeconfig require --statefulset");
     return {.exit_code = run::kUsageError};
   }
   // A run's arguments appear in its journal and its summary (I21).
