@@ -339,7 +339,7 @@ class Discovery {
                       names,
                       result_.plan.line_excluding(unmonitored_nodes_));
     }
-    if (!nodes_without_process_.empty()) {
+    if (options_.needs_processes && !nodes_without_process_.empty()) {
       result_.gaps.push_back(fmt::format(
           "{}: server process not found; specify where it runs with --ssh USER@HOST, --compose or "
           "--statefulset, or run natsctl on the same host and as the same user",

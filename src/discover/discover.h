@@ -76,7 +76,8 @@ struct DiscoveryOptions {
   // Returns whether a local port is free for the temporary node. If unset, any port not used by a
   // cluster member is assumed to be free.
   std::function<bool(int port)> is_free = {};
-  std::string leaving = {};  // server being removed; the temporary node must not depend on it
+  std::string leaving = {};     // server being removed; the temporary node must not depend on it
+  bool needs_processes = true;  // a server whose process was not found is a gap
 };
 
 struct DiscoveredPlan {

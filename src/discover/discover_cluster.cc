@@ -83,7 +83,8 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
                            .binary = request.binary,
                            .image = request.image,
                            .is_free = is_free_port,
-                           .leaving = request.leaving};
+                           .leaving = request.leaving,
+                           .needs_processes = request.purpose != Purpose::status};
   TRY(choose_pending_release(options, found.servers));
   auto result = discover(found.servers, options);
   if (request.purpose == Purpose::change && !result.gaps.empty()) {

@@ -657,7 +657,7 @@ class ClusterSearch {
         auto config = read_config(server.installation, client_address(server));
         if (config)
           server.server_config = *std::move(config);
-        else
+        else if (purpose_ != Purpose::status)
           note = fmt::format(
               "{}: cannot read the config: {}", server.varz.server_name, config.error().what);
       }

@@ -13,7 +13,7 @@ namespace discover {
 enum class Purpose {
   change,  // the plan must be complete
   draft,   // the operator will complete the plan, so missing data is not an error
-  status,  // like `draft`, and unreachable hosts are tolerated too
+  status,  // only monitoring is needed, so hosts, processes and configs may be inaccessible
 };
 
 struct FoundServers {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "discover/discover_cluster.h"
 
+#include "base/injected.h"
 #include "base/process.h"
 #include "base/wait.h"
 #include "discover/ssh_names.h"
 #include "net/listeners.h"
 #include "plan/temp_node.h"
+#include "platform/hosts.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/own_network.h"
@@ -40,6 +42,15 @@ support::ServerSettings on_own_address(const std::string& name, int first_port) 
           .cluster_port = first_port + 1,
           .monitor_port = first_port + 3};
 }
+
+class InaccessibleHosts final : public platform::Hosts {
+ public:
+  std::unique_ptr<platform::Executor> make_executor(const plan::Node&) override { return nullptr; }
+
+  platform::Installation inspect_local_server(const plan::Address&) override { return {}; }
+
+  net::HttpResponse kubernetes_request(const net::HttpRequest&) override { return {}; }
+};
 
 }  // namespace
 
@@ -114,6 +125,21 @@ TEST_SUITE("discover: running servers") {
     const auto found = discover::discover_cluster(request);
     REQUIRE(found);
     CHECK(plan::is_watched_through_temp_node(found->plan));
+  }
+
+  TEST_CASE("a missing server process is reported for a plan, but not for the status") {
+    const support::ServerProcess server({.monitored = true});
+    InaccessibleHosts hosts;
+    const base::Injected<platform::Hosts> injected(hosts);
+    discover::Request request{.urls = {fmt::format("127.0.0.1:{}", server.monitor_port())},
+                              .purpose = discover::Purpose::draft};
+    const auto draft = discover::discover_cluster(request);
+    REQUIRE(draft);
+    CHECK_FALSE(draft->notes.empty());
+    request.purpose = discover::Purpose::status;
+    const auto status = discover::discover_cluster(request);
+    REQUIRE(status);
+    CHECK(status->notes.empty());
   }
 
   TEST_CASE("all URLs that fail are reported at once") {
