@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/server_status.h"
 
+#include "cluster/snapshot_summary.h"
+
 #include <chrono>
 
 namespace cluster {
@@ -48,7 +50,7 @@ ServerStatuses server_statuses(const Snapshot& snapshot) {
       continue;
     }
     status.version = sample.varz->version;
-    status.clients = sample.varz->connections.value_or(0);
+    status.clients = client_count(sample);
     status.in_msgs = sample.varz->in_msgs.value_or(0);
     status.out_msgs = sample.varz->out_msgs.value_or(0);
     status.uptime =

@@ -2,6 +2,7 @@
 #include "output/cluster_table.h"
 
 #include "base/text.h"
+#include "cluster/snapshot_summary.h"
 
 #include <set>
 
@@ -75,7 +76,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
       row = {node,
              varz.version,
              color_state(state, terminal),
-             count(varz.connections),
+             count(cluster::client_count(*sample)),
              count(varz.in_msgs),
              count(varz.out_msgs),
              varz.uptime,
@@ -124,7 +125,7 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
       const auto names = remotes(*sample, snapshot);
       json.set("version", varz.version);
       json.set("server_id", varz.server_id);
-      json.set("clients", varz.connections.value_or(0));
+      json.set("clients", cluster::client_count(*sample));
       if (drains.contains(node)) json.set("drain", drains.at(node));
       json.set("in_msgs", varz.in_msgs.value_or(0));
       json.set("out_msgs", varz.out_msgs.value_or(0));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/server_status.h"
 
+#include "cluster/client_library.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_jetstream.h"
 
@@ -19,4 +20,12 @@ TEST_CASE("the status of a server has the groups that it leads, and the lag of t
   CHECK(statuses.at("A").leadership == cluster::Leadership{.groups = 1, .lag = 12});
   CHECK(statuses.at("B").leadership == cluster::Leadership{.of_meta_group = true, .groups = 1});
   CHECK(statuses.at("D").leadership == cluster::Leadership{});
+}
+
+TEST_CASE("natsctl's own connections are not counted as clients") {
+  support::FakeCluster servers{{"A", "B"}, "C"};
+  servers.change("A", [](support::FakeServer& server) {
+    server.clients = {"orders", cluster::kSystemClientName, cluster::kRequestClientName};
+  });
+  CHECK(cluster::server_statuses(servers.snapshot({})).at("A").clients == 1);
 }
