@@ -4,6 +4,7 @@
 #include "findings/finding.h"
 #include "output/run_result.h"
 
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -11,8 +12,9 @@
 // the same events always produce the same report.
 namespace output {
 
-// Returns the plain text report that `natsctl report` prints.
-std::string text_report(const std::vector<run::Event>& events);
+// Returns the plain text report that `natsctl report` prints, word-wrapped to `width`.
+std::string text_report(const std::vector<run::Event>& events,
+                        int width = std::numeric_limits<int>::max());
 
 // Returns JUnit XML for CI systems, with a test case for each step, for message loss, and for each
 // finding. A finding's test case fails if the finding blocks the run. `more` holds additional

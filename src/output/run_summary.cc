@@ -147,13 +147,14 @@ std::string summary_text(const ProgressState& progress,
     if (ending.impact.empty() || !ending.readers.stalled.empty())
       add(describe_consumer_impact(ending.readers));
   }
+  return text + follow_ups_text(state, terminal.width);
+}
+
+std::string follow_ups_text(const run::RunState& state, int width) {
+  std::string text;
   for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
     // An indented line is a command. It stays whole, so that it can be copied.
-    if (line.starts_with("  ")) {
-      text += line + "\n";
-    } else {
-      add(line);
-    }
+    if (!line.empty()) text += line.starts_with("  ") ? line + "\n" : wrap(line, width);
   }
   return text;
 }

@@ -39,4 +39,7 @@ std::string next_steps_text(const run::RunState& state,
 // Formats the commands that the operator can run next, each labeled with its purpose.
 std::string recovery_options_text(const run::RunState& state, const Terminal& terminal);
 
+// Returns the tasks that the run leaves to the operator, word-wrapped except for commands.
+std::string follow_ups_text(const run::RunState& state, int width);
+
 }  // namespace output

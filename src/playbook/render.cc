@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "playbook/render.h"
 
+#include "base/text.h"
 #include "playbook/table.h"
 
+#include <algorithm>
 #include <cmath>
+#include <iterator>
 
 namespace playbook {
 
@@ -17,6 +20,25 @@ std::vector<std::string> reasons(const Preview& preview) {
   if (!preview.last.empty()) sentences.push_back(preview.last);
   if (!preview.steps.temp_node.empty()) sentences.push_back(preview.steps.temp_node);
   return sentences;
+}
+
+std::string fit_step_table(std::vector<Cells> rows, int width) {
+  constexpr int kGateColumn = 2;
+  constexpr std::size_t kColumnsBeforeClients = 4;
+  const auto fits = [&] {
+    return std::ranges::all_of(base::split(to_columns(rows), '\n'),
+                               [&](const auto& line) { return std::ssize(line) <= width; });
+  };
+  if (!fits()) {
+    rows.erase(rows.begin() + 1);  // the current client counts
+    for (auto& row : rows)
+      row.resize(kColumnsBeforeClients);
+  }
+  if (!fits()) {
+    for (auto& row : rows)
+      row.erase(row.begin() + kGateColumn);
+  }
+  return to_columns(rows);
 }
 
 base::Json to_json(const Load& load) {
@@ -45,11 +67,11 @@ base::Json to_json(const Forecast& forecast) {
 
 }  // namespace
 
-std::string to_text(const plan::Plan& plan, const Preview& preview) {
+std::string to_text(const plan::Plan& plan, const Preview& preview, int width) {
   auto text = headline(plan, preview) + "\n";
   for (const auto& sentence : reasons(preview))
     text += sentence + "\n";
-  text += "\n" + to_columns(step_table(plan, preview)) + "\n";
+  text += "\n" + fit_step_table(step_table(plan, preview), width) + "\n";
   for (const auto& sentence : forecast_summary(plan, preview))
     text += sentence + "\n";
   return text;

@@ -6,13 +6,17 @@
 #include "playbook/playbook.h"
 #include "playbook/preview.h"
 
+#include <limits>
 #include <string>
 
 // Formats the output of `natsctl upgrade --dry-run`. No I/O.
 namespace playbook {
 
-// Returns a text table of the steps with their gates, durations and expected client counts.
-std::string to_text(const plan::Plan& plan, const Preview& preview);
+// Returns a text table of the steps with their gates, durations and expected client counts. If
+// the table is wider than `width`, the client counts are omitted, and then the gates.
+std::string to_text(const plan::Plan& plan,
+                    const Preview& preview,
+                    int width = std::numeric_limits<int>::max());
 
 // Returns the steps as JSON, in the format used by the run journal, with their estimated durations
 // and client counts.

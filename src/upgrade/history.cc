@@ -106,7 +106,7 @@ int show_report(const Settings& settings, const ReportOptions& options) {
         settings, options.web, events.empty() ? "" : events.front().run, options.run.empty());
   if (!options.html.empty() || !options.junit.empty()) return written;
   if (settings.output == output::Output::text) {
-    output::print(output::text_report(events));
+    output::print(output::text_report(events, settings.terminal().width));
   } else {
     output::print_line(output::events_to_json(events).dump_pretty());
   }

@@ -74,7 +74,10 @@ class RollingChange final : public Operation {
                                      .kept_online = review.subjects_of(checks::kStreamCopied),
                                      .host_changes = on_hosts,
                                      .predecessor = review.predecessor};
-    return (settings.verbose ? playbook::to_text(review.plan, review.preview) + "\n" : "") +
+    const int width = settings.terminal().width;
+    return (settings.verbose
+                ? output::wrap(playbook::to_text(review.plan, review.preview, width), width)
+                : "") +
            output::overview_of_run(
                review.plan, review.preview, review.now, details, settings.terminal());
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text.h"
 #include "output/event_format.h"
 #include "output/line_printer.h"
 #include "output/progress_state.h"
@@ -201,6 +202,11 @@ TEST_CASE("an approval shows the upgraded server, and again when its health chan
   CHECK_FALSE(has(out.text(), "5 clients"));
   view.show({.data = run::ClusterSampled{{{"A", {.state = "unreachable"}}}}});
   CHECK(has(out.text(), "A is not responding."));
+}
+
+TEST_CASE("the text report fits the terminal, except for commands") {
+  for (const auto& line : base::split(output::text_report(halted(), 50), '\n'))
+    CHECK_MESSAGE((output::columns(line) <= 50 || line.starts_with("  natsctl ")), line);
 }
 
 TEST_CASE("the result counts the instances against the start") {
