@@ -144,11 +144,11 @@ std::optional<int> end_without_question(const Session& session, const Review& re
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(session, review)) return exit_code;
   const auto& accepted = review.plan.policy.accept;
-  const auto idle = operation_for(review).describe_idle(review);
+  const auto idle = operation_for(review).describe_idle(session, review);
   if (!idle || !findings::blocking(review.findings, accepted).empty()) return std::nullopt;
   if (settings.output != output::Output::text)
     return print_verdict(settings, review.findings, accepted);
-  output::print_line(*idle);
+  output::print(output::wrap(*idle, settings.terminal().width));
   return run::kSuccess;
 }
 

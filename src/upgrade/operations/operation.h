@@ -62,7 +62,9 @@ class Operation {
   virtual base::Result<void> verify_names(const Session&, const Review&) const { return {}; }
 
   // Returns the message to print if there is nothing to do, or nullopt otherwise.
-  virtual std::optional<std::string> describe_idle(const Review&) const { return std::nullopt; }
+  virtual std::optional<std::string> describe_idle(const Session&, const Review&) const {
+    return std::nullopt;
+  }
 
   virtual std::string overview(const Session&, const Review&) const = 0;  // plan overview
   virtual std::string question(const Review&) const = 0;  // prompt: "Upgrade prod to 2.14.7"

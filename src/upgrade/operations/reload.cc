@@ -266,7 +266,7 @@ class Reload final : public Operation {
     view.left_over.restarted.clear();  // what a server has loaded decides
   }
 
-  std::optional<std::string> describe_idle(const Review& review) const override {
+  std::optional<std::string> describe_idle(const Session&, const Review& review) const override {
     if (!review.config_changes.empty() || review.predecessor) return std::nullopt;
     if (is_rollback(review))
       return "Nothing to do: every server is already using its previous config files.";

@@ -75,7 +75,7 @@ class Repair final : public Operation {
     return {};
   }
 
-  std::optional<std::string> describe_idle(const Review& review) const override {
+  std::optional<std::string> describe_idle(const Session&, const Review& review) const override {
     if (!work_of(review).empty()) return std::nullopt;
     const auto unknown = review.subjects_of(cluster::kStreamNotCompared);
     if (unknown.empty())

@@ -11,7 +11,10 @@
 #include "playbook/render.h"
 #include "upgrade/broken_pods.h"
 #include "upgrade/operations/operation.h"
+#include "upgrade/previous_run.h"
 #include "upgrade/unfinished_run.h"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -60,6 +63,25 @@ class RollingChange final : public Operation {
         platform::traits_of(review.plan.nodes.front().executor).starts_from_template)
       return {};
     return base::Error(base::ErrorCode::invalid, "--outdated applies only to StatefulSet Pods");
+  }
+
+  // The preflight checks have verified the cluster's health and membership (I14).
+  std::optional<std::string> describe_idle(const Session& session,
+                                           const Review& review) const override {
+    const auto& plan = review.plan;
+    const auto& steps = review.preview.steps;
+    if (review.predecessor || review.path.releases.size() > 1 ||
+        playbook::release_change_of(steps) == playbook::ReleaseChange::none ||
+        !output::other_releases(plan, review.now).empty() ||
+        std::ranges::any_of(steps.list, [](const auto& step) { return step.type().changes(); }))
+      return std::nullopt;
+    // Only a run can verify that the problem of a failed upgrade, such as a missing client, is gone.
+    const auto previous = find_previous_run(session.settings.store(), plan);
+    if (previous && !previous->succeeded() && previous->release == plan.release.version)
+      return std::nullopt;
+    return fmt::format("Nothing to do: every server{} already runs {}.",
+                       plan.excluded_servers.empty() ? "" : " in the plan",
+                       plan.release.version);
   }
 
   std::string overview(const Session& session, const Review& review) const override {
