@@ -7,6 +7,8 @@
 #include "cluster/flow_watch.h"
 #include "cluster/restart_risks.h"
 #include "playbook/playbook.h"
+#include "run/next_steps.h"
+#include "run/status.h"
 
 #include <algorithm>
 #include <array>
@@ -94,6 +96,17 @@ void compare_consumers(DataVerdict& verdict,
   }
 }
 
+bool has_verified_data(const run::RunState& state) {
+  if (state.succeeded()) return state.find_action(std::string(playbook::kVerify)) != nullptr;
+  // A rollback compares the data after each server.
+  return state.reason && run::is_rolled_back(*state.reason) &&
+         std::ranges::any_of(playbook::members_of(state.steps), [&](const std::string& node) {
+           return std::ranges::any_of(run::verifying_steps(state, node), [&](const auto& step) {
+             return step.gate && state.done.contains(step.id);
+           });
+         });
+}
+
 }  // namespace
 
 std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
@@ -127,8 +140,7 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
     verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
   }
   compare_consumers(verdict, state.accepted, start, end);
-  verdict.is_verified =
-      state.succeeded() && state.find_action(std::string(playbook::kVerify)) != nullptr;
+  verdict.is_verified = has_verified_data(state);
   return verdict;
 }
 

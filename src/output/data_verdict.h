@@ -28,7 +28,7 @@ struct DataVerdict {
   // One explanation for each stream or consumer that could not be verified as intact, with streams
   // listed first. Example: "stream APP/ORDERS no longer exists".
   std::vector<std::string> differences = {};
-  bool is_verified = false;  // the run succeeded and included the `verify` step
+  bool is_verified = false;  // the run or its rollback completed and compared the data
 };
 
 // Compares the run's initial JetStream state with its final state, `end`. Returns nullopt if the

@@ -144,6 +144,10 @@ std::string summary_text(const ProgressState& progress,
     if (!playbook::members_of(state.steps).empty() ||
         playbook::describe_progress(state.steps, state.done, state.undo))
       add(run::describe_servers(state));
+    if (run::is_rolled_back(ending.reason)) {
+      add(describe_verification(state, ending));
+      add(state.balance);
+    }
     if (ending.impact.empty() || !ending.readers.stalled.empty())
       add(describe_consumer_impact(ending.readers));
   }

@@ -292,6 +292,15 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
     }
     if (auto early = TRY(settle_node(run_, node, Intent::roll_back, cause))) return early;
   }
+  // Rebalancing is best effort, and may need the temporary node's access to the system account.
+  if (const auto* found = state.find_action("rebalance-clients");
+      found != nullptr && state.has_recovered_node) {
+    auto rebalance = *found;
+    rebalance.id = playbook::kUndoPrefix + found->id;
+    const auto done = run_.execute(rebalance, run_.options.immediate);
+    if (!done && done.error().code == ErrorCode::canceled) return done.error();
+    if (!done) TRY(run_.record_failure(rebalance, done.error()));
+  }
   TRY(undo_effects());
   return EarlyOutcome();
 }

@@ -110,6 +110,7 @@ struct Transition {
     state.current.reset();
     if (state.failed == event.step) state.failed.reset();
     if (finished.verdict && !finished.verdict->passed()) ++state.failed_drills;
+    if (event.step.find("/rebalance-clients") != std::string::npos) state.balance = event.text;
     const auto* step = state.find(event.step);
     if (step == nullptr) return mark_undone(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
@@ -117,7 +118,6 @@ struct Transition {
     if (step->type().effect == playbook::Effect::retires_server ||
         step->type().effect == playbook::Effect::moves_replicas)
       std::erase(state.undo, step->type().undo);
-    if (step->type().effect == playbook::Effect::balances_clients) state.balance = event.text;
     if (step->is_of_member()) advance(step->node);
     // The gate has compared the data. What disappears later is not the work of this restart.
     const auto before = state.before.find(step->node);
@@ -134,6 +134,7 @@ struct Transition {
 
   // Only a recovery that was interrupted keeps the steps that it has done.
   void operator()(const RecoveryStarted& started) const {
+    state.balance.clear();
     if (!is_returning(state.phase_of(event.node)))
       std::erase_if(state.done,
                     [](const auto& id) { return id.starts_with(playbook::kUndoPrefix); });

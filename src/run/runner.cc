@@ -29,6 +29,7 @@
 #include "run/impact.h"
 #include "run/recovery.h"
 #include "run/recovery_options.h"
+#include "run/status.h"
 
 #include <algorithm>
 #include <iterator>
@@ -498,7 +499,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
       return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
     };
     // A message in flight must not leave a stream in doubt, so those are compared for a moment longer.
-    if (outcome.reason == Reason::succeeded) {
+    if (outcome.reason == Reason::succeeded || is_rolled_back(outcome.reason)) {
       const auto again =
           cluster::compare_streams(poller, {&state().accepted, &state().before}, {}, is_in_doubt);
       for (auto& [key, stream] : last->streams)

@@ -48,6 +48,10 @@ Status status_of(Reason reason) {
   }
 }
 
+bool is_rolled_back(Reason reason) {
+  return status_of(reason) == Status::rolled_back || reason == Reason::failed_and_rolled_back;
+}
+
 Status status_of(const RunState& state, bool is_active) {
   if (state.reason) return status_of(*state.reason);
   if (!is_active) return Status::killed;

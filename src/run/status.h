@@ -28,6 +28,9 @@ enum class Status {
 // Returns the status of a stopped run. A failed run may still be resumable.
 Status status_of(Reason reason);
 
+// Returns whether the run ended with a complete rollback, either on request or after a failure.
+bool is_rolled_back(Reason reason);
+
 // Returns the status of any run. `is_active` is true if a process is executing the run.
 Status status_of(const RunState& state, bool is_active);
 

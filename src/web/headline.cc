@@ -89,6 +89,10 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
       return {sentence(state.message),
               sentence(output::describe_verification(state, page.ending)),
               sentence(output::describe_consumer_impact(page.ending.readers))};
+    case Status::rolled_back:
+      return {std::string(description_of(*state.reason).meaning),
+              run::describe_servers(state),
+              sentence(output::describe_verification(state, page.ending))};
     case Status::failed:
       return {
           describe_failure(page), run::describe_servers(state), describe_urgency(*state.reason)};
