@@ -102,10 +102,9 @@ Lines steps_of(const Job& job) {
   return steps;
 }
 
-void sweep_delays(const Job& job) {
+void sweep_delays(const Job& job, const std::string& fault = "SERVER stalls 3s;SERVER is-slow 6s") {
   for (const auto& step : steps_of(job))
-    Trial(job, step, "SERVER stalls 3s;SERVER is-slow 6s")
-        .play("expect exit 0\n" + job.goal + "\n" + job.undisturbed);
+    Trial(job, step, fault).play("expect exit 0\n" + job.goal + "\n" + job.undisturbed);
 }
 
 void sweep_kills(const Job& job) {
@@ -157,6 +156,14 @@ void sweep_failures(const Job& job, const std::string& fault) {
 
 TEST_SUITE("fault sweep") {
   SWEEP("system: sweep of an upgrade", kUpgrade)
+
+  TEST_CASE("system: sweep of an upgrade: a lagging or recovering server is waited for") {
+    auto job = kUpgrade;
+    job.setup += "\nedit plan.yaml 'timeout: 10s' 'timeout: 20s'";
+    sweep_delays(job,
+                 "C falls-behind 8s;publish ORDERS;B recovers-store-in 18s;B catches-up-in 25s");
+  }
+
   SWEEP("system: sweep of a reload", kReload)
   SWEEP("system: sweep of a repair", kRepair)
   SWEEP("system: sweep of a replacement", kReplace)

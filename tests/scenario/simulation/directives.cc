@@ -102,6 +102,8 @@ void Scenario::create_cluster(const Words& words) {
     host.starts.clear();
   }
   world().clock.wait(9min, {});
+  world().election_time = *base::parse_duration(option(words, "election", "0s"));
+  world().unlisted_consumers = std::stoul(option(words, "groups", "0"));
 }
 
 bool Scenario::change_file(const Words& words) {
@@ -147,6 +149,17 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.stalled_until = world().clock.now() + *base::parse_duration(words.at(2));
   } else if (event == "is-slow") {
     host.delay = *base::parse_duration(words.at(2));
+  } else if (event == "recovers-store-in") {
+    host.recovery_time = *base::parse_duration(words.at(2));
+  } else if (event == "catches-up-in") {
+    host.catch_up_time = *base::parse_duration(words.at(2));
+  } else if (event == "answers-jsz-in") {
+    host.jsz_time = *base::parse_duration(words.at(2));
+  } else if (event == "falls-behind") {
+    if (!host.server) return;
+    host.server->lag = {world().clock.now(), *base::parse_duration(words.at(2))};
+    for (const auto& stream : world().jetstream.streams)
+      host.server->frozen_at[stream.name] = stream.last;
   } else if (event == "limits-open-files") {
     host.max_open_files = std::stoul(words.at(2));
   } else if (event == "reloads") {
@@ -179,6 +192,7 @@ bool Scenario::holds(const Words& words) {
   const auto& hosts = world().hosts;
   if (words.at(0) == "not") return !holds(tail(words, 1));
   if (words[0] == "exit") return last_.exit_code == std::stoi(words.at(1));
+  if (words[0] == "within") return last_.duration <= *base::parse_duration(words.at(1));
   if (words[0] == "output")
     return base::replace_all(last_.output, "'", "`").find(words.at(1)) != std::string::npos;
   if (words[0] == "finding")

@@ -50,13 +50,15 @@ void place(World& world, FakeStream& stream, const std::string& avoided = {}) {
 }
 
 Json step_down(World& world,
+               const std::string& group,
                const std::vector<std::string>& peers,
-               std::string& leader,
+               const std::string& leader,
                const Json& request) {
-  return change(
-      world, leader, [&world, &peers, &leader, to = request["placement"]["preferred"].text()] {
-        leader = to.empty() ? world.successor(peers, leader) : to;
-      });
+  return change(world,
+                leader,
+                [&world, &peers, &leader, group, to = request["placement"]["preferred"].text()] {
+                  world.start_election(group, to.empty() ? world.successor(peers, leader) : to);
+                });
 }
 
 Json call_stream(World& world, FakeStream& stream, const std::string& verb, const Json& request) {
@@ -71,7 +73,7 @@ Json call_stream(World& world, FakeStream& stream, const std::string& verb, cons
     return Json::object(
         {{"message", Json::object({{"seq", request["seq"]}, {"time", stream.created}})}});
   if (verb == "STREAM.LEADER.STEPDOWN")
-    return step_down(world, stream.copies, stream.leader, request);
+    return step_down(world, stream.name, stream.copies, stream.leader, request);
   if (verb == "STREAM.UPDATE") {
     return change(world, stream.leader, [&world, &stream, request] {
       stream.replicas = static_cast<int>(request["num_replicas"].integer());
@@ -106,7 +108,7 @@ Json call_jetstream(World& world, const std::string& subject, const Json& reques
                                         {"max_streams", -1},
                                         {"max_consumers", -1}})}});
   if (subject == "META.LEADER.STEPDOWN")
-    return step_down(world, jetstream.peers, jetstream.meta_leader, request);
+    return step_down(world, {}, jetstream.peers, jetstream.meta_leader, request);
   if (subject == "SERVER.REMOVE") {
     return change(world, jetstream.meta_leader, [&world, peer = request["peer"].text()] {
       std::erase(world.jetstream.peers, peer);

@@ -45,7 +45,7 @@ Json varz_of(const World& world, const Host& host) {
                              .value_or(server->config.address(config::Listener::clients));
     varz.connect_urls.push_back(address.host + ":" + std::to_string(address.port));
   }
-  if (world.has_jetstream(host.name)) {
+  if (world.has_jetstream(host.name) || world.is_recovering_store(host)) {
     auto jsz = jsz_of(world, host);
     jsz.account_details.clear();
     const auto json = jsz.to_json();
@@ -94,10 +94,23 @@ Json connz_of(const World& world, const Host& host, const Json& options) {
   return connz.to_json();
 }
 
+nats::Healthz not_current(const std::string& stream) {
+  return {.status = "unavailable",
+          .error = "JetStream stream '$G > " + stream + "' is not current"};
+}
+
+// A replica knows that it lags only while it copies a snapshot.
 Json healthz_of(const World& world, const Host& host) {
   nats::Healthz health{.status = "ok"};
   if (host.server->is_in_lame_duck_mode) {
     health = {.status = "error", .error = "failed to be ready for connections after 1ms: server"};
+  } else if (world.is_recovering_store(host)) {
+    health = {.status = "error",
+              .error = "failed to be ready for connections after 1ms: server, route"};
+  } else if (world.has_jetstream(host.name) && !world.unhealthy_stream.empty()) {
+    health = not_current(world.unhealthy_stream);
+  } else if (world.is_lagging(host) && host.server->frozen_at.empty()) {
+    health = not_current(world.jetstream.streams.at(0).name);
   } else if (world.has_jetstream(host.name) && world.jetstream.meta_leader.empty()) {
     health = {.status = "unavailable",
               .error = "JetStream has not established contact with a meta leader"};
@@ -115,10 +128,43 @@ void describe_peers(const World& world, std::vector<nats::RaftPeer>& peers) {
   }
 }
 
+// A snapshot is a single Raft entry, however many messages it stands for.
+void describe_lag(const World& world,
+                  const Host& host,
+                  const support::FakeStream& model,
+                  nats::StreamDetail& stream) {
+  const auto missing =
+      std::min(model.last - world.last_sequence(model, host), stream.state.messages);
+  stream.state.last_seq -= missing;
+  stream.state.messages -= missing;
+  for (auto& peer : stream.cluster->replicas) {
+    const auto& other = world.hosts.at(peer.name);
+    const bool is_cut_off = other.server && other.server->binary.defect == "cannot-rejoin";
+    if (is_cut_off) peer.active = world.clock.now() - other.down_since;
+    if (!is_cut_off && world.last_sequence(model, other) == model.last) continue;
+    peer.current = false;
+    peer.lag = 1;
+  }
+}
+
+// A server joins its Raft groups only after it has restored all streams and consumers.
+void keep_recovered_part(const World& world, const Host& host, nats::Jsz& jsz) {
+  const auto& recovery = host.server->store_recovery;
+  auto& streams = jsz.account_details.front().stream_detail;
+  jsz.streams = recovery.share_of(jsz.streams, world.clock.now());
+  jsz.consumers = recovery.share_of(jsz.consumers, world.clock.now());
+  jsz.meta_cluster.reset();
+  streams.resize(jsz.streams);
+  for (auto& stream : streams) {
+    stream.cluster = {.leader = host.name};
+    stream.consumer_detail.clear();
+  }
+}
+
 }  // namespace
 
 nats::Jsz jsz_of(const World& world, const Host& host) {
-  if (!world.has_jetstream(host.name))
+  if (!world.has_jetstream(host.name) && !world.is_recovering_store(host))
     return {.server_id = host.server->id, .now = world.clock.wall(), .disabled = true};
   auto jsz = world.jetstream.reported_by(host.name);
   jsz.server_id = host.server->id;
@@ -135,10 +181,11 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
   for (auto& stream : account.stream_detail) {
     stream.cluster->name = jsz.meta_cluster->name;
     stream.config.subjects = {stream.name};
-    stream.state.bytes = 100 * stream.state.messages;
     stream.state.first_ts = stream.created;
     const auto& model =
         *std::ranges::find(world.jetstream.streams, stream.name, &support::FakeStream::name);
+    describe_lag(world, host, model, stream);
+    stream.state.bytes = 100 * stream.state.messages;
     stream.state.last_ts =
         base::format_time(model.last_write - (model.last - stream.state.last_seq) * 1s);
     stream.state.consumer_count = model.consumers.size();
@@ -157,6 +204,8 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
     jsz.messages += stream.state.messages;
     describe_peers(world, stream.cluster->replicas);
   }
+  jsz.consumers += world.unlisted_consumers;
+  if (world.is_recovering_store(host)) keep_recovered_part(world, host, jsz);
   return jsz;
 }
 

@@ -38,7 +38,7 @@ bool responds_within(World& world, const Host& host, base::nanoseconds timeout) 
   if (is_stalled(world, host))
     world.clock.wait(std::min(timeout, host.stalled_until - world.clock.now()),
                      base::wait_context().stop);
-  return host.is_up() && !is_stalled(world, host);
+  return (host.is_up() || world.is_recovering_store(host)) && !is_stalled(world, host);
 }
 
 // Responds like a web server with directory listings.
@@ -199,6 +199,8 @@ net::HttpResponse Simulation::request(const plan::Address& server,
     options.set(pair.substr(0, pair.find('=')), pair.substr(pair.find('=') + 1));
   const auto response =
       monitor(world, **host, request.path.substr(1, request.path.find('?') - 1), options);
+  if (request.path.starts_with("/jsz") && (*host)->jsz_time > 0s)
+    world.clock.wait((*host)->jsz_time, base::wait_context().stop);
   return {.status = response.is_null() ? 404 : 200, .body = response.dump()};
 }
 

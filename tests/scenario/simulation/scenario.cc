@@ -6,6 +6,8 @@
 #include "base/text.h"
 #include "base/user_name.h"
 #include "cli/command_line.h"
+#include "cluster/restart_risks.h"
+#include "nats/version.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -99,6 +101,8 @@ std::string Scenario::play(const std::string& text) {
 }
 
 void Scenario::run_command(const Words& words) {
+  if (has_any(words, "upgrade restart reload")) is_reversal_requested_ = false;
+  if (has_any(words, "abort rollback downgrade")) is_reversal_requested_ = true;
   if (interrupt_) {
     other_commands_.emplace_back([words](const std::stop_token&) {
       output::print_line(fmt::format(
@@ -110,7 +114,9 @@ void Scenario::run_command(const Words& words) {
   last_ = {};
   open_steps_ = 0;
   const int changes = world().changes;
+  const auto started = world().clock.now();
   last_.exit_code = run_natsctl(words, interrupt_.emplace());
+  last_.duration = world().clock.now() - started;
   other_commands_.clear();
   const auto output = simulation_.take_output();
   if (std::exchange(world().is_natsctl_dead, false)) {
@@ -168,6 +174,7 @@ void Scenario::follow_journals() {
   for (const auto& event : events) {
     if (event.is<run::StepFinished>() || event.is<run::StepFailed>())
       open_steps_ = std::max(0, open_steps_ - 1);
+    if (const auto* risks = event.as<run::RisksAccepted>()) accepted_.add_all(risks->entries);
     if (!event.is<run::StepStarted>()) continue;
     ++open_steps_;
     last_.steps.push_back(event.step);
@@ -185,7 +192,10 @@ void Scenario::check_stop(const Host& host) {
       host.is_temporary && base::read_or_empty("plan.yaml").find("monitor:") == std::string::npos;
   if (open_steps_ == 0 && !only_observes)
     world().violations.push_back("I13: " + host.name + " is stopped outside of a journaled step");
-  if (host.is_temporary || !host.accepts_clients() || !host.is_in_cluster()) return;
+  if (host.is_temporary) return;
+  check_evidence_against(host);
+  if (!host.accepts_clients() || !host.is_in_cluster()) return;
+  check_quorum_without(host);
   const auto& peers = world().jetstream.peers;
   for (const auto& [name, other] : world().hosts) {
     const bool is_member =
@@ -194,6 +204,47 @@ void Scenario::check_stop(const Host& host) {
       world().violations.push_back(
           fmt::format("I1: {} is stopped while {} is down", host.name, name));
   }
+}
+
+// A lag that has only just begun cannot be told from the normal lag under load.
+void Scenario::check_quorum_without(const Host& host) {
+  constexpr auto kNormalLag = 3s;
+  const auto require_quorum = [&](const std::string& group,
+                                  const Words& peers,
+                                  const auto& is_current) {
+    const auto remaining = std::ranges::count_if(peers, [&](const std::string& peer) {
+      return peer != host.name && world().has_jetstream(peer) && is_current(world().hosts.at(peer));
+    });
+    if (base::contains(peers, host.name) && 2 * remaining <= std::ssize(peers))
+      world().violations.push_back(
+          fmt::format("I3: {} has no quorum without {}", group, host.name));
+  };
+  if (!accepted_.mentions(cluster::kJetStreamApiOffline.id))
+    require_quorum("the meta group", world().jetstream.peers, [](const Host&) { return true; });
+  for (const auto& stream : world().jetstream.streams) {
+    const auto& risk = stream.storage == "memory" && stream.replicas == 1 ? cluster::kStreamLost
+                                                                          : cluster::kStreamOffline;
+    // A stream that an application creates during a run does not stop that run.
+    const bool is_new = world().clock.wall() - *base::parse_time(stream.created) < 24h;
+    if (stream.replicas < 3 && (is_new || accepted_.covers(risk.id, "$G/" + stream.name))) continue;
+    require_quorum(stream.name, stream.copies, [&](const Host& peer) {
+      return world().last_sequence(stream, peer) == stream.last ||
+             world().clock.now() - peer.server->lag.begin <= kNormalLag;
+    });
+  }
+}
+
+// Nobody can tell a server that hangs from one that is slow.
+void Scenario::check_evidence_against(const Host& host) {
+  if (is_reversal_requested_) return;
+  if (world().is_recovering_store(host))
+    world().violations.push_back("I35: " + host.name + " is stopped while it recovers its store");
+  const auto& running = host.server->binary;
+  const bool is_downgrade = *nats::Version::parse(Binary::read(host.next_binary).version) <
+                            *nats::Version::parse(running.version);
+  if (is_downgrade && (running.defect.empty() || running.defect == "hangs") &&
+      !holds({"file", "plan.yaml", "on_failure: rollback"}))
+    world().violations.push_back("I35: " + host.name + " is downgraded without evidence");
 }
 
 void Scenario::check_end(const Words& command, int changes) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/interrupt.h"
+#include "findings/acceptances.h"
 #include "run/journal.h"
 #include "tests/scenario/simulation/simulation.h"
 #include "tests/support/environment.h"
@@ -21,6 +22,7 @@ class Scenario {
     int exit_code = 0;
     std::string output = {};
     std::vector<std::string> steps = {};  // that it has started
+    base::nanoseconds duration{};
   };
 
   Scenario();
@@ -54,6 +56,8 @@ class Scenario {
   void kill_natsctl();
   void follow_journals();
   void check_stop(const Host& host);
+  void check_quorum_without(const Host& host);
+  void check_evidence_against(const Host& host);
   void check_end(const Words& command, int changes);
   std::string normalized(std::string text) const;
 
@@ -65,6 +69,9 @@ class Scenario {
   std::map<fs::path, run::JournalReader> journals_;
   std::map<std::string, int> replicas_;  // by stream, as created
   int open_steps_ = 0;
+  findings::Acceptances accepted_;  // by the operator, in any command
+  bool is_reversal_requested_ =
+      false;  // the operator has asked for an abort, rollback or downgrade
   std::optional<base::Interrupt> interrupt_;  // of the command that runs
   std::list<base::Thread> other_commands_;    // that run at the same time
   Outcome last_;

@@ -11,7 +11,7 @@ namespace simulation {
 namespace {
 
 constexpr base::Time kStart{std::chrono::hours(1)};
-constexpr base::Time kEnd = kStart + std::chrono::hours(2);
+constexpr base::Time kEnd = kStart + std::chrono::hours(4);
 
 }  // namespace
 

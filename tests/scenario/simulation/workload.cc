@@ -132,6 +132,7 @@ void Scenario::add_stream(const Words& words) {
     if (*limit == 0) *limit = -1;
   }
   if (stream.settings.allow_direct) world().direct_gets[stream.name] = 0;
+  if (base::contains(words, "unhealthy")) world().unhealthy_stream = stream.name;
   const auto removed = std::stoul(option(words, "removed", "0"));
   stream.first += removed;
   stream.last += removed;

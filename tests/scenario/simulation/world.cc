@@ -20,6 +20,12 @@ using base::ErrorCode;
 using base::Result;
 using platform::Signal;
 
+std::uint64_t Period::share_of(std::uint64_t total, base::Time time) const {
+  if (!contains(time)) return total;
+  return total * static_cast<std::uint64_t>((time - begin) / 1ms) /
+         static_cast<std::uint64_t>(duration / 1ms);
+}
+
 Binary Binary::read(const fs::path& file) {
   Binary binary;
   std::string program;
@@ -124,7 +130,11 @@ Result<void> World::start(Host& host) {
   load(server, *std::move(config));
   host.log += "[1] [INF] Starting nats-server\n";
   if (binary.defect == "hangs") return {};
-  while_running(host, 200ms + std::exchange(host.delay, {}), [this, &server] {
+  const auto delay = 200ms + std::exchange(host.delay, {});
+  server.store_recovery = {clock.now() + delay, host.recovery_time};
+  server.lag = {clock.now() + delay + host.recovery_time, host.catch_up_time};
+  while_running(host, delay, [&server] { server.process.listens = {server.varz.http_port}; });
+  while_running(host, delay + host.recovery_time, [this, &server] {
     server.is_listening = true;
     server.process.listens = {
         server.varz.port, server.varz.cluster.cluster_port, server.varz.http_port};
@@ -255,14 +265,46 @@ std::string World::successor(const std::vector<std::string>& peers,
   return next == voters.end() ? *voters.begin() : *next;
 }
 
+void World::start_election(const std::string& group, const std::string& winner) {
+  elections_[group] = {clock.now() + election_time, winner};
+  if (election_time > 0s) clock.after(election_time, [this] { elect_leaders(); });
+}
+
 void World::elect_leaders() {
-  const auto elect = [&](const std::vector<std::string>& peers, std::string& leader) {
-    const auto next = successor(peers, leader);
-    if (next.empty() || !base::contains(peers, leader) || !has_jetstream(leader)) leader = next;
-  };
-  elect(jetstream.peers, jetstream.meta_leader);
+  const auto elect =
+      [&](const std::string& group, const std::vector<std::string>& peers, std::string& leader) {
+        const auto can_lead = [&](const std::string& name) {
+          return base::contains(peers, name) && has_jetstream(name);
+        };
+        const auto next = successor(peers, leader);
+        if (next.empty()) return leader.clear();
+        if (!elections_.contains(group)) {
+          if (can_lead(leader)) return;
+          start_election(group, next);
+        }
+        const auto [end, winner] = elections_.at(group);
+        if (clock.now() < end) return leader.clear();
+        leader = can_lead(winner) ? winner : next;
+        elections_.erase(group);
+      };
+  elect({}, jetstream.peers, jetstream.meta_leader);
   for (auto& stream : jetstream.streams)
-    elect(stream.copies, stream.leader);
+    elect(stream.name, stream.copies, stream.leader);
+}
+
+bool World::is_recovering_store(const Host& host) const {
+  return host.server && host.server->store_recovery.contains(clock.now());
+}
+
+bool World::is_lagging(const Host& host) const {
+  return host.server && host.server->lag.contains(clock.now());
+}
+
+std::uint64_t World::last_sequence(const support::FakeStream& stream, const Host& host) const {
+  if (!is_lagging(host) || stream.leader == host.name) return stream.last;
+  const auto& frozen_at = host.server->frozen_at;
+  return frozen_at.contains(stream.name) ? frozen_at.at(stream.name)
+                                         : host.server->lag.share_of(stream.last, clock.now());
 }
 
 void World::repeat(base::nanoseconds interval, std::function<bool()> tick) {

@@ -13,7 +13,8 @@ namespace simulation {
 // Hosts, servers and clients, as far as natsctl can observe them. contract_test.cc compares that with real servers.
 //
 // Configs and binaries are real files. A binary is a text: its version line, and optionally a defect. There is no
-// model of Raft: a group has a leader whenever most of its servers are up, and replicas are never behind.
+// model of Raft: a group gets a leader whenever most of its servers are up. Elections, store recovery and replica lag
+// take as long as the scenario says, and no time by default.
 
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
@@ -26,6 +27,16 @@ struct Binary {
   void write(const fs::path& file) const;
 };
 
+struct Period {
+  base::Time begin{};
+  base::nanoseconds duration{};
+
+  bool contains(base::Time time) const { return time >= begin && time < begin + duration; }
+
+  // Returns how much of `total` is done at `time`, at a steady rate.
+  std::uint64_t share_of(std::uint64_t total, base::Time time) const;
+};
+
 struct Server {
   platform::RunningServer process = {};
   std::string id = {};
@@ -35,6 +46,10 @@ struct Server {
   bool is_listening = false;
   bool is_in_lame_duck_mode = false;
   std::vector<nats::ConnInfo> closed = {};
+  Period store_recovery = {};  // only the monitoring port is open
+  Period lag = {};             // its replicas are not current
+  // The last sequence of each stream during the lag. The other streams are copied at a steady rate.
+  std::map<std::string, std::uint64_t> frozen_at = {};
 };
 
 struct Host {
@@ -58,6 +73,9 @@ struct Host {
   bool rejects_requests = false;  // that would change something
   bool is_unreachable = false;    // for natsctl only
   bool crashes_on_reload = false;
+  base::nanoseconds recovery_time{};  // of its store, at every start
+  base::nanoseconds catch_up_time{};  // of its replicas, after every start
+  base::nanoseconds jsz_time{};       // of every /jsz response
   base::Time down_since{};
   bool has_crashed = false;  // so it has not told its peers that it is offline
 
@@ -89,9 +107,12 @@ class World {
   std::vector<int> foreign_ports;          // on which other programs listen
   support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
 
-  bool is_natsctl_dead = false;         // its requests no longer arrive
-  int changes = 0;                      // that natsctl has requested
-  std::vector<std::string> violations;  // of invariants
+  base::nanoseconds election_time{};
+  std::uint64_t unlisted_consumers = 0;  // on each server; /jsz only counts them
+  std::string unhealthy_stream;          // fails /healthz on every server
+  bool is_natsctl_dead = false;          // its requests no longer arrive
+  int changes = 0;                       // that natsctl has requested
+  std::vector<std::string> violations;   // of invariants
   std::function<void()> before_request = [] {};
   std::function<void(const Host&)> before_stop = [](const Host&) {};  // that natsctl requests
 
@@ -111,6 +132,12 @@ class World {
   // Returns the first of the peers after `leader` that can lead; empty without a quorum.
   std::string successor(const std::vector<std::string>& peers, const std::string& leader) const;
   void elect_leaders();
+  // Starts an election that `winner` wins if it can. `group` is a stream, or empty for the meta group.
+  void start_election(const std::string& group, const std::string& winner);
+
+  bool is_recovering_store(const Host& host) const;
+  bool is_lagging(const Host& host) const;
+  std::uint64_t last_sequence(const support::FakeStream& stream, const Host& host) const;
 
   // Calls `tick` at this interval until it returns false.
   void repeat(base::nanoseconds interval, std::function<bool()> tick);
@@ -126,6 +153,12 @@ class World {
   void authorize(Client& client);
   void while_running(Host& host, base::nanoseconds delay, std::function<void()> event);
 
+  struct Election {
+    base::Time end;
+    std::string winner;
+  };
+
+  std::map<std::string, Election> elections_;  // by group
   std::map<fs::path, base::WallTime> change_times_;
   int last_pid_ = 5'000'000;  // above those of Linux
   std::uint64_t last_cid_ = 0;
