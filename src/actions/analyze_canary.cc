@@ -77,9 +77,10 @@ class CanaryStep {
 
   void update() {
     if (analysis_.has_canary()) {
-      if (!analysis_.untested_streams().empty() || !analysis_.failures().empty())
-        context_.poller.expedite_jetstream();
-      context_.poller.poll_health();
+      const bool needs_jetstream =
+          !analysis_.untested_streams().empty() || !analysis_.failures().empty();
+      context_.poller.fetch(needs_jetstream ? cluster::Freshness::paced(context_.poller.latest())
+                                            : cluster::Freshness::health());
     }
     const bool keeps_release =
         playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
@@ -132,7 +133,7 @@ class CanaryStep {
     const auto requested = request_step_downs(context_, groups, moves);
     if (!requested || *requested == 0) return base::check_canceled();
     const auto started = context_.clock.now();
-    context_.poller.refresh_jetstream();
+    context_.poller.fetch();
     TRY(wait_while(
         "waiting for an updated server to lead the active streams", std::chrono::seconds(1), [&] {
           return std::ranges::any_of(analysis_.untested_streams(),

@@ -43,7 +43,7 @@ std::string next_leader(const Context& context,
 // node does not report yet.
 base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
   constexpr auto kElectionTime = std::chrono::seconds(10);  // a stream without a leader is silent
-  const auto now = context.poller.poll_now();
+  const auto now = context.poller.fetch();
   GroupKeys keys;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (cluster::needs_upgraded_leader(context.plan, group, now) &&

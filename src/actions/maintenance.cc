@@ -75,7 +75,7 @@ Result<void> clear_machine_of_temp_node(Context& context) {
 }
 
 Result<void> check_release(Context& context, const plan::Node& node) {
-  const auto now = context.poller.poll_now(node.name);
+  const auto now = context.poller.fetch(cluster::Freshness::health(node.name));
   const auto* sample = now.find(node.name);
   const auto before = context.before.find(node.name);
   for (const auto& version : {TRY(platform::installed_version(node)),
@@ -159,7 +159,7 @@ Result<void> relieve_neighbors(Context& context, const plan::Node& node) {
     TRY(move_clients_away(node_context, other));
   }
   return findings::refusal(
-      checks::check_quorum_without_host(context.plan, node, context.poller.poll_now()), {});
+      checks::check_quorum_without_host(context.plan, node, context.poller.fetch()), {});
 }
 
 Result<void> request_reboot(Context& context, const plan::Node& node, const std::string& boot) {

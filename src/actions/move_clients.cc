@@ -43,8 +43,7 @@ Result<cluster::Snapshot> wait_for_successors(const Context& context, const Grou
       "waiting for ordered consumers", std::chrono::seconds(1), std::chrono::milliseconds(50)};
   cluster::Snapshot now;
   TRY(context.wait_until(wait, [&] {
-    context.poller.refresh_jetstream();
-    now = context.poller.poll_now();
+    now = context.poller.fetch();
     const auto groups = cluster::raft_groups(now);
     const auto successors = ordered_consumers(groups);
     return std::ranges::all_of(restarted, [&](const auto* group) {
@@ -61,7 +60,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
   constexpr int kMaxRounds = 8;
   cluster::StreamAccess access(context.plan, context.poller);
   auto now = context.poller.latest();
-  if (!ordered_consumers(cluster::raft_groups(now)).empty()) now = context.poller.poll_now();
+  if (!ordered_consumers(cluster::raft_groups(now)).empty()) now = context.poller.fetch();
   GroupKeys tried;
   GroupKeys tried_readers;
   for (int round = 0; round < kMaxRounds; ++round) {

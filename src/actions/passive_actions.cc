@@ -67,8 +67,8 @@ bool was_upgraded(const Context& context, const plan::Node& node) {
   return before == context.before.end() || before->second.version != context.plan.release.version;
 }
 
-std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context) {
-  const auto now = context.poller.poll_now();
+std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context,
+                                                              const cluster::Snapshot& now) {
   const auto evaluate = [&](const std::vector<std::string>& conditions,
                             const playbook::Step& step) {
     return gates::evaluate(
@@ -116,16 +116,19 @@ Result<void> wait_until_verified(Context& context) {
   const base::Wait wait{.timeout = context.plan.policy.gates.timeout,
                         .interval = kVerifyPollInterval};
   std::vector<gates::ConditionResult> results;
+  cluster::Freshness freshness;
   const auto is_over = [&] {
-    results = evaluate_final_conditions(context);
+    const auto now = context.poller.fetch(freshness);
+    freshness = cluster::Freshness::paced(now);
+    results = evaluate_final_conditions(context, now);
     if (!gates::all_met(results)) context.report_conditions(results);
     return gates::all_met(results) ||
            std::ranges::any_of(results, &gates::ConditionResult::is_damage);
   };
-  TRY(context.wait_until(wait, is_over));
+  const auto code =
+      TRY(context.wait_until(wait, is_over)) ? ErrorCode::protocol : ErrorCode::timeout;
   if (!gates::all_met(results))
-    return gates::with_risks(Error(ErrorCode::protocol, gates::main_cause(results).with_hint()),
-                             results);
+    return gates::with_risks(Error(code, gates::main_cause(results).with_hint()), results);
   return wait_for_reconnects(context);
 }
 

@@ -49,8 +49,7 @@ Result<Failures> balance(const Context& context) {
   cluster::Snapshot now;
   cluster::RaftGroups all;  // points into `now`
   for (int round = 0;; ++round) {
-    context.poller.refresh_jetstream();
-    now = context.poller.poll_now();
+    now = context.poller.fetch();
     all = cluster::raft_groups(now);
     if (round == kMaxRounds || !TRY(move_surplus(context, now, all))) break;
     base::report_progress(fmt::format("round {}: waiting for leader elections", round + 1));

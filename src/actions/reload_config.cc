@@ -195,7 +195,7 @@ Result<void> reload_servers(Context& context, std::vector<ReloadObserver>& obser
 Result<void> wait_for_mesh(Context& context) {
   std::vector<gates::ConditionResult> results;
   const auto is_complete = [&] {
-    const auto now = context.poller.poll_now();
+    const auto now = context.poller.fetch(cluster::Freshness::health());
     results =
         gates::evaluate({"full-mesh", "route-pools-complete"},
                         {context.plan, context.step, now, context.before, context.clock.now()});

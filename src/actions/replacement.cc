@@ -86,7 +86,6 @@ class Evacuation {
 
   // Requests the moves that are due. Returns whether the server holds nothing.
   Result<bool> advance(std::string& progress) {
-    context_.poller.refresh_jetstream();
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
     const auto streams = cluster::streams_on(groups, server_);
@@ -180,7 +179,7 @@ class Evacuation {
 // A removed server turns its JetStream off. Its probes restart it, and it rejoins after five minutes. So this
 // may be needed again.
 Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
-  const auto now = context.poller.poll_now();
+  const auto now = context.poller.fetch();
   const auto* sample = now.find(name);
   if (sample == nullptr || !sample->varz || cluster::has_left_meta_group(now, name)) return {};
   TRY(Evacuation(context, name).run());
@@ -211,8 +210,7 @@ Result<void> move_all_streams(Context& context) {
 Result<void> cancel_moves_from(Context& context, const std::string& server) {
   GroupKeys canceled;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
-    context.poller.refresh_jetstream();
-    const auto now = context.poller.poll_now();
+    const auto now = context.poller.fetch();
     Result<void> result;
     for (const auto& [key, stream] : cluster::raft_groups(now)) {
       const auto* own = stream.replica_on(server);
@@ -244,8 +242,7 @@ Result<void> cancel_all_moves(Context& context) {
 
 // Returns the server that leaves as a peer of its meta group, once it does not respond.
 std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::string& name) {
-  context.poller.refresh_jetstream();
-  for (auto& peer : cluster::peers_outside_of(context.poller.poll_now())) {
+  for (auto& peer : cluster::peers_outside_of(context.poller.fetch())) {
     if (peer.is_named(name)) return std::move(peer);
   }
   return std::nullopt;
@@ -256,8 +253,7 @@ std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::
 Result<std::optional<std::string>> wait_for_meta_group(Context& context, const std::string& name) {
   std::optional<std::string> domain;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
-    context.poller.refresh_jetstream();
-    const auto now = context.poller.poll_now();
+    const auto now = context.poller.fetch();
     for (const auto* node : context.plan.nodes_of_cluster(context.plan.cluster_of(name))) {
       const auto* sample = now.find(node->name);
       if (sample && cluster::has_jetstream(*sample)) domain = cluster::domain_of(*sample);

@@ -79,7 +79,7 @@ Result<void> wait_for_eviction(Context& context) {
   base::Wait wait;
   TRY(context.wait_until(wait, [&] {
     // The evictor may be slow, and another replica may fall behind before it retries.
-    const auto now = context.poller.latest();
+    const auto now = context.poller.fetch({context.plan.policy.gates.max_sample_age});
     const auto obstacle = gates::main_cause(
         gates::evaluate({gates::kQuorumConditions.begin(), gates::kQuorumConditions.end()},
                         {context.plan,

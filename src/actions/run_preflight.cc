@@ -14,7 +14,7 @@ base::Result<void> repeat_checks(Context& context) {
   const auto& plan = context.plan;
   const auto found = checks::check_before_run(plan,
                                               context.steps ? *context.steps : playbook::Steps(),
-                                              context.poller.poll_now(),
+                                              context.poller.fetch(),
                                               {context.executors, context.poller});
   return findings::refusal(found, plan.policy.accept);
 }

@@ -85,7 +85,8 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
 
 Result<void> apply(Context& context) {
   const auto* node = TRY(node_of(context));
-  context.poller.poll_health();  // the steps since the gate may have taken long
+  context.poller.fetch(
+      cluster::Freshness::health());  // the steps since the gate may have taken long
   note_unprotected_streams(context, node->name);
   TRY(run_best_effort(context,
                       {.failure = "lame duck mode will transfer the remaining leaders",

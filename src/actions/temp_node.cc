@@ -85,7 +85,7 @@ Result<void> stage_replacing_other(platform::Executor& executor,
 // Without a binary of its own, the temporary node gets that of its neighbor. Returns the version.
 Result<std::string> stage_temp_release(Context& context, const plan::Node& node) {
   const auto release = TRY(release::release_of_temp(context.plan));
-  const auto now = context.poller.poll_health();
+  const auto now = context.poller.fetch(cluster::Freshness::health());
   const auto* lender = platform::neighbor_of_temp_node(context.plan);
   const auto* sample = lender ? now.find(lender->name) : nullptr;
   if (release::is_complete(release, node) || !sample || !sample->varz) {
@@ -129,7 +129,7 @@ Result<void> write_files(platform::Executor& executor,
 Result<void> verify_access(Context& context) {
   constexpr auto kAccessTimeout = std::chrono::seconds(10);
   auto access = retry(context, kAccessTimeout, [&]() -> Result<void> {
-    context.poller.poll_health(context.step.node);
+    context.poller.fetch(cluster::Freshness::health(context.step.node));
     auto* system = context.poller.system();
     return system ? system->verify() : Error(ErrorCode::timeout, "no response");
   });

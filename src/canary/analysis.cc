@@ -68,6 +68,12 @@ std::set<std::string> subjects_of(const nats::ConnInfo& client) {
   return subjects;
 }
 
+// Returns how many messages the group's leader has stored or delivered.
+std::uint64_t position_of(const cluster::RaftGroupView& group) {
+  const auto& leader = *group.leader();
+  return leader.consumer ? leader.consumer->delivered.consumer_seq : leader.stream->state.last_seq;
+}
+
 }  // namespace
 
 bool is_regression(const std::string& risk) {
@@ -273,9 +279,7 @@ std::vector<std::string> Analysis::untested_streams() const {
 
 void Analysis::add_stalls(const std::vector<cluster::Stall>& stalls) {
   using enum cluster::Stall::Cause;
-  std::set<std::string> ongoing;
   for (const auto& stall : stalls) {
-    ongoing.insert(stall.key);
     const auto leader = leader_of(stall.key);
     if ((stall.cause != no_deliveries && stall.cause != no_messages) || !is_canary(leader) ||
         !old_servers_.contains(stall.flowing_leader))
@@ -284,17 +288,22 @@ void Analysis::add_stalls(const std::vector<cluster::Stall>& stalls) {
     const auto what = fmt::format("No messages were {} while {} was the leader.",
                                   stall.cause == no_messages ? "stored" : "delivered",
                                   leader);
-    stalls_.try_emplace(stall.key,
-                        Failure{.finding = kRegression.at(
-                                    group.path(), what, "Check the server log on " + leader + "."),
-                                .stream = cluster::path_of(group.stream_key()),
-                                .is_regression = false});
+    stalls_.try_emplace(
+        stall.key,
+        StalledGroup{{.finding = kRegression.at(
+                          group.path(), what, "Check the server log on " + leader + "."),
+                      .stream = cluster::path_of(group.stream_key()),
+                      .is_regression = false},
+                     position_of(group)});
   }
-  for (auto& [key, failure] : stalls_)
-    failure.is_regression |= !ongoing.contains(key) && old_servers_.contains(leader_of(key));
-  std::erase_if(stalls_, [&](const auto& entry) {
-    return !entry.second.is_regression && !ongoing.contains(entry.first);
-  });
+  // An election also takes a stall off the list, so only a new message shows that it has ended.
+  for (auto at = stalls_.begin(); at != stalls_.end();) {
+    auto& [key, stalled] = *at;
+    const auto leader = leader_of(key);
+    const bool has_resumed = !leader.empty() && position_of(groups_->at(key)) > stalled.position;
+    stalled.failure.is_regression |= has_resumed && old_servers_.contains(leader);
+    at = has_resumed && !stalled.failure.is_regression ? stalls_.erase(at) : std::next(at);
+  }
 }
 
 // ---- The result
@@ -324,13 +333,13 @@ std::vector<Failure> Analysis::failures() const {
   for (const auto& [name, subscriber] : subscribers_) {
     if (subscriber.loss && !subscriber.is_exempt) all.push_back(*subscriber.loss);
   }
-  for (const auto& [key, failure] : stalls_)
-    all.push_back(failure);
+  for (const auto& [key, stalled] : stalls_)
+    all.push_back(stalled.failure);
   return all;
 }
 
 void Analysis::dismiss_unconfirmed() {
-  std::erase_if(stalls_, [](const auto& entry) { return !entry.second.is_regression; });
+  std::erase_if(stalls_, [](const auto& entry) { return !entry.second.failure.is_regression; });
   for (auto& [kind, requests] : requests_) {
     requests.is_dismissed = requests.errors >= kMinErrors;
   }

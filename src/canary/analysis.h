@@ -125,6 +125,11 @@ class Analysis {
     bool is_tested = false;
   };
 
+  struct StalledGroup {
+    Failure failure;
+    std::uint64_t position = 0;  // the sequence at which it stalled
+  };
+
   struct Subscriber {
     std::set<std::string> subjects;  // on old servers
     std::set<std::string> instances = {};
@@ -145,7 +150,7 @@ class Analysis {
   std::vector<ApiCall> uncounted_;
   std::map<RequestKind, Requests> requests_;
   std::map<std::string, Stream> streams_;          // by Raft group key
-  std::map<std::string, Failure> stalls_;          // by Raft group key
+  std::map<std::string, StalledGroup> stalls_;     // by Raft group key
   std::map<std::string, Subscriber> subscribers_;  // by application
   findings::Findings rejected_logins_;
   std::set<std::string> tested_clients_;

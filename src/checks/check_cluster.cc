@@ -299,7 +299,8 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
   if (const auto id = input.executors.at(node.name)->ask_server_id(); id && !id->empty()) {
     // The server may have restarted since its sample.
     if (*id == watched->server_id ||
-        node_with(input.poller->poll_now(node.name), &nats::Varz::server_id, *id) == node.name)
+        node_with(input.poller->fetch(cluster::Freshness::health()), &nats::Varz::server_id, *id) ==
+            node.name)
       return {};
     const auto other = node_with(input.now, &nats::Varz::server_id, *id);
     return {kWrongServer.at(

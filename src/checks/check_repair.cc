@@ -105,7 +105,7 @@ bool is_confirmed_down(const Input& input, const cluster::MetaPeer& gone) {
   if (is_down(gone)) return true;
   const auto confirmed = base::wait_until(
       {"waiting to confirm that " + gone.label() + " is down", std::chrono::seconds(15)}, [&] {
-        return std::ranges::any_of(cluster::peers_outside_of(input.poller->poll_now()), is_down);
+        return std::ranges::any_of(cluster::peers_outside_of(input.poller->fetch()), is_down);
       });
   return confirmed && *confirmed;
 }

@@ -16,7 +16,7 @@ namespace cli {
 namespace {
 
 int write_snapshot(Session& session, const run::fs::path& file) {
-  session.poller->poll_now();
+  session.poller->fetch();
   const auto cluster = rehearsal::read_cluster(
       session.plan, *session.poller, session.poller->latest(), session.executors);
   if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;

@@ -55,7 +55,7 @@ struct AuthResults {
 
 struct Sample {
   std::string node;
-  base::Time taken;      // time of the last response
+  base::Time taken;      // when /varz, the first request of a poll, responded or failed
   std::string error;     // why data is missing, e.g. "connection refused"; otherwise empty
   bool refused = false;  // the monitoring port refuses connections: the server is not running
   std::optional<nats::Varz> varz;

@@ -28,8 +28,8 @@ void SampleHistory::store_jetstream(JetStreamSample sample, base::nanoseconds in
   interval_ = interval;
 }
 
-void SampleHistory::expedite_jetstream(base::Time now) {
-  if (latest_ && now - latest_->taken >= interval_ / kExpediteFactor) expire_jetstream();
+void SampleHistory::require_jetstream_after(base::Time time) {
+  if (latest_ && latest_->requested <= time) interval_ = {};
 }
 
 void SampleHistory::clear_jetstream() {
@@ -85,7 +85,7 @@ void SampleHistory::complete(Sample& sample) {
   if (!is_same_process(first_))
     first_ = latest_ && latest_->healthz && latest_->healthz->ok() ? latest_ : nullptr;
   sample.jetstream_first = first_;
-  if (previous_poll_ && sample.taken - previous_poll_->taken <= kMaxAgeOfPreviousPoll)
+  if (previous_poll_ && sample.taken - previous_poll_->taken <= kMaxAgeOfPreviousPoll + jsz_effort)
     sample.previous_poll = previous_poll_;
   previous_poll_ = {.taken = sample.taken,
                     .healthy = sample.healthz && sample.healthz->ok(),

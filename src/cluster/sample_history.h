@@ -24,11 +24,11 @@ class SampleHistory {
   void store_jetstream(JetStreamSample sample, base::nanoseconds interval);
   void clear_jetstream();
 
-  void expire_jetstream() { interval_ = {}; }  // the next request is due now
+  // Makes the next request due immediately, unless the stored response was requested after `time`.
+  void require_jetstream_after(base::Time time);
 
-  // Factor by which JetStream is polled more often while a caller is waiting.
-  static constexpr int kExpediteFactor = 4;
-  void expedite_jetstream(base::Time now);
+  // Factor by which background polls fetch /jsz less often than Freshness::paced().
+  static constexpr int kBackgroundSlowdown = 4;
 
   // Returns whether the server's closed connections should be fetched again, because a client may
   // have been rejected since the last fetch. This stays true for a while after each new connection,

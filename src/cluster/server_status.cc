@@ -2,6 +2,7 @@
 #include "cluster/server_status.h"
 
 #include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
 
 #include <chrono>
 
@@ -36,6 +37,7 @@ std::string state_of(const Sample* sample) {
   if (!sample->varz) return "unreachable";
   if (!sample->healthz) return "unknown";
   if (sample->healthz->ok()) return "healthy";
+  if (is_recovering_store(*sample)) return "recovering";
   return sample->healthz->error.find("ready for connections") != std::string::npos ? "not ready"
                                                                                    : "unhealthy";
 }

@@ -38,8 +38,8 @@ using ServerStatuses = std::map<std::string, ServerStatus>;  // by node
 
 ServerStatuses server_statuses(const Snapshot& snapshot);
 
-// Returns the server's state for display: "healthy", "not ready" (starting, or in lame duck mode),
-// "unhealthy", "down" (its port is closed), "unreachable" or "unknown".
+// Returns the server's state for display: "healthy", "recovering" (its store), "not ready"
+// (starting, or in lame duck mode), "unhealthy", "down" (its port is closed), "unreachable" or "unknown".
 std::string state_of(const Sample* sample);
 
 }  // namespace cluster

@@ -59,10 +59,11 @@ std::vector<ConditionResult> no_new_auth_failures(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> auth_failure_conditions() {
-  return {{"no-new-auth-failures",
-           "clients that could authenticate before the change can still do so; failures from one "
-           "client or up to 10% of clients are tolerated",
-           no_new_auth_failures}};
+  return {blaming_change(
+      {"no-new-auth-failures",
+       "clients that could authenticate before the change can still do so; failures from one "
+       "client or up to 10% of clients are tolerated",
+       no_new_auth_failures})};
 }
 
 }  // namespace gates

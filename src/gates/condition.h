@@ -32,6 +32,9 @@ struct ConditionResult {
   // True if the problem is unlikely to clear on its own after the first few seconds. The health
   // gate then fails after a short grace period (kPatience) instead of waiting for its full timeout.
   bool is_lasting = false;
+  // True if slowness cannot explain the problem once the server has started, so that a problem
+  // that persists is evidence against the new version or config (invariant I35).
+  bool blames_change = false;
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"
   bool operator==(const ConditionResult&) const = default;
@@ -57,6 +60,9 @@ struct Condition {
   // The remedy to print if the health gate times out on this condition. Empty if there is no
   // general remedy.
   std::string hint = {};
+  bool blames_change = false;  // whenever the condition is not met; see ConditionResult
+  bool needs_fresh_jsz =
+      false;  // a gate may pass only on a /jsz response that it has just requested
 };
 
 }  // namespace gates

@@ -20,12 +20,16 @@ const std::vector<Condition>& conditions() {
                          temp_node_conditions(),
                          auth_config_conditions(),
                          auth_failure_conditions(),
-                         jetstream_meta_conditions(),
+                         jetstream_enabled_conditions()}) {
+      rows.insert(rows.end(), group.begin(), group.end());
+    }
+    for (auto&& group : {jetstream_meta_conditions(),
                          jetstream_group_conditions(),
                          jetstream_data_conditions(),
                          jetstream_flow_conditions(),
                          quorum_conditions()}) {
-      rows.insert(rows.end(), group.begin(), group.end());
+      for (const auto& row : group)
+        rows.emplace_back(row).needs_fresh_jsz = true;
     }
     return rows;
   }();
@@ -55,8 +59,10 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
       results.push_back({name, "", ConditionStatus::unknown, "unknown condition", ""});
       continue;
     }
-    for (auto& result : condition->evaluate(context))
+    for (auto& result : condition->evaluate(context)) {
+      result.blames_change |= condition->blames_change && result.status == ConditionStatus::not_met;
       results.push_back(std::move(result));
+    }
   }
   return results;
 }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cluster/offline_peers.h"
 #include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
 #include "playbook/replacement.h"
 
 #include <fmt/core.h>
@@ -72,8 +73,9 @@ std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const s
 }
 
 bool is_ignored_node(const GateContext& context, const std::string& node) {
-  return context.step.type().restarts_member() && node != context.step.node &&
-         !fresh_sample(context, node);
+  if (!context.step.type().restarts_member() || node == context.step.node) return false;
+  const auto now = fresh_sample(context, node);
+  return !now || cluster::is_recovering_store(*now.sample);
 }
 
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other) {
@@ -117,6 +119,10 @@ void ConditionResults::not_accepted(const std::string& node,
   results_.back().risks = std::move(risks);
 }
 
+void ConditionResults::blame_change() {
+  results_.back().blames_change = true;
+}
+
 void ConditionResults::unknown(const std::string& node,
                                const std::string& actual,
                                const std::string& expected) {
@@ -137,6 +143,11 @@ void ConditionResults::add(const std::string& node,
 void ConditionResults::add(ConditionResult result) {
   result.condition = condition_;
   results_.push_back(std::move(result));
+}
+
+Condition blaming_change(Condition condition) {
+  condition.blames_change = true;
+  return condition;
 }
 
 std::string join_names(const std::vector<std::string>& names) {

@@ -67,6 +67,7 @@ class ConditionResults {
                     const std::string& expected,
                     std::vector<std::string> risks,
                     const std::string& hint = {});
+  void blame_change();  // for the last result; see ConditionResult::blames_change
   void unknown(const std::string& node, const std::string& actual, const std::string& expected);
   void add(const std::string& node,
            bool is_met,
@@ -83,25 +84,29 @@ class ConditionResults {
   std::vector<ConditionResult> results_;
 };
 
+// Returns the condition with Condition::blames_change set.
+Condition blaming_change(Condition condition);
+
 // Joins names with commas ("A, C"). Returns "none" for an empty list.
 std::string join_names(const std::vector<std::string>& names);
 
 // Each of these functions returns the health conditions defined in one source file. conditions()
 // combines them.
-std::vector<Condition> identity_conditions();         // identity.cc
-std::vector<Condition> mesh_conditions();             // mesh.cc
-std::vector<Condition> route_conditions();            // routes.cc
-std::vector<Condition> link_conditions();             // links.cc
-std::vector<Condition> client_conditions();           // clients.cc
-std::vector<Condition> capacity_conditions();         // capacity.cc
-std::vector<Condition> temp_node_conditions();        // temp_node.cc
-std::vector<Condition> auth_config_conditions();      // auth_config.cc
-std::vector<Condition> auth_failure_conditions();     // auth_failures.cc
-std::vector<Condition> jetstream_meta_conditions();   // jetstream_meta.cc
-std::vector<Condition> jetstream_group_conditions();  // jetstream_groups.cc
-std::vector<Condition> jetstream_data_conditions();   // jetstream_data.cc
-std::vector<Condition> jetstream_flow_conditions();   // jetstream_flow.cc
-std::vector<Condition> quorum_conditions();           // quorum_without_node.cc
+std::vector<Condition> identity_conditions();           // identity.cc
+std::vector<Condition> mesh_conditions();               // mesh.cc
+std::vector<Condition> route_conditions();              // routes.cc
+std::vector<Condition> link_conditions();               // links.cc
+std::vector<Condition> client_conditions();             // clients.cc
+std::vector<Condition> capacity_conditions();           // capacity.cc
+std::vector<Condition> temp_node_conditions();          // temp_node.cc
+std::vector<Condition> auth_config_conditions();        // auth_config.cc
+std::vector<Condition> auth_failure_conditions();       // auth_failures.cc
+std::vector<Condition> jetstream_enabled_conditions();  // jetstream_meta.cc
+std::vector<Condition> jetstream_meta_conditions();     // jetstream_meta.cc
+std::vector<Condition> jetstream_group_conditions();    // jetstream_groups.cc
+std::vector<Condition> jetstream_data_conditions();     // jetstream_data.cc
+std::vector<Condition> jetstream_flow_conditions();     // jetstream_flow.cc
+std::vector<Condition> quorum_conditions();             // quorum_without_node.cc
 
 // Checks a node's gateway connections and, for a leaf node, the connection to its hub (links.cc).
 // Adds no result if the node should have neither.

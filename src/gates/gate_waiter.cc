@@ -15,6 +15,7 @@ namespace {
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
 // While all conditions are met, an earlier sample cannot end the wait any sooner.
 constexpr base::nanoseconds kStablePollInterval = std::chrono::milliseconds(500);
+constexpr base::nanoseconds kMaxGapInBlame = std::chrono::seconds(5);
 
 // For /healthz, a server checks each of its streams and consumers.
 base::nanoseconds min_poll_interval(const cluster::Snapshot& now) {
@@ -27,89 +28,199 @@ base::nanoseconds min_poll_interval(const cluster::Snapshot& now) {
          std::min<std::int64_t>(static_cast<std::int64_t>(groups), 1000);
 }
 
+bool needs_fresh_jsz(const playbook::Gate& gate) {
+  return std::ranges::any_of(gate.conditions, [](const std::string& name) {
+    const auto* condition = find_condition(name);
+    return condition != nullptr && condition->needs_fresh_jsz;
+  });
+}
+
+bool checks_quorum(const playbook::Gate& gate) {
+  return std::ranges::find_first_of(gate.conditions, kQuorumConditions) != gate.conditions.end();
+}
+
 }  // namespace
 
 std::string GateResult::sentence(const playbook::Gate& gate) const {
   if (end == End::passed) return "passed after " + base::format_duration(took);
   if (end == End::failed) return failure;
-  auto cause = main_cause(results);
+  auto cause = store_recovery.empty() ? main_cause(results) : Cause{store_recovery};
   if (cause.text.empty())
     cause.text = "the cluster did not stay healthy for " + base::format_duration(gate.stable_for);
   if (end == End::canceled) return "canceled: " + cause.text;
-  return fmt::format(
-      "timed out after {}: {}", base::format_duration(gate.timeout), cause.with_hint());
+  return fmt::format("{} {}: {}",
+                     has_progressed ? "no progress for" : "timed out after",
+                     base::format_duration(gate.timeout),
+                     cause.with_hint());
 }
 
 base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   using base::ErrorCode;
   if (end == End::passed) return {};
-  const auto code = end == End::timed_out ? ErrorCode::timeout
+  const auto at_timeout = blames_change ? ErrorCode::refused : ErrorCode::timeout;
+  const auto code = end == End::timed_out ? at_timeout
                     : end == End::failed  ? ErrorCode::io
                                           : ErrorCode::canceled;
   return with_risks(base::Error(code, sentence(gate)), results);
 }
 
-// Returns since when the conditions have held continuously, searching backwards from `now`.
-base::Time GateWaiter::met_since(const GateRequest& request, base::Time now) const {
-  const auto& gate = *request.step.gate;
-  auto since = now;
-  while (recall_ && now - since < gate.stable_for) {
-    const auto time = since - kPollInterval;
-    if (request.last_change && time < *request.last_change) break;
-    const auto then = recall_(time);
-    if (!all_met(evaluate(
-            gate.conditions,
-            {request.plan, request.step, then, request.before, time, request.temp_node_expected})))
-      break;
-    since = time;
+// One call of GateWaiter::wait().
+class GateWaiter::Wait {
+ public:
+  Wait(const GateWaiter& waiter, const GateRequest& request) : waiter_(waiter), request_(request) {}
+
+  GateResult run() {
+    auto context = base::wait_context();
+    context.clock = &waiter_.clock_;
+    context.stop = request_.stop;
+    base::Wait wait;  // without a timeout, because progress and a stable period extend the gate's
+    const auto has_ended = [&] {
+      const auto end = poll();
+      result_.end = end.value_or(End::canceled);
+      wait.interval = poll_interval();
+      return end.has_value();
+    };
+    static_cast<void>(base::wait_until(wait, has_ended, context));
+    result_.took = waiter_.clock_.now() - started_;
+    return std::move(result_);
   }
-  return since;
-}
+
+ private:
+  using End = GateResult::End;
+
+  // Returns nullopt to keep waiting.
+  std::optional<End> poll() {
+    if (request_.find_failure) result_.failure = request_.find_failure();
+    if (!result_.failure.empty()) return End::failed;
+
+    const auto began = waiter_.clock_.now();
+    observe(waiter_.poll_(freshness_at(began)));
+    if (is_stable() && needs_fresh_jsz(gate_)) confirm(began);
+    if (request_.on_results) request_.on_results(result_.results);
+
+    auto damage = result_.results;
+    std::erase_if(damage, [&](const ConditionResult& one) {
+      return !one.is_damage && !(one.is_lasting && is_out_of_patience(began));
+    });
+    result_.failure = main_cause(damage).with_hint();
+    if (!damage.empty()) return End::failed;
+    if (is_stable()) return End::passed;
+    if (!met_since_ && is_timed_out(began)) return End::timed_out;
+    return std::nullopt;
+  }
+
+  bool is_stable() const { return met_since_ && time_ - *met_since_ >= gate_.stable_for; }
+
+  bool is_timed_out(base::Time time) const { return time - last_progress_ >= gate_.timeout; }
+
+  bool is_out_of_patience(base::Time time) const {
+    return lasting_since_ && time - *lasting_since_ >= kPatience;
+  }
+
+  cluster::Freshness freshness_at(base::Time time) const {
+    const bool may_fail = is_timed_out(time) || is_out_of_patience(time);
+    if (may_fail) return {};
+    const bool is_waiting_for_progress = !met_since_ && !result_.results.empty();
+    if (is_waiting_for_progress) return cluster::Freshness::paced(now_);
+    // In a stable period, confirm() renews /jsz at the end.
+    const bool is_jsz_needed = !met_since_ && needs_fresh_jsz(gate_);
+    return is_jsz_needed ? cluster::Freshness() : cluster::Freshness::health();
+  }
+
+  // Repeats a passing poll that rests on old data. A lagging replica counts as current if it has
+  // reached the leader's previous position, so a quorum also needs a recent previous /jsz (I3).
+  void confirm(base::Time began) {
+    if (cluster::jetstream_time(now_) < began) observe(waiter_.poll_({}));
+    const bool is_previous_old = std::ranges::any_of(now_.nodes, [&](const auto& node) {
+      const auto& previous = node.second.jetstream_before;
+      return previous && began - previous->taken > request_.plan.policy.gates.max_sample_age;
+    });
+    if (is_previous_old && is_stable() && checks_quorum(gate_)) observe(waiter_.poll_({}));
+  }
+
+  GateContext context_of(const cluster::Snapshot& snapshot, base::Time time) const {
+    return {
+        request_.plan, request_.step, snapshot, request_.before, time, request_.temp_node_expected};
+  }
+
+  void observe(cluster::Snapshot snapshot) {
+    now_ = std::move(snapshot);
+    time_ = waiter_.clock_.now();
+    const bool is_first = result_.results.empty();
+    result_.results = evaluate(gate_.conditions, context_of(now_, time_));
+    if (!all_met(result_.results)) {
+      met_since_.reset();
+      observe_recovery();
+    } else if (!met_since_) {
+      met_since_ = is_first ? recall_met_since() : time_;
+    }
+    const bool is_lasting = std::ranges::any_of(result_.results, &ConditionResult::is_lasting);
+    lasting_since_ = is_lasting ? std::optional(lasting_since_.value_or(time_)) : std::nullopt;
+    observe_blame();
+  }
+
+  void observe_recovery() {
+    if (recovery_.observe(context_of(now_, time_))) {
+      last_progress_ = time_;
+      result_.has_progressed = true;
+    }
+    result_.store_recovery = recovery_.is_recovering_store() ? recovery_.describe() : "";
+  }
+
+  // Every server is briefly without routes after it starts, so one sample proves nothing. Short
+  // gaps do not clear the blame, because a flapping route is connected most of the time.
+  void observe_blame() {
+    const auto& results = result_.results;
+    const bool is_blamed =
+        std::ranges::any_of(results, &ConditionResult::blames_change) &&
+        std::ranges::count(results, ConditionStatus::unknown, &ConditionResult::status) == 0 &&
+        !recovery_.is_recovering_store();
+    if (is_blamed) {
+      last_blamed_ = time_;
+      blamed_since_ = blamed_since_.value_or(time_);
+    } else if (time_ - last_blamed_ > kMaxGapInBlame) {
+      blamed_since_.reset();
+    }
+    result_.blames_change =
+        is_blamed && time_ - *blamed_since_ >= std::min(kPatience, gate_.timeout / 2);
+  }
+
+  // Returns since when the conditions have held continuously, according to earlier polls.
+  base::Time recall_met_since() const {
+    auto since = time_;
+    while (waiter_.recall_ && time_ - since < gate_.stable_for) {
+      const auto time = since - kPollInterval;
+      if (request_.last_change && time < *request_.last_change) break;
+      if (!all_met(evaluate(gate_.conditions, context_of(waiter_.recall_(time), time)))) break;
+      since = time;
+    }
+    return since;
+  }
+
+  base::nanoseconds poll_interval() const {
+    const auto interval =
+        std::max(met_since_ ? kStablePollInterval : kPollInterval, min_poll_interval(now_));
+    return met_since_ ? std::min(interval, gate_.stable_for - (time_ - *met_since_)) : interval;
+  }
+
+  const GateWaiter& waiter_;
+  const GateRequest& request_;
+  const playbook::Gate& gate_ = *request_.step.gate;
+  const base::Time started_ = waiter_.clock_.now();
+  RecoveryWatch own_recovery_;
+  RecoveryWatch& recovery_ = request_.recovery != nullptr ? *request_.recovery : own_recovery_;
+  GateResult result_;
+  cluster::Snapshot now_;
+  base::Time time_ = started_;  // when `now_` arrived
+  base::Time last_progress_ = started_;
+  std::optional<base::Time> met_since_;
+  std::optional<base::Time> lasting_since_;
+  std::optional<base::Time> blamed_since_;
+  base::Time last_blamed_ = started_;
+};
 
 GateResult GateWaiter::wait(const GateRequest& request) {
-  using End = GateResult::End;
-  const auto& gate = *request.step.gate;
-  const auto started = clock_.now();
-  bool is_met = false;
-  auto since = started;
-  auto lasting_since = started;
-  GateResult result;
-  base::Wait wait;
-  const auto has_ended = [&] {
-    result.took = clock_.now() - started;
-    if (request.find_failure) result.failure = request.find_failure();
-    result.end = End::failed;
-    if (!result.failure.empty()) return true;
-    const auto now = poll_();
-    const auto time = clock_.now();
-    const bool is_first = result.results.empty();
-    result.results = evaluate(
-        gate.conditions,
-        {request.plan, request.step, now, request.before, time, request.temp_node_expected});
-    const bool was_met = std::exchange(is_met, all_met(result.results));
-    if (!was_met) since = is_met && is_first ? met_since(request, time) : time;
-    result.took = time - started;
-    if (request.on_results) request.on_results(result.results);
-
-    if (std::ranges::none_of(result.results, &ConditionResult::is_lasting)) lasting_since = time;
-    auto damage = result.results;
-    std::erase_if(damage, [&](const ConditionResult& one) {
-      return !one.is_damage && !(one.is_lasting && time - lasting_since >= kPatience);
-    });
-    result.failure = main_cause(damage).with_hint();
-    if (!damage.empty()) return true;
-
-    result.end = is_met ? End::passed : End::timed_out;
-    wait.interval = std::max(is_met ? kStablePollInterval : kPollInterval, min_poll_interval(now));
-    if (is_met) wait.interval = std::min(wait.interval, gate.stable_for - (time - since));
-    // A stable period may outlast the timeout, so the wait itself has none.
-    return is_met ? time - since >= gate.stable_for : result.took >= gate.timeout;
-  };
-  auto context = base::wait_context();
-  context.clock = &clock_;
-  context.stop = request.stop;
-  if (!base::wait_until(wait, has_ended, context)) result.end = End::canceled;
-  return result;
+  return Wait(*this, request).run();
 }
 
 }  // namespace gates

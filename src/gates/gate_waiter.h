@@ -3,7 +3,9 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "cluster/freshness.h"
 #include "gates/conditions.h"
+#include "gates/recovery_watch.h"
 
 #include <functional>
 #include <memory>
@@ -29,6 +31,8 @@ struct GateRequest {
   // The time when natsctl last finished changing the cluster. Earlier samples do not count toward
   // the period for which the conditions must hold.
   std::optional<base::Time> last_change = {};
+  // An optional watch through which the callbacks can follow a recovery. The gate updates it.
+  RecoveryWatch* recovery = nullptr;
 };
 
 // The outcome of waiting at a health gate.
@@ -38,27 +42,34 @@ struct GateResult {
   End end = End::canceled;
   std::vector<ConditionResult> results = {};  // the latest result per condition and node
   base::nanoseconds took{};
-  std::string failure = {};  // why the gate can no longer pass, if `failed`
+  std::string failure = {};         // why the gate can no longer pass, if `failed`
+  std::string store_recovery = {};  // describes a server that is still recovering its store
+  bool has_progressed = false;      // a recovery has extended the timeout
+  // Every server has responded, and a result with ConditionResult::blames_change has persisted.
+  bool blames_change = false;
 
   // Describes the outcome, e.g. "timed out after 2m: B: routes to A, expected routes to A, C".
   std::string sentence(const playbook::Gate& gate) const;
 
-  // Returns success if the gate passed, ErrorCode::io if it can no longer pass, and otherwise
-  // ErrorCode::timeout or ErrorCode::canceled.
+  // Returns success if the gate passed, ErrorCode::io if it can no longer pass, ErrorCode::refused
+  // if it timed out and `blames_change`, and otherwise ErrorCode::timeout or ErrorCode::canceled.
   base::Result<void> status(const playbook::Gate& gate) const;
 };
 
 // Waits until all conditions of a health gate have held continuously for `stable_for`. Polls from
 // before the wait also count, so an already stable cluster passes immediately. The wait fails when
 // the gate times out, or as soon as a condition reports damage or `find_failure` returns a reason.
-// A stable period that is in progress at the timeout may still complete.
+// The timeout counts only time in which no server makes progress (recovery_watch.h). A stable period
+// that is in progress at the timeout may still complete.
+//
+// While it waits, the gate reuses large /jsz responses. It passes or times out only on data that it
+// has just requested; see Condition::needs_fresh_jsz.
 //
 // Not thread-safe.
 class GateWaiter {
  public:
-  // A function that fetches fresh monitoring data from every node. Outside of tests, this is
-  // cluster::Poller::poll_now() or poll_health().
-  using Poll = std::function<cluster::Snapshot()>;
+  using Poll =
+      std::function<cluster::Snapshot(const cluster::Freshness&)>;  // cluster::Poller::fetch()
 
   // A function that returns the monitoring data as it was at a given past time
   // (cluster::Poller::latest_at()).
@@ -70,7 +81,7 @@ class GateWaiter {
   GateResult wait(const GateRequest& request);
 
  private:
-  base::Time met_since(const GateRequest& request, base::Time now) const;
+  class Wait;
 
   base::Clock& clock_;
   Poll poll_;

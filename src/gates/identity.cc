@@ -102,14 +102,18 @@ std::vector<ConditionResult> identity_matches_plan(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> identity_conditions() {
-  return {{"new-server-id",
-           "the server was restarted: its server ID differs from the previous one",
-           new_server_id},
-          {"on-target-version", "the server reports the plan's version", on_target_version},
-          {"on-previous-version", "the server reports its previous version", on_previous_version},
+  return {
+      {"new-server-id",
+       "the server was restarted: its server ID differs from the previous one",
+       new_server_id},
+      blaming_change(
+          {"on-target-version", "the server reports the plan's version", on_target_version}),
+      blaming_change(
+          {"on-previous-version", "the server reports its previous version", on_previous_version}),
+      blaming_change(
           {"identity-matches-plan",
            "name, cluster and client port match the plan; the system account is unchanged",
-           identity_matches_plan}};
+           identity_matches_plan})};
 }
 
 }  // namespace gates

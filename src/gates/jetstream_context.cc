@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/jetstream_context.h"
 
+#include "cluster/store_recovery.h"
 #include "findings/acceptances.h"
 
 #include <algorithm>
@@ -16,6 +17,7 @@ constexpr std::size_t kMaxReportedGroups = 5;
 
 // The max age of JetStream data is extended by its poll interval.
 std::string find_data_problem(const GateContext& context, const cluster::Sample& sample) {
+  if (cluster::is_recovering_store(sample)) return "still recovering its store";
   if (!sample.jetstream)
     return "no /jsz" + (sample.error.empty() ? std::string() : ": " + sample.error);
   const auto age = context.time - sample.jetstream->taken;

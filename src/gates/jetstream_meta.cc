@@ -192,12 +192,16 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
 
 }  // namespace
 
+std::vector<Condition> jetstream_enabled_conditions() {
+  return {
+      blaming_change({"jetstream-enabled",
+                      "JetStream is enabled on every server where it was enabled before",
+                      jetstream_enabled,
+                      "the server is draining or was removed from the meta group; check its log"})};
+}
+
 std::vector<Condition> jetstream_meta_conditions() {
-  return {{"jetstream-enabled",
-           "JetStream is enabled on every server where it was enabled before",
-           jetstream_enabled,
-           "the server is draining or was removed from the meta group; check its log"},
-          {"meta-leader-agreed",
+  return {{"meta-leader-agreed",
            "all servers report the same meta leader, including the leader itself",
            meta_leader_agreed,
            "an election takes up to 20s and requires a majority of the meta group"},

@@ -105,15 +105,15 @@ void check_links(ConditionResults& results, const GateContext& context, const pl
 }
 
 std::vector<Condition> link_conditions() {
-  return {for_every_server(
+  return {blaming_change(for_every_server(
               "gateways-connected",
               "every server has a gateway connection to each of the other clusters in the plan, "
               "and to any previously connected cluster that is still reachable from other servers",
-              check_gateways),
-          for_every_server(
+              check_gateways)),
+          blaming_change(for_every_server(
               "leafnodes-connected",
               "every leaf node in the plan is connected to its hub, if the hub is also in the plan",
-              check_hub)};
+              check_hub))};
 }
 
 }  // namespace gates

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
 #include "gates/jetstream_context.h"
 #include "gates/unhealthy_assets.h"
 
@@ -63,15 +64,6 @@ bool is_transient_error(const nats::Healthz& health, const cluster::Sample& samp
           are_forming(find_unhealthy_assets(health), sample));
 }
 
-// Returns whether the health error is the one reported while JetStream loads its store or replicas
-// catch up. Source: /healthz of 2.9.10, 2.10.27 and 2.15.1 after a stream had grown while one of
-// its servers was down.
-bool is_catching_up(const nats::Healthz& health) {
-  return health.error.starts_with("JetStream") &&
-         (health.error.find("is not current") != std::string::npos ||
-          health.error.find("is still recovering") != std::string::npos);
-}
-
 // A replica that is only behind recovers by itself; the server does not distinguish it from a
 // broken one.
 std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
@@ -118,6 +110,11 @@ void check_health(ConditionResults& results,
   }
   const auto& reported = *now.sample->healthz;
   if (reported.ok()) return results.met(node.name, "healthz ok");
+  if (cluster::is_recovering_store(*now.sample))
+    return results.not_met(node.name,
+                           "still recovering its store",
+                           "",
+                           "wait for the server; a restart would begin the recovery again");
   const auto health = without_accepted(reported, context.plan.policy.accept);
   if (health.ok())
     return results.met(
@@ -133,6 +130,9 @@ void check_health(ConditionResults& results,
   for (const auto& asset : assets)
     risks.push_back(findings::entry_for(cluster::kStreamUnhealthy.at(asset, {})));
   results.not_accepted(node.name, actual, "healthz ok", risks, unhealthy_asset_hint(assets));
+  // Unlike an election or a catch-up, an account or stream that failed to load needs no time.
+  const bool is_changed = context.step.node.empty() || context.step.node == node.name;
+  if (is_changed && !assets.empty() && !is_catching_up(health)) results.blame_change();
 }
 
 std::vector<ConditionResult> full_mesh(const GateContext& context) {
@@ -216,7 +216,9 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> mesh_conditions() {
-  return {{"full-mesh", "every server has a route to every other server in its cluster", full_mesh},
+  return {blaming_change({"full-mesh",
+                          "every server has a route to every other server in its cluster",
+                          full_mesh}),
           {"healthz-ok", "/healthz returns ok", healthz_ok},
           {"healthz-ok-or-catching-up",
            "/healthz returns ok, or reports that JetStream is recovering or not current",

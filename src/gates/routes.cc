@@ -99,13 +99,15 @@ std::vector<ConditionResult> routes_stable(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> route_conditions() {
-  return {{"route-pools-complete",
-           "every route pool is fully connected, if both servers use pools",
-           route_pools_complete},
+  return {
+      blaming_change({"route-pools-complete",
+                      "every route pool is fully connected, if both servers use pools",
+                      route_pools_complete}),
+      blaming_change(
           {"routes-stable",
            "no route has reconnected since the previous sample; routes flap if two servers have "
            "the same name",
-           routes_stable}};
+           routes_stable})};
 }
 
 }  // namespace gates

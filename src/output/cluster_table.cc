@@ -43,9 +43,9 @@ std::string count(const std::optional<std::int64_t>& number) {
 }
 
 std::string color_state(const std::string& state, const Terminal& terminal) {
-  const auto color = state == "healthy"     ? Color::green
-                     : state == "not ready" ? Color::yellow
-                                            : Color::red;
+  const auto color = state == "healthy"                              ? Color::green
+                     : state == "not ready" || state == "recovering" ? Color::yellow
+                                                                     : Color::red;
   return terminal.paint(color, state);
 }
 

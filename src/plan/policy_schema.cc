@@ -39,7 +39,7 @@ const MapSchema<Policy::Gates>& gates_map() {
       key<Gates>("timeout",
                  &Gates::timeout,
                  duration_value(),
-                 "How long to wait for a health gate before the step fails; default 5m"),
+                 "How long a health gate waits without progress before the step fails; default 5m"),
       key<Gates>("max_sample_age",
                  &Gates::max_sample_age,
                  duration_value(),

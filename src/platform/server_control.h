@@ -133,6 +133,10 @@ class ServerControl {
   // a restart is in progress, waits for it and returns an error if it fails. Otherwise starts the
   // active release if necessary. Containers and systemd units use their own arguments instead of
   // `spec.args`. Returns ErrorCode::invalid if the server would start without any arguments.
+  //
+  // Returns as soon as the process runs, because a server that recovers its store opens its client
+  // port much later. ErrorCode::io means that the start has failed, which reverts the server.
+  // ErrorCode::inconclusive means that it is only slow, which pauses the run (invariant I35).
   virtual base::Result<base::ProcessId> start(const StartSpec& spec) = 0;
 
   // Sends a signal to the server process `expected`, or returns ErrorCode::not_found if that

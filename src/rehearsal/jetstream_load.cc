@@ -762,7 +762,7 @@ bool has_early_confirmations(const plan::Plan& sandbox) {
   for (const auto& node : sandbox.nodes)
     poller.add(node);
   return change.is_missing_in(sandbox.release.version) ||
-         std::ranges::any_of(poller.poll_now().nodes, [&](const auto& node) {
+         std::ranges::any_of(poller.fetch().nodes, [&](const auto& node) {
            return node.second.varz && change.is_missing_in(node.second.varz->version);
          });
 }
@@ -793,16 +793,16 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                                    .timeout = kCatchUpTimeout}};
   const cluster::Baseline nothing;
   base::Clock* const clock = &base::current_clock();
-  gates::GateWaiter waiter(*clock, [&] { return poller.poll_now(); });
+  gates::GateWaiter waiter(*clock, [&](const auto& freshness) { return poller.fetch(freshness); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
   // An acknowledgment may remove the wrong messages, so the comparison comes after the last one.
   static_cast<void>(base::wait_until({.timeout = kTimerMargin},
-                                     [&] { return have_copies_acknowledged(poller.poll_now()); },
+                                     [&] { return have_copies_acknowledged(poller.fetch()); },
                                      {.stop = stop}));
   std::vector<std::string> differences;
   const auto are_equal = [&] {
-    differences = replica_differences(poller.poll_now());
+    differences = replica_differences(poller.fetch());
     return differences.empty();
   };
   // However the wait ends, the last differences are the result.

@@ -135,7 +135,8 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
   const cluster::Baseline no_baseline;
   gates::GateRequest request{
       .plan = cluster.plan, .step = step, .before = no_baseline, .stop = cluster.stop};
-  gates::GateWaiter waiter(cluster.clock, [&] { return cluster.poller.poll_now(); });
+  gates::GateWaiter waiter(cluster.clock,
+                           [&](const auto& freshness) { return cluster.poller.fetch(freshness); });
   const plan::Node* without_route = nullptr;
   request.on_results = [&](const std::vector<gates::ConditionResult>& results) {
     without_route = find_node_without_route(cluster.plan, results);
@@ -152,8 +153,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
     if (!isolated) return result.status(*step.gate);
     cluster.report_progress(fmt::format("{}; restarting it", result.failure));
     LocalContext local(cluster, isolated->name);
-    local.before[isolated->name] =
-        cluster::node_baseline(isolated->name, cluster.poller.poll_now());
+    local.before[isolated->name] = cluster::node_baseline(isolated->name, cluster.poller.fetch());
     TRY(actions::restart_at_once(local.context, *isolated));
   }
 }
@@ -167,7 +167,7 @@ Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
     if (const auto next = executor->start(platform::start_spec(node)))
       TRY(actions::stop_with_escalation(local.context, node, *next));
   }
-  local.before[node.name] = cluster::node_baseline(node.name, cluster.poller.poll_now(node.name));
+  local.before[node.name] = cluster::node_baseline(node.name, cluster.poller.fetch());
   const auto server = actions::verified_server(local.context, node);
   if (server) {
     TRY(actions::stop_with_escalation(local.context, node, server->id));

@@ -364,7 +364,7 @@ base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
   output::print_error("rehearsal: starting a copy of the cluster on this host");
   auto plan = review.plan;
   const auto cluster =
-      TRY(read_cluster(plan, *session.poller, session.poller->poll_now(), session.executors));
+      TRY(read_cluster(plan, *session.poller, session.poller->fetch(), session.executors));
   const auto binaries = TRY(SandboxDirectory::create());
   const auto releases = TRY(find_releases(plan,
                                           review.path.releases,

@@ -892,7 +892,7 @@ incompatibilities:
   - id: store-index
     severity: note
     why: The first start takes longer, because the server rescans all messages.
-    remedy: Increase policy.gates.timeout in proportion to the size of the store.
+    remedy: If one large stream takes longer than policy.gates.timeout, the run pauses. Resume it to keep waiting.
     explanation: >-
       The server logs "Stream state magic and version mismatch", and rebuilds the index from the
       messages. No message is lost, but see removed-messages.

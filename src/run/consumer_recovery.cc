@@ -18,16 +18,6 @@ constexpr int kCensusIdleFactor =
     10;  // times its duration, for many subscriptions or a slow network
 constexpr int kMaxClientsInCensus = 1024;
 
-// Limits the load on servers with many consumers.
-bool is_jetstream_due(const cluster::Snapshot& now, base::Time time) {
-  return std::ranges::all_of(now.nodes, [&](const auto& node) {
-    const auto& sample = node.second;
-    return !sample.jetstream ||
-           time - sample.jetstream->taken >=
-               sample.jetstream_interval / cluster::SampleHistory::kExpediteFactor;
-  });
-}
-
 bool fits_census(const cluster::Sample& sample) {
   return !sample.varz || (sample.clients && sample.clients->total <= kMaxClientsInCensus &&
                           sample.varz->subscriptions <= cluster::kMaxSubscriptions);
@@ -52,11 +42,9 @@ void ConsumerRecovery::work(const std::stop_token& stop) {
   do {
     const bool is_urgent = watch_.is_unsettled(clock_.now());
     auto now = poller_.latest();
-    if (is_urgent && is_jetstream_due(now, clock_.now())) {
-      // Unlike a health gate, a stalled client cannot wait until a restarted server has recovered.
-      poller_.refresh_jetstream();
-      now = poller_.poll_now();
-    }
+    const auto paced = cluster::Freshness::paced(now);
+    if (is_urgent && cluster::jetstream_time(now) <= clock_.now() - paced.max_jetstream_age)
+      now = poller_.fetch(paced);
     const auto time = clock_.now();
     watch_.observe(now, time);
     if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
@@ -139,7 +127,7 @@ void ConsumerRecovery::begin_step() {
 
 bool ConsumerRecovery::is_settled() {
   if (!watch_.has_active_pulls(clock_.now())) return true;
-  const auto now = poller_.poll_now();
+  const auto now = poller_.fetch(cluster::Freshness::paced(poller_.latest()));
   watch_.observe(now, clock_.now());
   return !watch_.is_unsettled(clock_.now());
 }

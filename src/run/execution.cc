@@ -259,7 +259,7 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
   if (!tunnels.is_used) return was_offline;
   base::Wait wait{.timeout = net::TunnelStatus::kPatience};
   TRY(base::wait_until(wait, [&] {
-    context.poller.poll_now();
+    context.poller.fetch(cluster::Freshness::health());
     tunnels = net::tunnel_status(context.plan.nodes);
     wait.progress = "waiting for the tunnel: " + tunnels.failure;
     return tunnels.failure.empty() || (tunnels.is_lost() && !was_offline);
@@ -394,7 +394,7 @@ Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::
   cluster::Snapshot snapshot;
   Result<void> complete;
   const auto is_complete = [&] {
-    snapshot = complete ? context.poller.poll_health() : context.poller.poll_now();
+    snapshot = context.poller.fetch(cluster::Freshness::paced(context.poller.latest()));
     complete = check_complete(snapshot);
     if (!complete) steps.report_progress(step, complete.error().what);
     return static_cast<bool>(complete);

@@ -100,7 +100,7 @@ Result<bool> wait_unless_stopped(Execution& run,
 Result<GoAhead> wait_for_approval(Execution& run, const std::string& done, const Step& next) {
   // The prompt describes the server, and the last step may just have moved leaders and clients to it.
   TRY(run.recorder.record(
-      {.data = ClusterSampled{cluster::server_statuses(run.context.poller.poll_now())}}));
+      {.data = ClusterSampled{cluster::server_statuses(run.context.poller.fetch())}}));
   TRY(run.recorder.record({.step = next.id,
                            .node = done,
                            .text = question_about(done, run),

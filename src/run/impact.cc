@@ -99,9 +99,21 @@ Lines describe_lag(const RunState& state, const ImpactEvidence& evidence) {
       lag.node);
   if (!lag.is_stuck())
     return {what, "You can resume the run, because " + lag.node + " is catching up."};
+  if (!lag.is_unheard)
+    return {what,
+            "Check the server log on " + lag.node + ". Resuming waits for the replicas again."};
   if (keeps_release(state.steps))
     return {what, "Resuming won't fix this, because " + lag.node + " is not catching up."};
   return {what, "Resuming would take these streams offline. " + rollback_advice(evidence)};
+}
+
+Lines describe_slow_start(const ImpactEvidence& evidence) {
+  Lines lines = {"natsctl left the server running, because it may only be slow. Check its log."};
+  const auto stall =
+      std::ranges::find(evidence.stalls, cluster::Stall::Cause::no_leader, &cluster::Stall::cause);
+  if (stall != evidence.stalls.end())
+    lines.insert(lines.begin(), "Applications are stalled: " + stall->what + ".");
+  return lines;
 }
 
 // Describes the impact that stopped the run, if that impact is certain.
@@ -144,6 +156,7 @@ Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evid
 
 std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence) {
   const auto reason = evidence.reason;
+  if (reason == Reason::no_progress) return describe_slow_start(evidence);
   const bool has_failed = changed_the_cluster(state) &&
                           (reason == Reason::step_failed || reason == Reason::recovery_failed ||
                            reason == Reason::clients_missing);

@@ -3,7 +3,7 @@
 
 #include "cluster/flow_watch.h"
 #include "findings/finding.h"
-#include "gates/rejoin_watch.h"
+#include "gates/recovery_watch.h"
 #include "run/run_state.h"
 
 #include <string>

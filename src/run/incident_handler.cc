@@ -3,7 +3,6 @@
 
 #include "actions/common/reconnects.h"
 #include "base/contains.h"
-#include "canary/analysis.h"
 #include "clients/auth_callout.h"
 #include "clients/expected_clients.h"
 #include "cluster/snapshot_summary.h"
@@ -13,6 +12,7 @@
 #include "playbook/operation_type.h"
 #include "run/control_request.h"
 #include "run/drift.h"
+#include "run/incident.h"
 #include "run/next_steps.h"
 #include "run/recovery.h"
 #include "run/rollback_checks.h"
@@ -29,9 +29,24 @@ using base::ErrorCode;
 using base::Result;
 using playbook::Step;
 
-Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& failure) {
+Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step, const Error& failure) {
   if (run_.leases.conflict()) return failure;
-  if (failure.code == ErrorCode::canceled) return interrupt();
+  if (failure.code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
+  // A gate has already waited as long as there was progress, and a command must not run twice.
+  const bool may_wait = !run_.steps.has_gate_failed() && !step.type().is_opaque() &&
+                        repeated_steps_.insert(step.id).second;
+  const auto response = decide_response(run_, failure, may_wait ? MayWait::yes : MayWait::no);
+  if (response != Response::wait) return EarlyOutcome(TRY(stop_after(step, failure, response)));
+
+  const bool is_at_safe_point = run_.state().node_in_progress().empty();
+  const auto recovered = run_.steps.wait_for_recovery(
+      step, is_at_safe_point ? run_.options.graceful : run_.options.immediate);
+  return recovered ? EarlyOutcome() : handle_failure(step, recovered.error());
+}
+
+Result<Outcome> IncidentHandler::stop_after(const Step& step,
+                                            const Error& failure,
+                                            Response response) {
   const auto& state = run_.state();
   // Losing visibility is not evidence of impact (I23). The step stays incomplete, as after Ctrl-C.
   if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
@@ -54,11 +69,14 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
   if (type.is_best_effort() && !failure.risks.empty() && changed_the_cluster(state))
     return Outcome::paused(Reason::step_failed, failure.what).unless_accepted(failure.risks);
   // A reload that is still in progress may yet succeed (I34).
-  if (step.action == playbook::kMaintainHost || failure.code == ErrorCode::inconclusive)
+  const bool is_reload_undecided =
+      type.effect == playbook::Effect::reloads_config &&
+      (response == Response::pause || failure.code == ErrorCode::inconclusive);
+  if (step.action == playbook::kMaintainHost || is_reload_undecided)
     return Outcome::paused(Reason::step_failed, failure.what);
   const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
   if (step.is_of_member()) {
-    if (auto early = TRY(settle_node(run_, step.node, Intent::recover, cause)))
+    if (auto early = TRY(settle_node(run_, step.node, intent_of(response), cause)))
       return *std::move(early);
   } else if (type.effect == playbook::Effect::reloads_config) {
     if (auto early = TRY(recover_together(run_, step, cause))) return *std::move(early);
@@ -72,10 +90,10 @@ Result<Outcome> IncidentHandler::handle_failure(const Step& step, const Error& f
     TRY(undo_effects());
     return Outcome::finished(Reason::step_failed, failure.what).unless_accepted(failure.risks);
   }
-  return pause_or_roll_back(failure);
+  return pause_or_roll_back(failure, response);
 }
 
-Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure) {
+Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Response response) {
   const auto& state = run_.state();
   const auto& cause = failure.what;
   if (!changed_the_cluster(state) && !state.has_recovered_node) {
@@ -93,43 +111,11 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure) {
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == clients::kMissingClients.id)
     return Outcome::paused(Reason::clients_missing, cause).unless_accepted(failure.risks);
-  const bool rolls_back = run_.context.plan.policy.on_failure == plan::OnFailure::rollback ||
-                          (run_.steps.lag().is_stuck() && can_roll_back_first_server()) ||
-                          (canary::is_regression(risk) && can_undo_regression());
-  if (!rolls_back || keeps_release(state.steps) || risk == clients::kAuthCallout.id) {
-    return Outcome::paused(Reason::step_failed, cause).unless_accepted(failure.risks);
-  }
+  if (response != Response::roll_back || keeps_release(state.steps) ||
+      risk == clients::kAuthCallout.id)
+    return Outcome::paused(reason_to_pause(run_, failure), cause).unless_accepted(failure.risks);
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
-}
-
-// A rollback restores only the version, so it cannot fix a problem caused by a config edit.
-bool IncidentHandler::can_undo_regression() const {
-  const auto& state = run_.state();
-  run_.context.poller.poll_now();
-  // The cluster had these defects before the run, too.
-  const auto is_known_defect = [](const auto& finding) {
-    return finding.id == "defective-release";
-  };
-  return !keeps_release(state.steps) && !state.predecessor &&
-         !actions::may_apply_config_edits(state.steps, state.findings) &&
-         run_.unresponsive_members().empty() && !run_.is_rollback_blocked() &&
-         std::ranges::all_of(run_.find_rollback_obstacles(), is_known_defect);
-}
-
-// If another server already runs the new version, the version is not what is wrong with this
-// server.
-bool IncidentHandler::can_roll_back_first_server() const {
-  const auto& state = run_.state();
-  const auto now = run_.context.poller.poll_now();
-  const auto nodes = nodes_to_roll_back(state, now);
-  if (nodes.size() != 1 || !run_.unresponsive_members().empty()) return false;
-  const auto is_upgraded_too = [&](const plan::Node& other) {
-    return other.name != nodes.front() && state.version_before(other.name) == state.release;
-  };
-  if (std::ranges::any_of(run_.context.plan.nodes, is_upgraded_too)) return false;
-  const auto seen = run_.context.observe(state, nodes.front());
-  return seen && seen->blocker.empty();
 }
 
 // A host that cannot be written must not keep the operator from ending the run.
@@ -148,19 +134,20 @@ Result<EarlyOutcome> IncidentHandler::resume() {
   if (!unanswered.empty()) TRY(run_.record_approval(unanswered, run_.options.user));
   TRY(run_.record_acceptances());
   if (state.request != ControlRequest::abort) {
-    if (auto early = stop_on_drift(run_.context.poller.poll_now())) return early;
+    if (auto early = stop_on_drift(run_.context.poller.fetch())) return early;
   }
   if (state.request) return EarlyOutcome(TRY(execute_request(*state.request)));
   // A failure is still unhandled only if natsctl was killed while handling it.
   if (!state.failed) return settle_nodes(Intent::resume, "the run was resumed");
   auto early = TRY(settle_nodes(Intent::abort, cause));
   if (!state.failed || (early && early->reason != Reason::step_failed)) return early;
-  return EarlyOutcome(TRY(pause_or_roll_back(Error(ErrorCode::io, cause))));
+  const Error failure(ErrorCode::io, cause);
+  return EarlyOutcome(TRY(pause_or_roll_back(failure, decide_response(run_, failure))));
 }
 
 // Settles the node in progress, and the changed ones that may have stopped while natsctl was away.
 Result<EarlyOutcome> IncidentHandler::settle_nodes(Intent intent, const std::string& cause) {
-  const auto now = run_.context.poller.poll_now();
+  const auto now = run_.context.poller.fetch();
   for (const auto& node : playbook::members_of(run_.state().steps)) {
     const auto phase = run_.state().phase_of(node);
     const auto* sample = now.find(node);
@@ -196,7 +183,7 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
   if (request == ControlRequest::rollback) {
     auto requested = run_.state();
     requested.request = request;
-    if (const auto drift = find_drift(context.plan, requested, context.poller.poll_now()))
+    if (const auto drift = find_drift(context.plan, requested, context.poller.fetch()))
       return reject(Reason::drift, *drift);
     const auto found =
         check_rollback(context.plan, run_.state(), {context.executors, context.poller});
@@ -279,9 +266,9 @@ Result<EarlyOutcome> IncidentHandler::redo_effects(const std::string& cause) {
 // two nodes; one started by policy.on_failure cannot.
 Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) {
   const auto& state = run_.state();
-  auto nodes = nodes_to_roll_back(state, run_.context.poller.poll_now());
+  auto nodes = nodes_to_roll_back(state, run_.context.poller.fetch());
   for (bool has_redone_effects = false; !nodes.empty();) {
-    sort_for_rollback(nodes, state, run_.context.poller.poll_now());
+    sort_for_rollback(nodes, state, run_.context.poller.fetch());
     const auto node = nodes.front();
     std::erase(nodes, node);
     if (state.request) {

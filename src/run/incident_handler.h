@@ -2,7 +2,9 @@
 #pragma once
 
 #include "run/execution.h"
+#include "run/failure_policy.h"
 
+#include <set>
 #include <string>
 
 namespace run {
@@ -14,10 +16,10 @@ class IncidentHandler {
  public:
   explicit IncidentHandler(Execution& run) : run_(run) {}
 
-  // Records the failure, recovers the node if changes to it have started, and then pauses the run
-  // or rolls back all nodes. Rolls back if the plan requires it, or if the only upgraded server
-  // shows a regression (invariant I32). If a tunnel is down, only pauses the run.
-  base::Result<Outcome> handle_failure(const playbook::Step& step, const base::Error& failure);
+  // Carries out the response of the failure policy (failure_policy.h). Returns nullopt if it has
+  // waited for a recovering server, in which case the caller repeats the step. If a tunnel is down,
+  // only pauses the run.
+  base::Result<EarlyOutcome> handle_failure(const playbook::Step& step, const base::Error& failure);
 
   // Stops the run in response to a signal, the deadline or a control request.
   base::Result<Outcome> interrupt();
@@ -33,9 +35,10 @@ class IncidentHandler {
   EarlyOutcome stop_on_drift(const cluster::Snapshot& now) const;
 
  private:
-  base::Result<Outcome> pause_or_roll_back(const base::Error& failure);
-  bool can_roll_back_first_server() const;
-  bool can_undo_regression() const;
+  base::Result<Outcome> stop_after(const playbook::Step& step,
+                                   const base::Error& failure,
+                                   Response response);
+  base::Result<Outcome> pause_or_roll_back(const base::Error& failure, Response response);
   base::Result<Outcome> execute_request(ControlRequest request);
   base::Result<EarlyOutcome> settle_nodes(Intent intent, const std::string& cause);
   base::Result<EarlyOutcome> redo_effects(const std::string& cause);
@@ -48,6 +51,7 @@ class IncidentHandler {
   std::optional<std::string> find_external_change() const;
 
   Execution& run_;
+  std::set<std::string> repeated_steps_;
 };
 
 }  // namespace run

@@ -31,8 +31,15 @@ bool compares_data(const Step& step) {
 Move next_move(NodePhase phase, const Observation& seen, Intent intent) {
   using enum actions::ServerState;
   const auto server = seen.server;
+  if (intent == Intent::pause) {
+    const bool would_stop_server = server == target || server == restarting || server == other;
+    return would_stop_server ? Move::none : next_move(phase, seen, Intent::recover);
+  }
   if (intent == Intent::roll_back) {
-    if (server == target && phase != NodePhase::recovering) return Move::roll_back;
+    // A server that never came up has no clients to drain, and would fail the gates before a stop.
+    const bool has_failed =
+        phase == NodePhase::recovering || (phase == NodePhase::restarting && !seen.has_started);
+    if (server == target && !has_failed) return Move::roll_back;
     if (phase == NodePhase::pending) return Move::none;
     return server == original ? Move::deactivate : Move::recover;
   }

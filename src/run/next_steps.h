@@ -3,6 +3,7 @@
 
 #include "actions/common/server_state.h"
 #include "playbook/step.h"
+#include "run/failure_policy.h"
 #include "run/run_state.h"
 
 #include <string>
@@ -15,14 +16,20 @@ namespace run {
 
 enum class Intent {
   resume,
-  recover,  // one of the node's steps just failed
+  pause,    // one of the node's steps just failed, without evidence against the change
+  recover,  // one of the node's steps just failed, and the change is to be reverted
   abort,
   roll_back,
 };
 
+constexpr Intent intent_of(Response response) {
+  return response == Response::pause ? Intent::pause : Intent::recover;
+}
+
 struct Observation {
   actions::ServerState server = actions::ServerState::down;
   std::string blocker = {};  // why the old version must not open the store; empty if it may
+  bool has_started = true;   // the server responds, and is not recovering its store
 };
 
 enum class Move {
@@ -34,8 +41,8 @@ enum class Move {
   roll_back,   // restores the previous version with the same precautions as an upgrade
 };
 
-// Chooses the recovery action for a node. A server on the new version is reverted only if it just
-// failed its health gate or `intent` is Intent::roll_back.
+// Chooses the recovery action for a node. A server on the new version is reverted only for
+// Intent::recover and Intent::roll_back.
 Move next_move(NodePhase phase, const Observation& seen, Intent intent);
 
 // Returns the steps that perform the recovery action `move` on `node`. For Move::skip_ahead,

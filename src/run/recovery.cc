@@ -5,6 +5,7 @@
 #include "config/config_files.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
+#include "run/incident.h"
 #include "run/rollback_checks.h"
 
 #include <algorithm>
@@ -74,7 +75,7 @@ class Settlement {
   bool has_reloaded() const {
     const auto& state = run_.state();
     if (!base::contains(playbook::reloaded_nodes(state.steps), node_)) return false;
-    const auto now = run_.context.poller.poll_now(node_);
+    const auto now = run_.context.poller.fetch(cluster::Freshness::health(node_));
     const auto* sample = now.find(node_);
     return sample && sample->varz &&
            config::has_loaded_since(state.before.at(node_), *sample->varz);
@@ -102,9 +103,11 @@ class Settlement {
       if (done) continue;
       if (done.error().code == ErrorCode::canceled) return done.error();
       TRY(run_.record_failure(step, done.error()));
-      if (auto early = TRY(settle(Intent::recover))) return early;
-      if (run_.state().request) break;
-      return EarlyOutcome(Outcome::paused(Reason::step_failed, done.error().what));
+      const auto response = decide_response(run_, done.error());
+      if (auto early = TRY(settle(intent_of(response)))) return early;
+      const auto reason = reason_to_pause(run_, done.error());
+      if (run_.state().request && reason != Reason::no_progress) break;
+      return EarlyOutcome(Outcome::paused(reason, done.error().what));
     }
     return EarlyOutcome();
   }
@@ -120,8 +123,7 @@ class Settlement {
     TRY(findings::refusal(
         check_node_rollback(plan, run_.state(), node_, {context.executors, context.poller}),
         plan.policy.accept));
-    TRY(run_.record_baseline(
-        context.poller.poll_now(), {node_}, run_.state().version_before(node_)));
+    TRY(run_.record_baseline(context.poller.fetch(), {node_}, run_.state().version_before(node_)));
     return run_.recorder.reserve();
   }
 
@@ -183,6 +185,10 @@ class Settlement {
   Result<EarlyOutcome> give_up(Move move, Error error) {
     if (error.code == ErrorCode::canceled) return error;
     const auto seen = observe();
+    if (seen && !seen->has_started && seen->server != ServerState::down &&
+        seen->server != ServerState::original &&
+        reason_to_pause(run_, error) == Reason::no_progress)
+      return EarlyOutcome(Outcome::paused(Reason::no_progress, cause_ + "\n" + error.what));
     for (auto step : steps(Move::recover)) {
       if (!seen || seen->server != ServerState::down || !step.type().restarts_member()) continue;
       step.gate.reset();

@@ -50,8 +50,11 @@ bool can_roll_back(const RunState& state) {
          state.request != ControlRequest::rollback && state.reason != Reason::drift &&
          state.reason != Reason::findings && state.reason != Reason::superseded &&
          !state.is_rollback_blocked && findings::with_id(state.findings, "no-rollback").empty() &&
-         std::ranges::any_of(nodes,
-                             [&](const auto& node) { return is_changed(state.phase_of(node)); });
+         std::ranges::any_of(nodes, [&](const auto& node) {
+           const auto phase = state.phase_of(node);
+           return is_changed(phase) ||
+                  (phase == NodePhase::restarting && state.reason == Reason::no_progress);
+         });
 }
 
 // A finished run cannot be resumed, but its command can be repeated.
@@ -70,6 +73,7 @@ std::string continue_label(const RunState& state) {
   if (state.phase == Phase::finished)
     return needs_repair ? "To retry once fixed" : "To start again";
   if (needs_repair) return "To continue once fixed";
+  if (state.reason == Reason::no_progress) return "To keep waiting";
   if (!state.unanswered.empty()) return "To approve and continue";
   return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
 }
@@ -104,6 +108,8 @@ std::string describe_moves(const RunState& state) {
 
 std::string state_of(const RunState& state, const std::string& node) {
   const auto phase = state.phase_of(node);
+  if (phase == NodePhase::restarting && state.reason == Reason::no_progress)
+    return "starting " + state.release;
   if (phase >= NodePhase::activated && !is_changed(phase)) return "partly changed";
   if (keeps_release(state.steps)) return is_changed(phase) ? "done" : "not changed";
   if (is_changed(phase)) return "on " + state.release;

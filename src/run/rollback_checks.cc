@@ -2,6 +2,7 @@
 #include "run/rollback_checks.h"
 
 #include "checks/rollback_blocker.h"
+#include "cluster/store_recovery.h"
 #include "rules/descriptions.h"
 
 #include <algorithm>
@@ -102,9 +103,12 @@ base::Result<Observation> observe_node(const plan::Plan& plan,
   using enum actions::ServerState;
   auto& executor = *live.executors.at(node);
   const auto facts = TRY(executor.facts());
-  const auto now = live.poller.poll_now();
+  const auto now = live.poller.fetch();
   const auto before = state.before.contains(node) ? state.before.at(node) : cluster::NodeBaseline();
-  Observation seen{actions::server_state(plan.release.version, before, facts, now.find(node))};
+  const auto* sample = now.find(node);
+  Observation seen{
+      .server = actions::server_state(plan.release.version, before, facts, sample),
+      .has_started = sample != nullptr && sample->varz && !cluster::is_recovering_store(*sample)};
   const bool was_activated = std::ranges::any_of(state.steps.list, [&](const auto& step) {
     return step.node == node && step.type().effect == playbook::Effect::selects_release &&
            state.ever_touched.contains(step.id);

@@ -133,7 +133,7 @@ Result<Outcome> Runner::execute_steps() {
       if (run_.context.executors.contains(node.name)) members.push_back(node.name);
     }
     const platform::FactCacheScope look;
-    TRY(run_.record_baseline(run_.context.poller.poll_health(), members));
+    TRY(run_.record_baseline(run_.context.poller.fetch(cluster::Freshness::health()), members));
   }
   for (;;) {
     const auto left = state().remaining_steps();
@@ -141,7 +141,7 @@ Result<Outcome> Runner::execute_steps() {
     const auto step = *left.front();
     const bool is_pending =
         step.is_of_member() && state().phase_of(step.node) == NodePhase::pending;
-    if (is_pending) run_.context.poller.poll_health();
+    if (is_pending) run_.context.poller.fetch(cluster::Freshness::health());
     if (TRY(update_node_order(step))) continue;
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
     const auto go_ahead = TRY(wait_for_go_ahead(run_, step));
@@ -159,8 +159,10 @@ Result<Outcome> Runner::execute_steps() {
         if (state().done.contains(step.id)) continue;
       }
     }
-    if (const auto done = execute(step); !done)
-      return incidents_.handle_failure(step, done.error());
+    if (const auto done = execute(step); !done) {
+      if (auto early = TRY(incidents_.handle_failure(step, done.error()))) return *std::move(early);
+      continue;
+    }
     executed_.insert(step.id);
     TRY(record_lost_messages());
   }
@@ -228,7 +230,7 @@ Result<void> Runner::execute(const Step& step) {
     // A command may have edited the config (I5). It may also have ended the server, which the
     // latest sample does not show yet.
     if (!check_config(step.node)) {
-      run_.context.poller.poll_now(step.node);
+      run_.context.poller.fetch(cluster::Freshness::health(step.node));
       TRY(check_config(step.node));
     }
     if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
@@ -263,7 +265,7 @@ Result<void> Runner::prepare_change(const Step& step, const std::stop_token& sto
 
 // A command may have restarted the server. Only a further restart shows that its host has rebooted.
 Result<void> Runner::renew_baseline(const Step& step) {
-  const auto now = run_.context.poller.poll_now();
+  const auto now = run_.context.poller.fetch();
   const auto* sample = now.find(step.node);
   const auto before = state().before.find(step.node);
   if (sample == nullptr || !sample->varz || before == state().before.end() ||
@@ -316,7 +318,8 @@ Result<EarlyOutcome> Runner::repeat_verification() {
   if (verify == list.rend() || executed_.contains(verify->id)) return EarlyOutcome();
   const auto verified = execute(*verify);
   if (verified) return EarlyOutcome();
-  return EarlyOutcome(TRY(incidents_.handle_failure(*verify, verified.error())));
+  if (auto early = TRY(incidents_.handle_failure(*verify, verified.error()))) return early;
+  return repeat_verification();
 }
 
 Result<void> Runner::record_lost_messages() {
@@ -410,7 +413,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   if (!temp || state().command != kUpgrade || exit_code_of(outcome.reason) == kRefused ||
       plan::is_watched_through_temp_node(run_.context.plan))
     return left;
-  const auto now = run_.context.poller.poll_now(temp->node.name);
+  const auto now = run_.context.poller.fetch(cluster::Freshness::health(temp->node.name));
   const auto* sample = now.find(temp->node.name);
   if (sample != nullptr && sample->varz && sample->varz->server_name == temp->node.name) {
     left.push_back(
@@ -455,7 +458,7 @@ Result<Outcome> Runner::final_outcome() {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
       return Outcome::paused(Reason::outdated_servers, std::move(servers));
     const auto notes = checks::find_late_incompatibilities(
-        run_.context.plan, state().steps, run_.context.poller.poll_now(), state().before);
+        run_.context.plan, state().steps, run_.context.poller.fetch(), state().before);
     if (!notes.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{notes}}));
   }
   return run_.finish_unless_clients_missing(Reason::succeeded, state().verified);

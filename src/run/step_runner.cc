@@ -75,6 +75,11 @@ std::string last_restarted(const RunState& state) {
   return members.empty() ? "" : members.back();
 }
 
+// Returns whether the step makes a server run the new version or config.
+bool applies_change(const playbook::Step& step) {
+  return step.type().restarts_member() || step.type().effect == playbook::Effect::reloads_config;
+}
+
 // Describes a health gate whose conditions are all met. Before a node is restarted, its gates
 // check the rest of the cluster.
 std::string describe_stability_wait(const playbook::Step& step, const RunState& state) {
@@ -166,6 +171,15 @@ void StepRunner::report_conditions(const playbook::Step& step,
                   *attempt_.last_wait.as<StepWaiting>());
 }
 
+Evidence StepRunner::evidence_of_action(const playbook::Step& step, const Error& failure) const {
+  if (!applies_change(step) || attempt_.has_gate_failed || failure.code == ErrorCode::timeout ||
+      failure.code == ErrorCode::inconclusive || failure.code == ErrorCode::canceled)
+    return Evidence::none;
+  const auto runs = attempt_.started ? context_.executors.at(step.node)->runs(*attempt_.started)
+                                     : Result<bool>(true);
+  return runs && !*runs ? Evidence::exited : Evidence::change_rejected;
+}
+
 Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {
   const auto* action = TRY(find_action(step));
   auto context = action_context(step, stop);
@@ -176,9 +190,11 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
     TRY(recorder_.record(
         {.step = step.id, .node = step.node, .text = "already applied", .data = StepSkipped{}}));
   } else {
-    TRY(action->apply(context));
+    auto applied = action->apply(context);
     attempt_.verdict = std::move(context.verdict);
     attempt_.started = context.started;
+    if (!applied) attempt_.evidence = evidence_of_action(step, applied.error());
+    return applied;
   }
   return {};
 }
@@ -201,6 +217,7 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
     const auto runs = running ? executor->runs(*running) : Result<bool>(false);
     if (!runs || *runs) return std::string();
     attempt_.start_failed = true;
+    attempt_.evidence = Evidence::exited;
     return "the server exited" +
            platform::last_output_of(*executor, running.value_or(base::ProcessId()));
   };
@@ -214,28 +231,26 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   auto plan = context_.plan;
   plan.policy.accept.add_all(risks_of_split(state));
   lag_ = {};
-  const playbook::Step rejoining{
-      .id = step.id, .action = step.action, .node = last_restarted(state)};
-  gates::RejoinWatch rejoin;
-  const auto on_results = [&](const std::vector<gates::ConditionResult>& results) {
-    report_conditions(step, results);
-    if (!gates::all_met(results)) context_.poller.expedite_jetstream();
-    if (rejoining.node.empty()) return;
-    const auto now = context_.poller.latest();
-    lag_ = rejoin.observe({plan, rejoining, now, state.before, context_.clock.now()});
-    if (gates::all_met(results) || continues_through_split(plan)) lag_ = {};
+  gates::RecoveryWatch recovery;
+  const auto on_results = [&, restarted = last_restarted(state)](const auto& results) {
+    const bool is_met = gates::all_met(results);
+    // The unmet conditions are only symptoms of a recovery, and many of them name other servers.
+    if (auto progress = recovery.describe(); !is_met && !progress.empty()) {
+      report_progress(step, std::move(progress));
+    } else {
+      report_conditions(step, results);
+    }
+    lag_ = recovery.lag_of(restarted);
+    if (is_met || continues_through_split(plan)) lag_ = {};
   };
   const auto find_any_failure = [&, started = context_.clock.now()] {
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
     if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kPatience)
       return tunnels.failure;
-    if (lag_.without_progress >= gates::kMaxTimeWithoutProgress) return lag_.describe();
+    if (lag_.cannot_rejoin() && lag_.without_progress >= gates::kMaxTimeWithoutProgress)
+      return lag_.describe();
     return find_failure ? find_failure() : std::string();
   };
-  // Until a server has restarted, the regular /jsz samples are enough for a gate that passes, because
-  // wait_until_safe_to_stop() repeats the checks with new data.
-  if (step.node.empty() || is_changed(state.phase_of(step.node)))
-    context_.poller.expedite_jetstream();
   auto passed = context_.wait_at_gate({.plan = plan,
                                        .step = step,
                                        .before = state.before,
@@ -245,9 +260,11 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                        .stop = stop,
                                        .on_results = on_results,
                                        .find_failure = find_any_failure,
-                                       .last_change = last_change_});
+                                       .last_change = last_change_,
+                                       .recovery = &recovery});
+  attempt_.has_gate_failed = !passed;
   platform::invalidate_cached_facts();
-  if (passed || passed.error().code != ErrorCode::timeout || !lag_.is_stuck()) return passed;
+  if (passed || passed.error().code != ErrorCode::timeout || !lag_.cannot_rejoin()) return passed;
   return Error(ErrorCode::timeout, lag_.describe());
 }
 
@@ -307,6 +324,17 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
   return wait_at_gate(check, stop);
 }
 
+Result<void> StepRunner::wait_for_recovery(const playbook::Step& step,
+                                           const std::stop_token& stop) {
+  auto check = step;
+  check.node.clear();
+  check.gate = {.name = "recovered",
+                .conditions = {"healthz-ok"},
+                .stable_for = {},
+                .timeout = context_.plan.policy.gates.timeout};
+  return wait_at_gate(check, stop);
+}
+
 Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
                                               const std::stop_token& stop) {
   auto context = action_context(step, stop);
@@ -352,11 +380,7 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
         gate.conditions.push_back(condition);
     }
   }
-  const auto renew_data = [this] {
-    context_.poller.refresh_jetstream();
-    return std::string();
-  };
-  auto passed = wait_at_gate(check, stop, renew_data);
+  auto passed = wait_at_gate(check, stop);
   if (!passed) return std::move(passed).error().in(step.node + " was not stopped");
   TRY(record_data_at_stop(step.node));
   return guard_.before_effect(step);
@@ -386,7 +410,10 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   // Executors report a process that they could not run as an I/O error.
   attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
   TRY(applied);
-  return wait_at_gate(step, stop, exit_of_started_server(step));
+  auto passed = wait_at_gate(step, stop, exit_of_started_server(step));
+  if (!passed && passed.error().code == ErrorCode::refused && applies_change(step))
+    attempt_.evidence = Evidence::failed_health_check;
+  return passed;
 }
 
 Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "actions/common/best_effort.h"
-#include "gates/rejoin_watch.h"
+#include "gates/recovery_watch.h"
+#include "run/failure_policy.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
 
@@ -23,8 +24,7 @@ namespace run {
 // The intent is synced to disk before the change. A skipped step still waits at its gate, which
 // verifies the change after a crash. If a newly started server exits during the gate, the start is
 // retried once. After a second exit, the step fails immediately with the server's last log lines.
-// Until the next restart, every gate fails if that server stops making progress in rejoining its
-// Raft groups.
+// Until the next restart, every gate fails if that server cannot rejoin its Raft groups.
 class StepRunner {
  public:
   struct Guard {
@@ -52,6 +52,9 @@ class StepRunner {
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
+  // Waits until no server is recovering or catching up, for as long as there is progress.
+  base::Result<void> wait_for_recovery(const playbook::Step& step, const std::stop_token& stop);
+
   // Moves the leadership of consumers that stalled after a leader change back to their previous
   // leaders. Best effort (invariant I29). `step` is the upcoming step.
   base::Result<void> return_leaders(const playbook::Step& step,
@@ -68,6 +71,13 @@ class StepRunner {
   // ended.
   const gates::Lag& lag() const { return lag_; }
 
+  // These describe the latest failure: what it showed about the change, and whether it was a gate.
+  Evidence evidence() const {
+    return lag_.cannot_rejoin() ? Evidence::cannot_rejoin : attempt_.evidence;
+  }
+
+  bool has_gate_failed() const { return attempt_.has_gate_failed; }
+
   // Records in the journal what the step is waiting for. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
@@ -81,12 +91,15 @@ class StepRunner {
     std::optional<actions::ReconnectVerdict> verdict;
     std::optional<base::ProcessId> started;  // the server process that the step started
     bool start_failed = false;               // the server could not be run, or has exited
-    Event last_wait = {};                    // last gate results; no text if all were met
+    Evidence evidence = Evidence::none;
+    bool has_gate_failed = false;
+    Event last_wait = {};  // last gate results; no text if all were met
   };
 
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
   actions::Context action_context(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> apply_and_wait(const playbook::Step& step, const std::stop_token& stop);
+  Evidence evidence_of_action(const playbook::Step& step, const base::Error& failure) const;
   base::Error with_notes(base::Error error) const;
   base::Result<void> apply(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> wait_at_gate(const playbook::Step& step,

@@ -57,7 +57,7 @@ int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bo
   if (playbook.name != "restart" ||
       !platform::traits_of(plan.nodes.front().executor).starts_from_template)
     return run::kSuccess;
-  const auto now = session.poller->poll_now();
+  const auto now = session.poller->fetch();
   const auto broken = find_broken_pods(session, now);
   if (broken.empty()) return run::kSuccess;
   const auto found = rules::evaluate_upgrade(

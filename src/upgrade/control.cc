@@ -105,7 +105,7 @@ std::optional<int> review_rollback(Session& session,
   const bool is_text = settings.output == output::Output::text;
   findings::Findings found;
   if (!is_live || options.dry_run) {
-    session.poller->poll_now();
+    session.poller->fetch();
     found = run::check_rollback(session.plan, state, {session.executors, *session.poller});
     if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   }

@@ -284,7 +284,7 @@ std::optional<base::nanoseconds> time_limit_of(const RunOptions& options) {
 // The probe tries all servers and reports only the last one, so credentials are checked separately.
 std::string describe_probe_failure(Session& session, const Error& error) {
   std::vector<std::string> login_errors;
-  for (const auto& finding : checks::find_auth_failures(session.plan, session.poller->poll_now()))
+  for (const auto& finding : checks::find_auth_failures(session.plan, session.poller->fetch()))
     login_errors.push_back(findings::to_line(finding));
   return login_errors.empty() ? error.what : base::join(login_errors, "\n");
 }
@@ -353,7 +353,7 @@ RunSummary run_steps(Session& session,
 
   gates::GateWaiter waiter(
       *session.clock,
-      [&] { return session.poller->poll_health(); },
+      [&](const auto& freshness) { return session.poller->fetch(freshness); },
       [&](base::Time time) { return session.poller->latest_at(time); });
   const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);

@@ -43,7 +43,7 @@ base::Result<void> start_monitoring_proxy(Session& session) {
   const auto& nodes = session.plan.nodes;
   std::ptrdiff_t seen = 0;
   const auto sees_all = [&] {
-    const auto now = session.poller->poll_now();
+    const auto now = session.poller->fetch(cluster::Freshness::health());
     seen = std::ranges::count_if(nodes, [&](const plan::Node& node) {
       const auto* sample = now.find(node.name);
       return !node.monitor && sample && sample->varz;
@@ -98,7 +98,7 @@ RunSummary MonitoringProxy::after(RunSummary run) {
 bool needs_monitoring_proxy(Session& session) {
   if (!plan::is_watched_through_temp_node(session.plan)) return false;
   const auto& name = session.plan.temp_node->node.name;
-  const auto now = session.poller->poll_now(name);
+  const auto now = session.poller->fetch(cluster::Freshness::health(name));
   const auto* sample = now.find(name);
   return sample == nullptr || !sample->varz;
 }

@@ -134,7 +134,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
   std::set<std::string> seen;
   cluster::Snapshot now;
   const auto poll = [&] {
-    now = session.poller->poll_now();
+    now = session.poller->fetch();
     for (const auto& [node, sample] : now.nodes) {
       if (sample.varz) seen.insert(node);
       if (sample.refused) seen.erase(node);
@@ -205,7 +205,9 @@ bool has_reloaded(const Session& session, const std::string& name, base::Time de
   auto& executor = *session.executors.at(name);
   const auto update = executor.pending_config_update();
   const auto varz = [&] {
-    return session.poller->poll_now(name).nodes.at(name).varz.value_or(nats::Varz());
+    return session.poller->fetch(cluster::Freshness::health(name))
+        .nodes.at(name)
+        .varz.value_or(nats::Varz());
   };
   if (update == none || !varz().config_digest) return false;
   const auto wanted = config::digest_of_file({*session.plan.find(name), varz(), executor});

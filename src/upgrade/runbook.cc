@@ -120,7 +120,7 @@ std::string verb_of(const std::string& subject, const cluster::RaftGroupView& gr
 
 base::Result<base::Json> request_about_group(Session& session, const StreamRequest& request) {
   const auto payload = request.data.empty() ? base::Json() : TRY(base::Json::parse(request.data));
-  const auto now = session.poller->poll_now();
+  const auto now = session.poller->fetch();
   auto groups = cluster::raft_groups(now);
   std::erase_if(groups, [&](const auto& entry) {
     return entry.second.account != request.account ||

@@ -69,7 +69,7 @@ Session Session::with(plan::Plan variant) const {
 }
 
 plan::ClusterView Session::view() {
-  return cluster::observe(plan, poller->poll_now());
+  return cluster::observe(plan, poller->fetch());
 }
 
 bool Session::complete_releases() {

@@ -8,6 +8,7 @@
 #include "cluster/offline_peers.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
 #include "output/cluster_table.h"
 #include "output/console.h"
 #include "output/findings_text.h"
@@ -94,7 +95,7 @@ class LiveRun {
  public:
   explicit LiveRun(const Session& session) : session_(session) {}
 
-  // Returns what the run waits for; empty: there is none, or it does not wait for anybody.
+  // Returns what the run is waiting for, or an empty string if no run is waiting.
   std::string describe_wait() {
     const auto store = session_.settings.store();
     const auto holder = store.holder();
@@ -105,9 +106,13 @@ class LiveRun {
     }
     const auto events = reader_->read();
     if (!events) return {};
-    for (const auto& event : *events)
+    for (const auto& event : *events) {
       run::apply(state_, event);
-    const auto wait = run::describe_wait(state_);
+      if (!event.step.empty())
+        progress_ = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
+    }
+    auto wait = run::describe_wait(state_);
+    if (wait.empty() && state_.current) wait = progress_;
     const auto& cluster = session_.plan.cluster;
     if (wait.empty() || (!cluster.empty() && cluster != state_.cluster)) return {};
     return "Run " + state_.run + " is waiting. " + wait;
@@ -117,7 +122,19 @@ class LiveRun {
   const Session& session_;
   std::optional<run::JournalReader> reader_;
   run::RunState state_;
+  std::string progress_;  // of the current step
 };
+
+// A live run reports a recovery itself.
+std::string describe_wait(LiveRun& live_run, const cluster::Snapshot& now) {
+  if (auto wait = live_run.describe_wait(); !wait.empty()) return wait;
+  std::vector<std::string> recoveries;
+  for (const auto& [node, sample] : now.nodes) {
+    if (cluster::is_recovering_store(sample))
+      recoveries.push_back(cluster::describe_store_recovery(sample, now) + ".");
+  }
+  return base::join(recoveries, " ");
+}
 
 // Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
 void add_silent_peers(Session& session, const cluster::Snapshot& now) {
@@ -132,14 +149,14 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
 
 // Takes a copy of the session, since a peer may be back at the next call.
 int print_status(Session session, LiveRun& live_run) {
-  const auto now = session.poller->poll_now();
+  const auto now = session.poller->fetch();
   add_silent_peers(session, now);
   const auto snapshot = with_down_members(session, now);
   const auto comparison = cluster::compare_streams(*session.poller);
   const auto damage = cluster::to_findings({.damages = comparison.damages});
   const auto servers = shown_servers(session, snapshot);
   const auto drains = drains_of(session, snapshot);
-  const auto wait = live_run.describe_wait();
+  const auto wait = describe_wait(live_run, snapshot);
   const auto unfinished = read_unfinished_run(session);
   const auto controller =
       session.executors.at(session.plan.nodes.front().name)->describe_controller();
@@ -162,7 +179,9 @@ int print_status(Session session, LiveRun& live_run) {
       output::print_line(line);
     if (const auto line = output::jetstream_line(snapshot); !line.empty()) output::print_line(line);
     if (!controller.empty()) output::print(output::wrap(controller, terminal.width));
-    if (const auto text = wait.empty() ? describe_unfinished_run(unfinished) : wait; !text.empty())
+    if (!wait.empty()) output::print(output::wrap(wait, terminal.width));
+    if (const auto text = describe_unfinished_run(unfinished);
+        !text.empty() && live_run.describe_wait().empty())
       output::print(output::wrap(text, terminal.width));
     if (!damage.empty())
       output::print("\n" + output::findings_text(damage, {}, terminal) +
@@ -180,14 +199,14 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     return code;
   }
   output::LinePrinter printer(output::console().out(), session.settings.terminal());
-  auto snapshot = session.poller->poll_now();
+  auto snapshot = session.poller->fetch();
   bool first = true;
   do {
     if (!std::exchange(first, false)) {
       snapshot = {};  // avoids holding two snapshots in memory
       // The poller asks once per second by itself.
-      snapshot = interval < std::chrono::seconds(1) ? session.poller->poll_now()
-                                                    : session.poller->latest();
+      snapshot =
+          interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->latest();
     }
     snapshot = with_down_members(session, std::move(snapshot));
     const auto table = output::cluster_table(shown_servers(session, snapshot),
@@ -198,8 +217,8 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     auto lines = format_table(table, printer.terminal());
     if (auto line = output::jetstream_line(snapshot); !line.empty())
       lines.push_back(std::move(line));
-    for (auto& line :
-         base::split(output::wrap(live_run.describe_wait(), printer.terminal().width - 1), '\n')) {
+    for (auto& line : base::split(
+             output::wrap(describe_wait(live_run, snapshot), printer.terminal().width - 1), '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
     }
     if (printer.terminal().smart) {

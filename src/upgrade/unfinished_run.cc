@@ -75,7 +75,7 @@ std::string as_sentence(std::string text) {
 
 bool has_rejoined(const Session& session, const std::string& node) {
   const playbook::Step step{.id = {}, .action = "restart-node", .node = node};
-  const auto now = session.poller->poll_now();
+  const auto now = session.poller->fetch();
   return gates::all_met(gates::evaluate({"full-mesh",
                                          "route-pools-complete",
                                          "healthz-ok",

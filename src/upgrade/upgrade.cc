@@ -261,7 +261,7 @@ std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunS
 // Returns how much longer the servers must run the release of the last hop.
 base::nanoseconds time_left_to_settle(Session& session, const run::RunState& last_hop) {
   base::nanoseconds left{};
-  const auto now = session.poller->poll_now();
+  const auto now = session.poller->fetch();
   for (const auto& [node, sample] : now.nodes) {
     if (!cluster::has_jetstream(sample) || !cluster::is_clustered(sample)) continue;
     const auto needed = rules::time_to_settle(last_hop.version_before(node), last_hop.release);

@@ -174,10 +174,7 @@ class ServerContract {
     REQUIRE_MESSAGE(*base::wait_until({.timeout = 1min, .interval = 100ms}, condition), what);
   }
 
-  cluster::Snapshot poll() {
-    poller_.refresh_jetstream();
-    return poller_.poll_now();
-  }
+  cluster::Snapshot poll() { return poller_.fetch(); }
 
   cluster::Sample sample(const std::string& name) { return poll().nodes.at(name); }
 

@@ -450,7 +450,7 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
   auto* system = context.poller.system();
   if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
   if (!another_is_healthy(context.poller.latest(), node.name) &&
-      !another_is_healthy(context.poller.poll_health(), node.name))
+      !another_is_healthy(context.poller.fetch(cluster::Freshness::health()), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(net::client_url(node));
   auto result = ClientDrain(context, node, if_not_moved, ServerMode::normal).run();

@@ -46,8 +46,7 @@ std::optional<cluster::Damage> accepted_damage(const Context& context,
 
 base::Result<void> avoid_damaged_leaders(Context& context) {
   if (!context.plan.policy.accept.mentions(cluster::kStreamDamaged.id)) return {};
-  context.poller.refresh_jetstream();
-  const auto now = context.poller.poll_now();
+  const auto now = context.poller.fetch();
   const bool are_all_up = std::ranges::all_of(context.plan.nodes, [&](const plan::Node& node) {
     const auto* sample = now.find(node.name);
     return sample != nullptr && sample->varz;

@@ -59,7 +59,7 @@ base::Result<std::optional<RaftContact>> find_lost_contact(Context& context,
   const auto started = context.clock.now();
   RaftContact contact;
   const auto has_contact = [&] {
-    contact = find_raft_contact(context.poller.poll_health(), node.name);
+    contact = find_raft_contact(context.poller.fetch(cluster::Freshness::health()), node.name);
     return contact.leader.empty() ? contact.has_all_samples
                                   : contact.since_contact <= context.clock.now() - started;
   };

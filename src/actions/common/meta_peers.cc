@@ -15,8 +15,7 @@ base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& g
   const auto request = base::Json::object({{"peer", gone.peer.name}, {"peer_id", gone.peer.peer}});
   // The response may be lost, and the request fails during an election.
   TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {
-    context.poller.refresh_jetstream();
-    const auto later = context.poller.poll_now();
+    const auto later = context.poller.fetch();
     if (cluster::has_left_meta_group(later, gone.label()) &&
         cluster::has_meta_leader(later, gone.domain))
       return {};

@@ -332,7 +332,7 @@ Result<void> refuse_if_release_rejects_clients(const Context& context) {
   if (!context.steps || may_apply_config_edits(*context.steps, *context.found) ||
       are_auth_failures_expected(context))
     return {};
-  const auto now = context.poller.poll_health();
+  const auto now = context.poller.fetch(cluster::Freshness::health());
   findings::Findings found;
   for (const auto& [node, before] : context.before) {
     const auto* sample = now.find(node);

@@ -34,7 +34,7 @@ namespace {
 constexpr std::size_t kMaxClientNames = 5;
 
 std::optional<nats::Varz> poll_varz(const Context& context, const plan::Node& node) {
-  const auto snapshot = context.poller.poll_now(node.name);
+  const auto snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
   const auto* sample = snapshot.find(node.name);
   return sample ? sample->varz : std::nullopt;
 }

@@ -223,7 +223,7 @@ class ReplicaReader {
 
   // Returns the time of the node's server.
   Result<base::WallTime> clock_of(const std::string& node) {
-    const auto now = context_.poller.poll_now(node);
+    const auto now = context_.poller.fetch(cluster::Freshness::health(node));
     const auto* sample = now.find(node);
     if (!sample || !sample->varz) return Error(ErrorCode::timeout, node + " is not responding");
     return sample->varz->now;

@@ -8,6 +8,7 @@
 #include "cluster/leader_moves.h"
 #include "cluster/offline_peers.h"
 #include "cluster/restart_risks.h"
+#include "gates/recovery_watch.h"
 #include "playbook/repair.h"
 
 #include <algorithm>
@@ -31,9 +32,8 @@ constexpr base::nanoseconds kRetryInterval = std::chrono::milliseconds(400);
 constexpr base::nanoseconds kStepDownInterval = std::chrono::milliseconds(250);
 
 // Without the data of a server, its groups would appear to be deleted.
-Result<gates::JetStreamContext> complete_jetstream_state(Context& context) {
-  context.poller.refresh_jetstream();
-  const auto now = context.poller.poll_now();
+Result<gates::JetStreamContext> complete_jetstream_state(const Context& context,
+                                                         const cluster::Snapshot& now) {
   auto jetstream = gates::make_jetstream_context(
       {context.plan, context.step, now, context.before, context.clock.now()});
   for (const auto* missing : {&jetstream.unavailable, &jetstream.disabled}) {
@@ -91,6 +91,34 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
                                  leader->stream->state.last_seq));
   }
   return {};
+}
+
+// A consumer that is not current fails its stream, unless it is among `keys` itself.
+Failures find_groups_not_current(const Context& context,
+                                 const cluster::Snapshot& now,
+                                 const GroupKeys& keys) {
+  Failures failures;
+  const auto jetstream = complete_jetstream_state(context, now);
+  if (!jetstream) {
+    for (const auto& key : keys)
+      failures[key] = jetstream.error().what;
+    return failures;
+  }
+  for (const auto& [key, group] : *jetstream->groups) {
+    const auto selected = keys.contains(key) ? key : group.stream_key();
+    if (!keys.contains(selected) || group.is_ephemeral() || group.may_be_recreated() ||
+        cluster::is_known_unhealthy(context.plan, group))
+      continue;
+    // A repair rebuilds truncated replicas only after it has removed the lost peers.
+    const auto truncated = context.step.type().effect == playbook::Effect::removes_peers
+                               ? find_truncated(*jetstream, group)
+                               : std::set<std::string>();
+    if (auto checked = check_replicas_current(*jetstream, key, truncated); !checked) {
+      const auto prefix = selected == key ? "" : "consumer " + group.consumer + ": ";
+      failures.emplace(selected, prefix + checked.error().what);
+    }
+  }
+  return failures;
 }
 
 Result<void> paced_step_down(const Context& context,
@@ -187,7 +215,7 @@ Result<void> run_round(Context& context,
                        const GroupAttempt& attempt,
                        Failures& pending,
                        Failures& failed) {
-  const auto jetstream = TRY(complete_jetstream_state(context));
+  const auto jetstream = TRY(complete_jetstream_state(context, context.poller.fetch()));
   std::erase_if(pending, [&](const auto& one) { return !jetstream.groups->contains(one.first); });
   Groups groups;
   for (const auto& [key, reason] : pending)
@@ -264,7 +292,7 @@ class Contacts {
 Result<cluster::Snapshot> poll_all_streams(Context& context) {
   cluster::Snapshot now;
   const auto attempt = [&]() -> Result<void> {
-    now = TRY(complete_jetstream_state(context)).samples;
+    now = TRY(complete_jetstream_state(context, context.poller.fetch())).samples;
     return {};
   };
   TRY(retry(context, context.plan.policy.gates.timeout, attempt));
@@ -330,31 +358,24 @@ Result<Failures> wait_for_replicas(Context& context,
                                    base::nanoseconds timeout) {
   Failures failures;
   if (keys.empty()) return failures;
-  const auto waited = retry(context, timeout, [&]() -> Result<void> {
-    failures.clear();
-    const auto jetstream = TRY(complete_jetstream_state(context));
-    for (const auto& [key, group] : *jetstream.groups) {
-      const auto selected = keys.contains(key) ? key : group.stream_key();
-      if (!keys.contains(selected) || group.is_ephemeral() || group.may_be_recreated() ||
-          cluster::is_known_unhealthy(context.plan, group))
-        continue;
-      // A repair rebuilds truncated replicas only after it has removed the lost peers.
-      const auto truncated = context.step.type().effect == playbook::Effect::removes_peers
-                                 ? find_truncated(jetstream, group)
-                                 : std::set<std::string>();
-      if (auto checked = check_replicas_current(jetstream, key, truncated); !checked) {
-        const auto prefix = selected == key ? "" : "consumer " + group.consumer + ": ";
-        failures.emplace(selected, prefix + checked.error().what);
-      }
-    }
-    if (failures.empty()) return {};
-    return require_success(failures).error().in(
-        fmt::format("{} of {} have current replicas", keys.size() - failures.size(), keys.size()));
-  });
-  if (!waited && waited.error().code == ErrorCode::canceled) return waited.error();
-  if (waited || !failures.empty()) return failures;
-  for (const auto& key : keys)  // the cluster could not be observed
-    failures[key] = waited.error().what;
+  gates::RecoveryWatch recovery;
+  auto last_progress = context.clock.now();
+  base::Wait wait{.interval = kRetryInterval};
+  TRY(context.wait_until(wait, [&] {
+    const auto now = context.poller.fetch();
+    failures = find_groups_not_current(context, now, keys);
+    if (failures.empty()) return true;
+    const auto time = context.clock.now();
+    if (recovery.observe({context.plan, context.step, now, context.before, time}))
+      last_progress = time;
+    wait.progress = recovery.describe();
+    if (wait.progress.empty())
+      wait.progress = fmt::format("{} of {} have current replicas: {}",
+                                  keys.size() - failures.size(),
+                                  keys.size(),
+                                  require_success(failures).error().what);
+    return time - last_progress >= timeout;
+  }));
   return failures;
 }
 

@@ -117,7 +117,7 @@ void forget_changed_groups(Context& context, const cluster::Snapshot& now) {
 
 // The replicas of such a member cannot become current, so an abort would wait in vain.
 Result<void> check_no_member_is_down(Context& context) {
-  const auto now = context.poller.poll_now();
+  const auto now = context.poller.fetch(cluster::Freshness::health());
   for (const auto& node : context.plan.nodes) {
     const auto* sample = now.find(node.name);
     if (sample != nullptr && sample->refused)

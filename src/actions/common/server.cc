@@ -86,7 +86,7 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   const cluster::Sample* sample = nullptr;
   // Only its response identifies a process that natsctl has not started. It may be busy, or starting.
   const auto is_decided = [&]() -> Result<bool> {
-    snapshot = context.poller.poll_health(node.name);
+    snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
     sample = snapshot.find(node.name);
     if (is_managed || !sample || sample->varz) return true;
     if (TRY(context.executors.at(node.name)->runs(running.id))) return false;
@@ -168,7 +168,7 @@ Result<ServerState> observe_server(Context& context, const plan::Node& node) {
   return server_state(context.plan.release.version,
                       before == context.before.end() ? none : before->second,
                       facts,
-                      context.poller.poll_health(node.name).find(node.name));
+                      context.poller.fetch(cluster::Freshness::health(node.name)).find(node.name));
 }
 
 Result<void> start_and_wait(Context& context, const plan::Node& node) {
@@ -183,7 +183,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
   const auto responds = [&]() -> Result<bool> {
-    const auto snapshot = context.poller.poll_health(node.name);
+    const auto snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
     const auto* sample = snapshot.find(node.name);
     if (!TRY(executor->runs(id))) {
       return Error(ErrorCode::io,

@@ -50,12 +50,8 @@ Comparison compare_streams(Poller& poller,
   // A busy server may be slow to apply its log.
   constexpr base::nanoseconds kPatienceWithStopped = std::chrono::seconds(5);
   constexpr base::nanoseconds kPatienceWithUnknown = base::milliseconds(900);
-  const auto poll = [&] {
-    poller.refresh_jetstream();
-    return poller.poll_now();
-  };
   const auto latest = poller.latest();
-  auto comparison = compare_streams(has_two_samples(latest) ? latest : poll(), run);
+  auto comparison = compare_streams(has_two_samples(latest) ? latest : poller.fetch(), run);
   const auto is_not_meant = [&](const auto& one) { return is_selected && !is_selected(one.first); };
   std::erase_if(comparison.damages, is_not_meant);
   std::erase_if(comparison.unknown, is_not_meant);
@@ -75,7 +71,8 @@ Comparison compare_streams(Poller& poller,
   };
   bool is_first = true;
   const auto polls_until_decided = [&] {
-    if (!std::exchange(is_first, false)) merge_later(comparison, compare_streams(poll(), run));
+    if (!std::exchange(is_first, false))
+      merge_later(comparison, compare_streams(poller.fetch(), run));
     return is_decided();
   };
   // On cancellation or timeout, the last poll decides.

@@ -61,7 +61,7 @@ bool is_domain_of_temp_node(const plan::Plan& plan,
 }
 
 LeaderOverview find_leaders(Poller& poller) {
-  LeaderOverview result{.snapshot = poller.poll_now(), .groups = {}};
+  LeaderOverview result{.snapshot = poller.fetch(), .groups = {}};
   for (auto& [key, group] : raft_groups(result.snapshot)) {
     const auto* leader = group.leader();
     if (leader && !leader->replicas().empty())

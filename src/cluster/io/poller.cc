@@ -34,7 +34,7 @@ constexpr auto kNormalInterval = std::chrono::seconds(1);
 // /routez lists four connections per peer, so the cost of polling a cluster is quadratic in its size.
 constexpr auto kIntervalPerPeer = std::chrono::milliseconds(50);
 
-// Delay before the first regular poll of a new node. A poll_now() within this time makes a second poll
+// Delay before the first regular poll of a new node. A fetch() within this time makes a second poll
 // unnecessary.
 constexpr auto kFirstPollDelay = std::chrono::milliseconds(20);
 
@@ -53,11 +53,9 @@ struct NodePoller {
   std::shared_ptr<MonitoringClient> server;
   SampleHistory history;
   plan::Node node;
-  bool is_polling = false;       // a thread is polling it
-  bool needs_jetstream = false;  // at the next poll
-  bool is_expedited = false;     // for the next poll
-  bool has_been_healthy = false;
-  Instant finished{};  // end of the last poll
+  bool is_polling = false;                         // a thread is polling it
+  base::Time jetstream_after = base::Time::min();  // callers need a /jsz requested after this time
+  Instant finished{};                              // end of the last poll
   std::optional<Sample> latest;
   std::deque<Sample> earlier;   // oldest first
   std::uint64_t requested = 0;  // number of polls requested
@@ -65,6 +63,13 @@ struct NodePoller {
 };
 
 using NodePollerPtr = std::shared_ptr<NodePoller>;
+
+struct PollRequest {
+  NodePollerPtr poller;
+  std::uint64_t number = 0;
+
+  bool is_complete() const { return poller->completed >= number; }
+};
 
 void remove_jetstream(Sample& sample) {
   if (!has_jetstream(sample)) return;
@@ -201,26 +206,11 @@ struct Poller::State {
     return nullptr;
   }
 
-  void refresh_jetstream() {
-    for (auto& [node, poller] : pollers)
-      poller->needs_jetstream = true;
-  }
-
-  // /jsz cannot be limited to lagging groups, and slows their recovery. /healthz shows when
-  // recovery is complete.
-  bool is_any_recovering() const {
-    return std::ranges::any_of(pollers, [](const auto& entry) {
-      const auto& sample = entry.second->latest;
-      return sample && has_jetstream(*sample) && sample->healthz && !sample->healthz->ok();
-    });
-  }
-
   void poll_node(NodePoller& poller, std::unique_lock<std::mutex>& lock) {
     const auto requested = poller.requested;
     poller.is_polling = true;
-    if (std::exchange(poller.is_expedited, false) && !is_any_recovering())
-      poller.history.expedite_jetstream(clock.now());
-    if (std::exchange(poller.needs_jetstream, false)) poller.history.expire_jetstream();
+    poller.history.require_jetstream_after(
+        std::exchange(poller.jetstream_after, base::Time::min()));
     ++busy;
     add_thread_if_needed();
     follower_wakeup.notify_one();
@@ -234,10 +224,6 @@ struct Poller::State {
     poller.is_polling = false;
     if (ignores_jetstream) remove_jetstream(sample);
     has_access = has_access || gives_access(sample);
-    // A started server has caught up. The gates need to know what its leaders report now.
-    const bool is_healthy = sample.healthz && sample.healthz->ok();
-    if (is_healthy && !std::exchange(poller.has_been_healthy, true) && poller.latest)
-      refresh_jetstream();
     auto& earlier = poller.earlier;
     if (poller.latest && kept_for > base::nanoseconds())
       earlier.push_back(*std::move(poller.latest));
@@ -318,46 +304,48 @@ void Poller::keep_samples_for(base::nanoseconds duration) {
   state_->kept_for = duration;
 }
 
-Snapshot Poller::poll_now(const std::string& only) {
-  expedite_jetstream(only);
-  return poll_health(only);
-}
-
-void Poller::expedite_jetstream(const std::string& only) {
-  const std::lock_guard lock(state_->mutex);
+Snapshot Poller::fetch(const Freshness& freshness) {
+  const auto jetstream_after = state_->clock.now() - freshness.max_jetstream_age;
+  std::unique_lock lock(state_->mutex);
+  std::vector<PollRequest> requests;
   for (auto& [node, poller] : state_->pollers) {
-    if (only.empty() || node == only) poller->is_expedited = true;
+    if (!freshness.node.empty() && node != freshness.node) continue;
+    poller->jetstream_after = std::max(poller->jetstream_after, jetstream_after);
+    requests.push_back({poller, ++poller->requested});
   }
-}
+  state_->wake_leader();
 
-Snapshot Poller::poll_health(const std::string& only) {
-  {
-    std::unique_lock lock(state_->mutex);
-    std::vector<std::pair<NodePollerPtr, std::uint64_t>> requests;
-    for (auto& [node, poller] : state_->pollers) {
-      if (only.empty() || node == only) requests.emplace_back(poller, ++poller->requested);
-    }
-    state_->wake_leader();
-    base::current_clock().wait_on(
-        state_->polled, lock, base::wait_context().stop, Instant::max(), [&] {
-          return std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
-            const auto at = state_->pollers.find(request.first->node.name);
-            const bool is_removed = at == state_->pollers.end() || at->second != request.first;
-            return is_removed || request.first->completed >= request.second;
-          });
+  const auto is_removed = [&](const PollRequest& request) {
+    const auto at = state_->pollers.find(request.poller->node.name);
+    return at == state_->pollers.end() || at->second != request.poller;
+  };
+  base::current_clock().wait_on(
+      state_->polled, lock, base::wait_context().stop, Instant::max(), [&] {
+        return std::ranges::all_of(requests, [&](const PollRequest& request) {
+          return request.is_complete() || is_removed(request);
         });
+      });
+
+  Snapshot snapshot{.nodes = {}, .cache = state_->cache};
+  for (const auto& request : requests) {
+    if (is_removed(request)) continue;
+    auto& sample = snapshot.nodes[request.poller->node.name];
+    if (request.is_complete()) {
+      sample = *request.poller->latest;
+    } else {
+      sample.node = request.poller->node.name;
+      sample.taken = state_->clock.now();
+      sample.error = "the poll was canceled";
+    }
+    // The poll has failed before it reached /jsz.
+    if (sample.jetstream && sample.jetstream->requested < jetstream_after) sample.jetstream.reset();
   }
-  return latest();
+  return snapshot;
 }
 
 void Poller::ignore_jetstream(bool is_ignored) {
   const std::lock_guard lock(state_->mutex);
   state_->ignores_jetstream = is_ignored;
-}
-
-void Poller::refresh_jetstream() {
-  const std::lock_guard lock(state_->mutex);
-  state_->refresh_jetstream();
 }
 
 base::Result<base::Json> Poller::request(const std::string& node,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/clock.h"
+#include "cluster/freshness.h"
 #include "cluster/interest.h"
 #include "cluster/io/monitoring_client.h"
 #include "cluster/io/system_account.h"
@@ -40,7 +41,8 @@ class Poller {
   void add(const plan::Node& node);
   void remove(const std::string& node);
 
-  // Returns the latest samples. The caller checks their age (policy.gates.max_sample_age).
+  // Returns the latest samples, whatever their age. Use it for display and for facts that rarely
+  // change, such as versions and server IDs. Use fetch() for decisions about health.
   Snapshot latest() const;
 
   // Returns what latest() would have returned at `time`. Omits nodes whose samples from that time
@@ -48,23 +50,10 @@ class Poller {
   Snapshot latest_at(base::Time time) const;
   void keep_samples_for(base::nanoseconds duration);  // for latest_at(); the default is zero
 
-  // Polls every node now, and blocks until each has responded or failed. If the thread's
-  // WaitContext is canceled, returns the latest samples immediately. If `only` is set, polls just
-  // that node and returns the latest samples for the others.
-  Snapshot poll_now(const std::string& only = {});
-
-  // Like poll_now(), for callers that do not wait for a change in JetStream. It leaves /jsz to its
-  // regular schedule, which matters on servers with many streams and consumers.
-  Snapshot poll_health(const std::string& only = {});
-
-  // Makes the next poll of every node, or just of `only`, fetch /jsz at the faster rate for waiting
-  // callers (take_sample.h). poll_now() implies this.
-  void expedite_jetstream(const std::string& only = {});
-
-  // Forces the next poll of every node to refresh its JetStream state, which is otherwise fetched
-  // less often from servers with many streams and consumers (take_sample.h). This also happens
-  // automatically when a newly added node first becomes healthy.
-  void refresh_jetstream();
+  // Polls the nodes now, and blocks until each has responded or failed. Never returns older data
+  // than `freshness` allows: a part that could not be renewed is left empty, and Sample::error says
+  // why. That includes a canceled WaitContext, which ends the call immediately.
+  Snapshot fetch(const Freshness& freshness = {});
 
   // Sets whether to ignore JetStream. While it is ignored, polls report every server as running
   // without JetStream. See playbook::Steps::toggles_jetstream.

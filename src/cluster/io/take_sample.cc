@@ -38,6 +38,8 @@ constexpr base::nanoseconds kJszIntervalPerGroup = std::chrono::microseconds(150
 constexpr int kJszIdleFactor = 4;  // times the duration of the request, for slow networks
 constexpr base::nanoseconds kDirectGetInterval = std::chrono::seconds(10);
 constexpr base::nanoseconds kMaxJszInterval = std::chrono::seconds(25);
+// How much /jsz may age the other parts of a sample. Gates reject a sample after two seconds by default.
+constexpr base::nanoseconds kMaxJszDelay = std::chrono::milliseconds(750);
 
 template <class Part>
 Result<Part> fetch_endpoint(MonitoringClient& server,
@@ -175,14 +177,21 @@ class Query {
   std::optional<base::Thread> sender_;  // last, so that it ends first
 };
 
+enum class Scope { all, without_jsz };
+
 // One poll of one server.
 class Poll {
  public:
   Poll(MonitoringClient& server,
        SampleHistory& history,
        const base::Clock& clock,
-       Connections connections)
-      : server_(server), history_(history), clock_(clock), connections_(connections) {}
+       Connections connections,
+       Scope scope)
+      : server_(server),
+        history_(history),
+        clock_(clock),
+        connections_(connections),
+        scope_(scope) {}
 
   Sample run() {
     send_ahead();
@@ -191,13 +200,17 @@ class Poll {
         store(sample_.routez, routez_.get()) && read_health() && read_auth_results() &&
         (!has_gateways(sample_) || store(sample_.gatewayz, gatewayz_.get())) &&
         (!has_leafs(sample_) || store(sample_.leafz, leafz_.get()));
+    const auto before_jsz = clock_.now();
     if (is_responding && has_jetstream(sample_)) read_jetstream();
+    was_jsz_slow_ = clock_.now() - before_jsz > kMaxJszDelay;
     // A server that recovers its streams must answer /healthz before /jsz.
     outline_.has_healthy_jetstream =
         has_jetstream(sample_) && sample_.healthz && sample_.healthz->ok();
     history_.outline = is_responding && sample_.varz ? outline_ : SampleHistory::Outline();
     return std::move(sample_);
   }
+
+  bool was_jsz_slow() const { return was_jsz_slow_; }
 
  private:
   template <class Part>
@@ -218,7 +231,9 @@ class Poll {
     jetstream_.send_if(outline_.has_healthy_jetstream && needs_jetstream());
   }
 
-  bool needs_jetstream() const { return history_.needs_jetstream(outline_.server_id, started_); }
+  bool needs_jetstream() const {
+    return scope_ == Scope::all && history_.needs_jetstream(outline_.server_id, started_);
+  }
 
   // Stores the result, or the error. This and the next three return whether the server responds.
   template <class Field, class Part>
@@ -234,7 +249,8 @@ class Poll {
 
   bool read_varz() {
     auto varz = fetch_endpoint<nats::Varz>(server_, MonitoringEndpoint::varz);
-    const base::nanoseconds duration = clock_.now() - started_;
+    sample_.taken = clock_.now();
+    const base::nanoseconds duration = sample_.taken - started_;
     sample_.refused = !varz && varz.error().code == ErrorCode::refused;
     const bool is_responding = store(sample_.varz, std::move(varz));
     if (!sample_.varz) return is_responding;
@@ -294,8 +310,8 @@ class Poll {
     }
     data->directly_read = history_.directly_read;
     data->healthz = sample_.healthz;
-    history_.store_jetstream(*std::move(data),
-                             std::min(interval, kMaxJszInterval) * SampleHistory::kExpediteFactor);
+    history_.store_jetstream(
+        *std::move(data), std::min(interval, kMaxJszInterval) * SampleHistory::kBackgroundSlowdown);
   }
 
   Result<JetStreamSample> fetch_jetstream() const {
@@ -314,10 +330,12 @@ class Poll {
   SampleHistory& history_;
   const base::Clock& clock_;
   const Connections connections_;
+  const Scope scope_;
   const base::Time started_ = clock_.now();
   SampleHistory::Outline outline_ = history_.outline;
   std::atomic<base::nanoseconds> jsz_timeout_ = outline_.jsz_timeout;
   Sample sample_;
+  bool was_jsz_slow_ = false;
   // Last, so that their threads end first.
   Query<Clients> clients_{[this] { return fetch_clients(server_); }};
   Query<nats::RoutePeers> routez_ = query<nats::RoutePeers>(MonitoringEndpoint::routez);
@@ -335,9 +353,14 @@ Sample take_sample(MonitoringClient& server,
                    SampleHistory& history,
                    const base::Clock& clock,
                    Connections connections) {
-  auto sample = Poll(server, history, clock, connections).run();
+  Poll poll(server, history, clock, connections, Scope::all);
+  auto sample = poll.run();
+  if (poll.was_jsz_slow()) {
+    const auto jsz_error = sample.error;
+    sample = Poll(server, history, clock, connections, Scope::without_jsz).run();
+    if (sample.error.empty()) sample.error = jsz_error;
+  }
   sample.node = node;
-  sample.taken = clock.now();
   history.complete(sample);
   return sample;
 }

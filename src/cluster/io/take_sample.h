@@ -20,8 +20,9 @@ enum class Connections { one, several };
 // for at most about three seconds, plus the time needed to fetch a large jsz.
 //
 // jsz lists every stream and consumer, and is expensive for the server. A small response is fetched
-// on every poll. With 2,000 consumers it is fetched every eight seconds, or every two seconds while
-// a caller is waiting (SampleHistory::expedite_jetstream).
+// on every poll. With 2,000 consumers it is fetched every twelve seconds, unless a caller needs it
+// sooner (SampleHistory::require_jetstream_after()). After a slow jsz, the other endpoints are
+// polled again, so that the sample is not outdated on arrival.
 //
 // With Connections::several, requests to a high-latency server are sent concurrently. A poll then
 // takes one round trip, provided that the server was healthy in the previous poll.

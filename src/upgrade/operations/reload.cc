@@ -260,7 +260,7 @@ class Reload final : public Operation {
     // An earlier run may have stopped halfway, with a meta group that has no quorum.
     if (view.toggles_jetstream && review.config_changes.size() < nodes.size()) {
       session.poller->ignore_jetstream(true);
-      review.now = session.poller->poll_now();
+      review.now = session.poller->fetch();
     }
     review.change_lines = collect(review, lines_of_change, true);
     view.left_over.restarted.clear();  // what a server has loaded decides

@@ -83,7 +83,7 @@ class Replace final : public Operation {
     playbook::Step step;
     step.args[playbook::kLeaving] = session.source.replacement.leaving;
     const auto is_settled = [&] {
-      const auto now = session.poller->poll_now();
+      const auto now = session.poller->fetch();
       return gates::all_met(
           gates::evaluate({"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"},
                           {session.plan, step, now, {}, session.clock->now()}));

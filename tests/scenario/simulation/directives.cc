@@ -104,6 +104,8 @@ void Scenario::create_cluster(const Words& words) {
   world().clock.wait(9min, {});
   world().election_time = *base::parse_duration(option(words, "election", "0s"));
   world().unlisted_consumers = std::stoul(option(words, "groups", "0"));
+  for (auto& [name, host] : world().hosts)  // as measured in cluster/io/take_sample.cc
+    host.jsz_time = 35us * world().unlisted_consumers;
 }
 
 bool Scenario::change_file(const Words& words) {

@@ -140,7 +140,7 @@ void describe_lag(const World& world,
   for (auto& peer : stream.cluster->replicas) {
     const auto& other = world.hosts.at(peer.name);
     const bool is_cut_off = other.server && other.server->binary.defect == "cannot-rejoin";
-    if (is_cut_off) peer.active = world.clock.now() - other.down_since;
+    if (is_cut_off) peer.active = world.clock.now() - other.down_since + 300ms;
     if (!is_cut_off && world.last_sequence(model, other) == model.last) continue;
     peer.current = false;
     peer.lag = 1;

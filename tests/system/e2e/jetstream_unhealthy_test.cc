@@ -79,7 +79,7 @@ class Servers {
 
   ServerProcess& server(const std::string& name) { return *servers_.at(name); }
 
-  cluster::Snapshot poll_now() { return poller_.poll_now(); }
+  cluster::Snapshot poll_now() { return poller_.fetch(); }
 
   std::vector<gates::ConditionResult> evaluate(const std::string& condition,
                                                const std::string& node = "") {

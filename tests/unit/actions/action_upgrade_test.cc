@@ -134,7 +134,8 @@ struct UpgradeFixture {
   bool gate(const std::vector<std::string>& conditions, const std::string& name) {
     playbook::Step step{.id = name, .action = {}, .node = name, .args = {}, .gate = {}};
     step.gate = playbook::Gate{"gate", conditions, 200ms, 20s};
-    gates::GateWaiter waiter(*clock, [this] { return poller.poll_now(); });
+    gates::GateWaiter waiter(*clock,
+                             [this](const auto& freshness) { return poller.fetch(freshness); });
     const auto waited = waiter.wait({plan, step, before, temp_expected});
     INFO(waited.sentence(*step.gate));
     CHECK(waited.end == gates::GateResult::End::passed);
@@ -156,7 +157,7 @@ void check_upgrade(const support::Release& from, const support::Release& to) {
   auto probe = probe::TrafficProbe::start(settings, *site.clock);
   REQUIRE(probe);
   site.release(to);
-  site.before = support::make_baseline(site.plan, site.poller.poll_now());
+  site.before = support::make_baseline(site.plan, site.poller.fetch());
   CHECK(reason(site.step("preflight", "")) == "");
   CHECK(reason(site.step("stage-release", "")) == "");
   CHECK(reason(site.step("add-temp-node", "C")) == "");
@@ -166,7 +167,7 @@ void check_upgrade(const support::Release& from, const support::Release& to) {
       "C");
   for (const auto* name : {"A", "B"}) {
     site.gate({"other-nodes-healthy", "full-mesh"}, name);
-    site.before[name] = cluster::node_baseline(name, site.poller.poll_now());
+    site.before[name] = cluster::node_baseline(name, site.poller.fetch());
     CHECK(reason(site.step("move-clients", name)) == "");
     CHECK(reason(site.step("activate-release", name)) == "");
     CHECK(reason(site.step("restart-node", name)) == "");
@@ -201,7 +202,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     UpgradeFixture site;
     auto local = site.local();
     REQUIRE(reason(rehearsal::up(local)) == "");
-    site.before = support::make_baseline(site.plan, site.poller.poll_now());
+    site.before = support::make_baseline(site.plan, site.poller.fetch());
     const auto broken = site.dir.file(
         "broken-server", "#!/bin/sh\n[ $1 = -t ] && exit\necho cannot do this >&2\nexit 3\n");
     std::filesystem::permissions(broken, std::filesystem::perms::owner_all);
@@ -236,12 +237,12 @@ TEST_SUITE("actions: an upgrade of servers") {
                                    .config = *site.executors["A"]->read_file(a.config),
                                    .port = a.client.port});
     support::eventually("A answers",
-                        [&] { return site.poller.poll_now().nodes["A"].varz.has_value(); });
-    site.before = support::make_baseline(site.plan, site.poller.poll_now());
+                        [&] { return site.poller.fetch().nodes["A"].varz.has_value(); });
+    site.before = support::make_baseline(site.plan, site.poller.fetch());
     downloads.publish(next.version, release::this_platform().text(), next.binary);
     site.plan.release = {.version = next.version, .binary = {}, .sha256 = {}};
     site.plan.release.mirror = downloads.url();
-    CHECK(release::complete_releases(site.plan, site.poller.poll_now(), site.executors).empty());
+    CHECK(release::complete_releases(site.plan, site.poller.fetch(), site.executors).empty());
     CHECK(reason(site.step("stage-release", "A")) == "");
     CHECK(site.executors["A"]->facts()->active_release == site.before["A"].version);
     CHECK(reason(site.step("move-clients", "A")) == "");
@@ -258,7 +259,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     UpgradeFixture site;
     auto local = site.local();
     REQUIRE(reason(rehearsal::up(local)) == "");
-    site.before = support::make_baseline(site.plan, site.poller.poll_now());
+    site.before = support::make_baseline(site.plan, site.poller.fetch());
     site.plan.nodes[0].name = "Z";  // the server still reports the name A
     site.watch_and_reach(site.plan.nodes[0]);
     CHECK(reason(site.step("move-clients", "Z")).find("responds as server 'A'") !=
@@ -267,14 +268,14 @@ TEST_SUITE("actions: an upgrade of servers") {
     site.plan.cluster = "other";
     CHECK(reason(site.step("restart-node", "A")).find("cluster name is 'demo'") !=
           std::string::npos);
-    CHECK(site.poller.poll_now().nodes["A"].varz);
+    CHECK(site.poller.fetch().nodes["A"].varz);
   }
 
   TEST_CASE("a server is not stopped if the cluster cannot do without it at that moment") {
     UpgradeFixture site;
     auto local = site.local();
     REQUIRE(reason(rehearsal::up(local)) == "");
-    site.before = support::make_baseline(site.plan, site.poller.poll_now());
+    site.before = support::make_baseline(site.plan, site.poller.fetch());
     site.is_dispensable = false;
     CHECK(reason(site.step("restart-node", "A")) == "B is down");
     CHECK(site.executors["A"]->facts()->running->listens.size() == 3);

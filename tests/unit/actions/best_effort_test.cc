@@ -66,7 +66,7 @@ TEST_SUITE("actions: help") {
   TEST_CASE("at most 256 leaders move per second, even if the servers respond at once") {
     constexpr std::size_t kLeaders = 256;
     StubbornLeaders fixture(kLeaders);
-    const auto now = fixture.poller.poll_now();
+    const auto now = fixture.poller.fetch();
     const auto groups = cluster::raft_groups(now);
     cluster::LeaderMoves moves;
     for (const auto& [key, group] : groups)

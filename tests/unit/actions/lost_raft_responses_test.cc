@@ -104,8 +104,7 @@ TEST_SUITE("actions: lost Raft responses") {
     SUBCASE("the leader has contact, and so many consumers that /jsz is seldom polled") {
       site.leader_contacted_d(40s);
       site.cluster.change("A", [](auto& a) { a.jsz->consumers = 20'000; });
-      site.poller.refresh_jetstream();
-      site.poller.poll_now();
+      site.poller.fetch();
       site.leader_contacted_d(0s);
     }
     SUBCASE("it knows no leader: its routes may be missing") {

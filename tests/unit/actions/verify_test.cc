@@ -23,7 +23,7 @@ struct Upgraded {
     cluster.serve();
     for (const auto& node : plan.nodes)
       poller.add(node);
-    before = support::make_baseline(plan, poller.poll_now());
+    before = support::make_baseline(plan, poller.fetch());
     for (const auto& node : plan.nodes)
       cluster.change(node.name, [&](auto& server) { server.restart(plan.release.version); });
   }

@@ -36,7 +36,7 @@ struct DisconnectedWorkers {
     cluster.serve();
     for (const auto& node : plan.nodes)
       poller.add(node);
-    poller.poll_now();
+    poller.fetch();
     REQUIRE(actions::expect_reconnects(context, "A"));
     connect("A", {});
   }

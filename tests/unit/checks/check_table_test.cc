@@ -19,7 +19,7 @@ TEST_SUITE("checks: table") {
       before.poller.add(node);
     }
     support::eventually("both answer", [&] {
-      const auto now = before.poller.poll_now();
+      const auto now = before.poller.fetch();
       return now.find("A")->varz && now.find("B")->varz;
     });
     for (const auto& finding : before.findings())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/poller.h"
 
+#include "base/wait.h"
 #include "cluster/sample_history.h"
 #include "cluster/snapshot_summary.h"
 #include "tests/support/eventually.h"
@@ -30,10 +31,10 @@ TEST_SUITE("cluster: poller") {
   TEST_CASE("poll_now returns samples taken after the call") {
     PollerFixture fixture;
     support::eventually("A answers",
-                        [&] { return fixture.poller.poll_now().nodes["A"].varz.has_value(); });
+                        [&] { return fixture.poller.fetch().nodes["A"].varz.has_value(); });
     fixture.cluster.change("A", [](auto& a) { a.restart("2.10.29"); });
     const auto requested_at = fixture.clock->now();
-    const auto seen = fixture.poller.poll_now();
+    const auto seen = fixture.poller.fetch();
     CHECK(seen.nodes.at("A").varz->version == "2.10.29");
     CHECK(seen.nodes.at("A").taken >= requested_at);
     const auto view = cluster::observe(fixture.cluster.plan(), seen);
@@ -42,35 +43,32 @@ TEST_SUITE("cluster: poller") {
     CHECK(view.nodes.at("A").healthy);
   }
 
-  TEST_CASE("a large JetStream state is polled ahead of time when a started server has caught up") {
+  TEST_CASE("a large /jsz response is reused only if the caller accepts its age") {
     PollerFixture fixture;
-    const auto polled_consumers = [&](unsigned consumers, bool is_b_healthy) {
-      fixture.cluster.change("A", [&](auto& a) { a.jsz.emplace().consumers = consumers; });
-      fixture.cluster.change("B", [&](auto& b) { b.healthy = is_b_healthy; });
-      fixture.poller.poll_now("B");
-      const auto a = fixture.poller.poll_now().nodes.at("A");
+    fixture.cluster.change("A", [](auto& a) { a.jsz.emplace().consumers = 30'000; });
+    fixture.cluster.change("B", [](auto& b) { b.healthy = false; });
+    support::eventually("A has a sample",
+                        [&] { return fixture.poller.fetch().nodes["A"].jetstream; });
+    fixture.cluster.change("A", [](auto& a) { ++a.jsz->consumers; });
+    const auto count_consumers = [&](const cluster::Freshness& freshness) {
+      const auto a = fixture.poller.fetch(freshness).nodes.at("A");
       REQUIRE_MESSAGE(a.jetstream, a.error);
       return a.jetstream->jsz.consumers;
     };
-    CHECK(polled_consumers(30'000, false) == 30'000);
-    fixture.poller.add(*fixture.cluster.plan().find("B"));
-    CHECK(polled_consumers(30'001, false) == 30'000);
-    CHECK(polled_consumers(30'002, true) == 30'002);
-    CHECK(polled_consumers(30'003, false) == 30'002);
-    CHECK(polled_consumers(30'004, true) == 30'002);
+    CHECK(count_consumers(cluster::Freshness::health()) == 30'000);
+    CHECK(count_consumers(cluster::Freshness::paced(fixture.poller.latest())) == 30'000);
+    CHECK(count_consumers({}) == 30'001);
   }
 
-  TEST_CASE("only callers that wait for JetStream make a large /jsz response due early") {
+  TEST_CASE("a fetch returns no data from before the call") {
     PollerFixture fixture;
-    fixture.cluster.change("A", [](auto& a) { a.jsz.emplace().consumers = 1500; });
-    support::eventually("A has a sample",
-                        [&] { return fixture.poller.poll_now().nodes["A"].jetstream; });
-    const auto first = fixture.poller.latest().nodes.at("A");
-    const auto due =
-        first.jetstream->taken + first.jetstream_interval / cluster::SampleHistory::kExpediteFactor;
-    support::eventually("an early request is allowed", [&] { return fixture.clock->now() > due; });
-    CHECK((fixture.poller.poll_health().nodes.at("A").jetstream == first.jetstream));
-    CHECK((fixture.poller.poll_now().nodes.at("A").jetstream != first.jetstream));
+    support::eventually("A responds", [&] { return fixture.poller.fetch().nodes["A"].varz; });
+    CHECK(fixture.poller.fetch({.node = "B"}).find("A") == nullptr);
+
+    std::stop_source canceled;
+    canceled.request_stop();
+    const base::WaitScope scope({.stop = canceled.get_token()});
+    CHECK_FALSE(fixture.poller.fetch().nodes.at("A").varz);
   }
 
   TEST_CASE("requests beside the polls follow a server through its restart") {
@@ -91,18 +89,17 @@ TEST_SUITE("cluster: poller") {
       "a stopped server is distinguished from an unresponsive one, and neither delays others") {
     PollerFixture fixture;
     support::eventually("both answer", [&] {
-      const auto seen = fixture.poller.poll_now();
+      const auto seen = fixture.poller.fetch();
       return seen.nodes.at("A").varz && seen.nodes.at("B").varz;
     });
     fixture.cluster.change("A", [](auto& a) { a.up = false; });
-    support::eventually("A has ended",
-                        [&] { return fixture.poller.poll_now().nodes["A"].refused; });
+    support::eventually("A has ended", [&] { return fixture.poller.fetch().nodes["A"].refused; });
     CHECK(fixture.poller.latest().nodes["A"].error == "connection refused");
     CHECK_FALSE(fixture.poller.latest().nodes["A"].varz);
 
     fixture.cluster.change("B", [](auto& b) { b.hangs = true; });
     const auto started = fixture.clock->now();
-    support::eventually("B is silent", [&] { return !fixture.poller.poll_now().nodes["B"].varz; });
+    support::eventually("B is silent", [&] { return !fixture.poller.fetch().nodes["B"].varz; });
     CHECK(fixture.clock->now() - started < 5s);
     CHECK_FALSE(fixture.poller.latest().nodes["B"].refused);
     CHECK(fixture.poller.latest().nodes["B"].error.find("no response") != std::string::npos);
@@ -116,7 +113,7 @@ TEST_SUITE("cluster: poller") {
         a.healthy = false;
       });
       support::eventually("A answers",
-                          [&] { return fixture.poller.poll_now().nodes["A"].healthz.has_value(); });
+                          [&] { return fixture.poller.fetch().nodes["A"].healthz.has_value(); });
       const auto seen = fixture.poller.latest().nodes["A"];
       CHECK_FALSE(seen.healthz->ok());
       CHECK(seen.healthz->error.find("failed to be ready") != std::string::npos);
@@ -133,7 +130,7 @@ TEST_SUITE("cluster: poller") {
       jsz.account_details.push_back({.name = std::to_string(i)});
     fixture.cluster.change("A", [&](auto& a) { a.jsz = jsz; });
     support::eventually("two samples of A",
-                        [&] { return fixture.poller.poll_now().nodes["A"].jetstream_before; });
+                        [&] { return fixture.poller.fetch().nodes["A"].jetstream_before; });
     const auto seen = fixture.poller.latest();
     const auto& a = seen.nodes.at("A");
     REQUIRE(a.jetstream->jsz.account_details.size() == kAccounts);
@@ -151,11 +148,11 @@ TEST_SUITE("cluster: poller") {
     PollerFixture fixture;
     fixture.cluster.change("A", [](auto& a) { a.jsz = nats::Jsz{}; });
     support::eventually("A has two samples", [&] {
-      const auto a = fixture.poller.poll_now().nodes["A"];
+      const auto a = fixture.poller.fetch().nodes["A"];
       return a.jetstream_before && a.previous_poll;
     });
     fixture.cluster.change("A", [](auto& a) { a.restart("2.10.29"); });
-    const auto a = fixture.poller.poll_now().nodes["A"];
+    const auto a = fixture.poller.fetch().nodes["A"];
     REQUIRE(a.jetstream);
     CHECK(a.jetstream->jsz.server_id == "A-2");
     CHECK_FALSE(a.jetstream_before);
@@ -164,9 +161,9 @@ TEST_SUITE("cluster: poller") {
 
   TEST_CASE("a node that is no longer polled has no sample") {
     PollerFixture fixture;
-    fixture.poller.poll_now();
+    fixture.poller.fetch();
     fixture.poller.remove("A");
-    CHECK(fixture.poller.poll_now().find("A") == nullptr);
+    CHECK(fixture.poller.fetch().find("A") == nullptr);
   }
 }
 
@@ -223,9 +220,9 @@ TEST_SUITE("cluster: sample history") {
     CHECK(samples.memory.needs_jetstream("A-1", samples.now + 10s));
     CHECK(samples.memory.needs_jetstream("A-2", samples.now));  // restarted
     auto awaited = samples.memory;
-    awaited.expedite_jetstream(samples.now + 2s);
+    awaited.require_jetstream_after(samples.now - 1s);
     CHECK_FALSE(awaited.needs_jetstream("A-1", samples.now + 2s));
-    awaited.expedite_jetstream(samples.now + 3s);
+    awaited.require_jetstream_after(samples.now);
     CHECK(awaited.needs_jetstream("A-1", samples.now + 3s));
     samples.memory.clear_jetstream();  // no response
     CHECK_FALSE(samples.poll_now("A-1").jetstream);

@@ -192,8 +192,7 @@ class Recorder {
 
   void wait_until_current() {
     const auto are_current = [&] {
-      poller_.refresh_jetstream();
-      const auto now = poller_.poll_now();
+      const auto now = poller_.fetch();
       const auto groups = cluster::raft_groups(now);
       return groups.size() >= rows_.size() && std::ranges::all_of(groups, [](const auto& group) {
                const auto* leader = group.second.leader();
@@ -265,8 +264,7 @@ class Recorder {
           "each loaded stream has a new message",
           [&] { return rounds >= next; },
           std::chrono::minutes(2));
-      poller_.refresh_jetstream();
-      for (const auto& [node, sample] : poller_.poll_now().nodes) {
+      for (const auto& [node, sample] : poller_.fetch().nodes) {
         REQUIRE(sample.jetstream);
         samples.push(Json::object(
             {{"node", node},

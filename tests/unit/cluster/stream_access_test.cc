@@ -33,7 +33,7 @@ struct Tenant {
                "filter_subject": "s.a", "backoff": [1000000000], "max_deliver": 5}})");
     poller.add(plan.nodes[0]);
     support::eventually("monitoring shows both", [&] {
-      now = poller.poll_now();
+      now = poller.fetch();
       return cluster::raft_groups(now).size() == 2;
     });
   }

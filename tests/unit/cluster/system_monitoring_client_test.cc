@@ -115,16 +115,16 @@ TEST_SUITE("cluster: system monitoring client") {
     auto never = node_of(*servers.servers[0], false);  // another server listens on its ports
     never.name = "Z";
     poller.add(never);
-    support::eventually("B answers", [&] { return poller.poll_now().nodes["B"].varz.has_value(); });
+    support::eventually("B answers", [&] { return poller.fetch().nodes["B"].varz.has_value(); });
     const auto before = poller.latest().nodes["B"].varz->server_id;
     CHECK_FALSE(poller.latest().nodes["Z"].varz);
     CHECK_FALSE(poller.latest().nodes["Z"].refused);
 
     servers.servers[1]->stop();
-    support::eventually("B has ended", [&] { return poller.poll_now().nodes["B"].refused; });
+    support::eventually("B has ended", [&] { return poller.fetch().nodes["B"].refused; });
     servers.servers[1]->start();
     support::eventually("B is back", [&] {
-      const auto seen = poller.poll_now();
+      const auto seen = poller.fetch();
       const auto& b = seen.nodes.at("B");
       return b.varz && b.varz->server_id != before && !b.refused;
     });

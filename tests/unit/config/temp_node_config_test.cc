@@ -249,7 +249,7 @@ TEST_SUITE("config: temporary node config") {
     cluster::Poller poller(base::current_clock(), cluster::system_settings(derive.plan));
     poller.add(temp.node);
     support::eventually("it is monitored",
-                        [&] { return poller.poll_now().find("C")->healthz.has_value(); });
+                        [&] { return poller.fetch().find("C")->healthz.has_value(); });
     derive.dir.file("C.pem", *config::issue_access_certificate(temp));  // not that of the server
     CHECK_FALSE(cluster::SystemAccount(*cluster::system_settings(derive.plan)).verify());
   }

@@ -40,7 +40,7 @@ struct Gate {
     };
     gates::GateWaiter waiter(
         clock,
-        [&] { return samples_at(clock.now()); },
+        [&](const cluster::Freshness&) { return samples_at(clock.now()); },
         [&](base::Time time) {
           return has_earlier_samples ? samples_at(time) : cluster::Snapshot();
         });

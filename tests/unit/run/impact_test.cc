@@ -57,6 +57,7 @@ TEST_SUITE("run: impact") {
     evidence.lag = lag;
     CHECK(says("replicas on A are out of sync", "You can resume the run"));
     evidence.lag.without_progress = 1min;
+    evidence.lag.is_unheard = true;
     CHECK_FALSE(says("replicas on A are out of sync", "You can resume the run"));
   }
 

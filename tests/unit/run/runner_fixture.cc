@@ -173,7 +173,9 @@ base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
     return error;
   }
   if (!unhealthy && !is_unmet && !failing_gates.contains(place)) return {};
-  return base::Error(base::ErrorCode::timeout, gate + " stayed shut");
+  const bool blames_change = gate == "node-healthy" && !is_only_slow;
+  return base::Error(blames_change ? base::ErrorCode::refused : base::ErrorCode::timeout,
+                     gate + " stayed shut");
 }
 
 run::RunnerContext RunnerFixture::view() {

@@ -182,6 +182,7 @@ class RunnerFixture {
   // Node states at the gate of a step, two samples per second.
   std::map<std::string, std::vector<std::string>> seen;
   std::string unhealthy_release;  // members with this release never become healthy
+  bool is_only_slow = false;      // their gates time out without evidence against the release
   int killed_after_record = 0;    // kills natsctl after that many journal records; 0: never
   int killed_after_effect = 0;    // same, after that many effects
   std::function<void(const std::string& step)> when_waiting = [](const std::string&) {};

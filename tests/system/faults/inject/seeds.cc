@@ -110,7 +110,7 @@ base::Result<Original> read_original(const fs::path& plan_file, const fs::path& 
   if (!playbook) return base::Error(base::ErrorCode::invalid, "the plan cannot be used");
   Original original{.plan = session->plan, .playbook = *playbook};
   original.cluster = TRY(rehearsal::read_cluster(
-      session->plan, *session->poller, session->poller->poll_now(), session->executors));
+      session->plan, *session->poller, session->poller->fetch(), session->executors));
   original.releases = TRY(rehearsal::find_releases(
       original.plan,
       {original.plan.release},

@@ -302,8 +302,10 @@ findings::Findings no_gate_keeps_a_server_down(const Timeline& timeline) {
         const auto* starting = timeline.intent(node.name, event.time);
         const bool starts = waits && starting != nullptr && starting->action == "restart-node";
         // The previous release must not return if it cannot read what the new one may have written.
+        // A server that hangs before its first log line is left running (I35).
         const bool gives_up = is_end(event) &&
-                              exit_code_of(event.ending()->reason) == run::kManualIntervention &&
+                              (exit_code_of(event.ending()->reason) == run::kManualIntervention ||
+                               event.ending()->reason == run::Reason::no_progress) &&
                               has_silent_start(timeline, node.name, event.time);
         if (starts || gives_up || !is_kept_down(timeline, run, node.name, event.time)) continue;
         result.push_back(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "gates/rejoin_watch.h"
+#include "gates/recovery_watch.h"
 
 #include "canary/locked_out.h"
 #include "tests/support/jetstream_fixture.h"
@@ -13,7 +13,8 @@ namespace {
 
 // D has restarted, and lacks half of ORDERS.
 struct Rejoining : JetStreamFixture {
-  gates::RejoinWatch watch;
+  gates::RecoveryWatch watch;
+  int progress = 0;  // the number of polls that showed progress
   std::function<void(nats::Jsz&)> as_leader = [](nats::Jsz& jsz) {
     support::stream_peer(jsz, "ORDERS", "D").active = 1min;
   };
@@ -31,7 +32,8 @@ struct Rejoining : JetStreamFixture {
         if (node == "A") as_leader(jsz);
       });
       const auto seen = now();
-      lag = watch.observe({plan, step, seen, before, clock.now()});
+      if (watch.observe({plan, step, seen, before, clock.now()})) ++progress;
+      lag = watch.lag_of("D");
     }
     return lag;
   }
@@ -44,7 +46,8 @@ TEST_SUITE("gates: rejoining") {
     auto& busy = jetstream.streams.back();
     const auto lag = pass(45, [&] { busy.messages = ++busy.last; });
     CHECK(lag.describe() == "D cannot rejoin stream APP/ORDERS, and has made no progress for 45s");
-    CHECK(lag.is_stuck());
+    CHECK(lag.cannot_rejoin());
+    CHECK(progress == 0);
     CHECK(lag.is_only_cut_off);
     CHECK(lag.streams == std::set<std::string>{"APP/ORDERS"});
   }
@@ -54,6 +57,24 @@ TEST_SUITE("gates: rejoining") {
     const auto lag = pass(45, [&] { ++stream().ends_at["D"]; });
     CHECK(lag.names.size() == 1);
     CHECK_FALSE(lag.is_stuck());
+    CHECK(progress > 40);
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a stalled replica that answers heartbeats may still rejoin") {
+    as_leader = [](nats::Jsz& jsz) { support::stream_peer(jsz, "ORDERS", "D").current = false; };
+    const auto lag = pass(60);
+    CHECK(lag.is_stuck());
+    CHECK_FALSE(lag.cannot_rejoin());
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a copy that keeps starting over is neither progress nor a stall") {
+    const auto copy_and_reset = [&] {
+      stream().ends_at["D"] = 50 + (stream().ends_at["D"] + 1) % 10;
+    };
+    pass(20, copy_and_reset);
+    progress = 0;
+    CHECK_FALSE(pass(60, copy_and_reset).is_stuck());
+    CHECK(progress == 0);
   }
 
   TEST_CASE_FIXTURE(Rejoining, "a silent server and an accepted risk are no evidence") {
