@@ -82,6 +82,9 @@ struct Context {
   std::optional<base::Time> deadline = {};
   canary::Observer* canary = nullptr;  // nullptr if neither the version nor the config changes
 
+  // Journals whether the step's server may be evicted now, with a sentence for the operator.
+  std::function<base::Result<void>(bool is_safe, const std::string&)> record_eviction_safety = {};
+
   // Polls `is_done` until it returns true, and returns false on timeout. Fails with
   // ErrorCode::canceled if a stop is requested or `deadline` passes. Cached host state is discarded
   // between polls.
@@ -105,6 +108,10 @@ struct Action {
   // health checks (playbook/runbook.h). Empty if a manual upgrade skips the action.
   std::function<std::vector<std::string>(const Manual&, const playbook::Step&)> manual_commands =
       [](const Manual&, const playbook::Step&) { return std::vector<std::string>(); };
+
+  // Optional. Called every few seconds while the step's health gate waits. An error explains why the
+  // gate cannot pass, and fails the step immediately.
+  std::function<base::Result<void>(Context&)> diagnose = nullptr;
 };
 
 }  // namespace actions

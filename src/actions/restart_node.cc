@@ -6,7 +6,9 @@
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
 #include "gates/conditions.h"
-#include "playbook/maintenance.h"
+
+#include <optional>
+#include <utility>
 
 // restart-node: brings the node to a new process of its active release, from any state. natsctl hands
 // the stop and the start to the platform as one request, and then only watches (I27).
@@ -76,8 +78,9 @@ Result<void> wait_for_eviction(Context& context) {
   const auto server = TRY(verified_server(context, *node));
   TRY(DrainRecorder(context, *node).confirm_stop());
   // The controller ends the run if the eviction does not come.
-  base::Wait wait;
-  TRY(context.wait_until(wait, [&] {
+  std::optional<bool> was_safe;
+  TRY(context.wait_until({"waiting for the eviction"}, [&]() -> Result<bool> {
+    if (TRY(is_evicted())) return true;
     // The evictor may be slow, and another replica may fall behind before it retries.
     const auto now = context.poller.fetch({context.plan.policy.gates.max_sample_age});
     const auto obstacle = gates::main_cause(
@@ -88,10 +91,13 @@ Result<void> wait_for_eviction(Context& context) {
                          context.before,
                          context.clock.now(),
                          context.temp_node_expected}));
-    wait.progress = obstacle.text.empty()
-                        ? playbook::kReadyForEviction
-                        : node->name + " is no longer safe to evict: " + obstacle.text;
-    return is_evicted();
+    const bool is_safe = obstacle.text.empty();
+    if (std::exchange(was_safe, is_safe) != is_safe)
+      TRY(context.record_eviction_safety(
+          is_safe,
+          node->name +
+              (is_safe ? " is safe to evict" : " is no longer safe to evict: " + obstacle.text)));
+    return false;
   }));
   const auto facts = TRY(facts_of(context, *node));
   const bool is_draining = facts.is_restarting && facts.running && facts.running->id == server.id;

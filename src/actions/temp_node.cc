@@ -4,6 +4,7 @@
 #include "actions/common/manual_commands.h"
 #include "actions/common/reconnects.h"
 #include "actions/common/replicas.h"
+#include "actions/common/route_rejection.h"
 #include "actions/common/server.h"
 #include "base/contains.h"
 #include "base/text.h"
@@ -246,8 +247,11 @@ Lines remove_commands(const Manual& manual, const playbook::Step&) {
 }  // namespace
 
 Action add_temp_node() {
-  return {
-      .name = "add-temp-node", .probe = probe_added, .apply = add, .manual_commands = add_commands};
+  return {.name = "add-temp-node",
+          .probe = probe_added,
+          .apply = add,
+          .manual_commands = add_commands,
+          .diagnose = check_temp_node_not_rejected};
 }
 
 Action remove_temp_node() {

@@ -4,21 +4,26 @@
 #include "base/files.h"
 #include "base/printable.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 
 #include <spdlog/logger.h>
-#include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/dist_sink.h>
+#include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
+#include <sys/stat.h>
 
 namespace base::log {
 
 namespace {
 
+constexpr std::size_t kMaxLogFileBytes = 5 << 20;
+
 struct Log {
   Log() {
     console->set_pattern("%H:%M:%S.%e %l %v");
+    console->set_level(spdlog::level::warn);
     logger.flush_on(spdlog::level::debug);
     logger.set_error_handler([](const std::string&) {});  // for example, the disk is full
   }
@@ -43,7 +48,8 @@ spdlog::level::level_enum to_spdlog(Level level) {
 }  // namespace
 
 void set_level(Level level) {
-  the_log().logger.set_level(to_spdlog(level));
+  the_log().console->set_level(to_spdlog(level));
+  the_log().logger.set_level(to_spdlog(std::min(level, Level::info)));
 }
 
 bool is_enabled(Level level) {
@@ -53,7 +59,12 @@ bool is_enabled(Level level) {
 Result<void> copy_to_file(const std::filesystem::path& file) {
   TRY(AppendFile::open(file));  // spdlog would create it readable for everybody
   try {
-    auto sink = std::make_shared<spdlog::sinks::basic_file_sink_st>(file.string());
+    spdlog::file_event_handlers handlers;
+    handlers.after_open = [](const std::string&, std::FILE* opened) {
+      ::fchmod(::fileno(opened), S_IRUSR | S_IWUSR);
+    };
+    auto sink = std::make_shared<spdlog::sinks::rotating_file_sink_st>(
+        file.string(), kMaxLogFileBytes, 1, false, handlers);
     sink->set_pattern("%Y-%m-%dT%H:%M:%S.%f%z [%P] %l %v");
     the_log().files->set_sinks({std::move(sink)});
   } catch (const spdlog::spdlog_ex& failure) {
@@ -63,7 +74,7 @@ Result<void> copy_to_file(const std::filesystem::path& file) {
 }
 
 void write(Level level, std::string_view text) {
-  the_log().logger.log(to_spdlog(level), printable_line(text));
+  if (is_enabled(level)) the_log().logger.log(to_spdlog(level), printable_line(text));
 }
 
 }  // namespace base::log

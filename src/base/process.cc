@@ -273,10 +273,10 @@ Result<CommandResult> run_command(const Command& command) {
   const auto started = current_clock().now();
   auto result = launch_and_wait(command);
   // The text of an error is not logged, because it may contain output.
-  log::debug("{} after {}: {}",
-             result ? fmt::format("exit status {}", result->status) : "no exit status",
-             format_duration(current_clock().now() - started),
-             shown);
+  log::info("{} after {}: {}",
+            result ? fmt::format("exit status {}", result->status) : "no exit status",
+            format_duration(current_clock().now() - started),
+            shown);
   return result;
 }
 

@@ -4,7 +4,6 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "findings/acceptances.h"
-#include "playbook/maintenance.h"
 #include "run/event.h"
 
 #include <algorithm>
@@ -48,6 +47,7 @@ std::string RunOutput::add(const std::string& line) {
   const auto event = run::event_from_json(*json);
   if (!event) return {};
   if (const auto* ending = event->ending()) {
+    is_ready_for_eviction = false;
     reason = ending->reason;
     risks = ending->risks;
     auto sentences = ending->impact;
@@ -60,8 +60,11 @@ std::string RunOutput::add(const std::string& line) {
     return text;
   }
   run = event->run;
+  if (const auto* safety = event->as<run::EvictionSafetyChanged>()) {
+    is_ready_for_eviction = safety->is_safe;
+    return one_line(event->text);
+  }
   if (const auto* waiting = event->as<run::StepWaiting>()) {
-    is_ready_for_eviction = event->text == playbook::kReadyForEviction;
     const auto& conditions = waiting->conditions;
     if (!conditions.empty() &&
         std::ranges::all_of(conditions, [](const auto& one) { return one.met; }))

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/gate_waiter.h"
 
+#include "base/log.h"
+#include "base/redact.h"
+#include "base/text.h"
 #include "base/wait.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -82,6 +86,7 @@ class GateWaiter::Wait {
     };
     static_cast<void>(base::wait_until(wait, has_ended, context));
     result_.took = waiter_.clock_.now() - started_;
+    log_state(result_.end == End::passed ? "passed" : "did not pass");
     return std::move(result_);
   }
 
@@ -157,6 +162,31 @@ class GateWaiter::Wait {
     const bool is_lasting = std::ranges::any_of(result_.results, &ConditionResult::is_lasting);
     lasting_since_ = is_lasting ? std::optional(lasting_since_.value_or(time_)) : std::nullopt;
     observe_blame();
+    log_change();
+  }
+
+  void log_change() {
+    std::set<std::string> unmet;
+    for (const auto& result : result_.results) {
+      if (result.status != ConditionStatus::met) unmet.insert(result.condition);
+    }
+    const auto names = base::join({unmet.begin(), unmet.end()}, ", ");
+    if (std::exchange(logged_, names) != names)
+      log_state(names.empty() ? "met" : "not met",
+                names.empty() ? "" : ": " + names + ": " + main_cause(result_.results).text);
+  }
+
+  void log_state(std::string_view state, const std::string& detail = {}) const {
+    auto oldest = time_;
+    for (const auto& [node, sample] : now_.nodes)
+      oldest = std::min(oldest, sample.taken);
+    base::log::info("{}: gate {}: {} (sample age {}, /jsz age {}){}",
+                    request_.step.id,
+                    gate_.name,
+                    state,
+                    base::format_seconds(time_ - oldest),
+                    base::format_seconds(time_ - std::min(time_, cluster::jetstream_time(now_))),
+                    base::redacted_output(detail));
   }
 
   void observe_recovery() {
@@ -217,6 +247,7 @@ class GateWaiter::Wait {
   std::optional<base::Time> lasting_since_;
   std::optional<base::Time> blamed_since_;
   base::Time last_blamed_ = started_;
+  std::optional<std::string> logged_;  // the unmet conditions
 };
 
 GateResult GateWaiter::wait(const GateRequest& request) {

@@ -278,12 +278,16 @@ HttpResponse HttpClient::request(const HttpRequest& request) {
         "the certificate is not trusted; specify the CA that signed it with --tlsca FILE "
         "(`auth.ca` in a plan)";
   }
-  base::log::debug("http {} {} {}: {} after {}",
-                   server_.socket.empty() ? address().text() : server_.socket.string(),
-                   request.method,
-                   request.path,
-                   response.failure == Failure::none ? std::to_string(response.status) : "failed",
-                   base::format_duration(base::current_clock().now() - started));
+  // These are the commands for a container engine or the Kubernetes API proxy.
+  const bool is_command = request.method != "GET" && !server_.socket.empty();
+  base::log::write(
+      is_command ? base::log::Level::info : base::log::Level::debug,
+      fmt::format("http {} {} {}: {} after {}",
+                  server_.socket.empty() ? address().text() : server_.socket.string(),
+                  request.method,
+                  request.path,
+                  response.failure == Failure::none ? std::to_string(response.status) : "failed",
+                  base::format_duration(base::current_clock().now() - started)));
   return response;
 }
 

@@ -103,10 +103,10 @@ class SshTransport final : public Transport {
     auto shell = TRY(idle.take(argv));
     auto result = shell->run(command);
     idle.put(argv, std::move(shell));
-    base::log::debug("{} after {}: {}",
-                     result ? fmt::format("exit status {}", result->status) : "no exit status",
-                     base::format_duration(base::current_clock().now() - started),
-                     shown);
+    base::log::info("{} after {}: {}",
+                    result ? fmt::format("exit status {}", result->status) : "no exit status",
+                    base::format_duration(base::current_clock().now() - started),
+                    shown);
     return result;
   }
 

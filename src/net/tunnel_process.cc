@@ -59,7 +59,7 @@ void TunnelProcess::stop() {
 Result<void> TunnelProcess::start() {
   socket_ = TRY(private_socket());
   auto argv = program_.command(socket_);
-  base::log::debug("start {}", base::redacted_line(argv));
+  base::log::info("start {}", base::redacted_line(argv));
   argv.insert(argv.begin(), {"sh", "-c", kWatchedCommand, socket_.string()});
   output_.clear();
   errors_at_start_ = error_size();
@@ -73,7 +73,7 @@ Result<bool> TunnelProcess::is_ready() {
     process_.reset();
     if (has_announced()) {
       ++interruptions_;
-      base::log::debug("{} exited", program_.name);
+      base::log::info("{} exited", program_.name);
     } else {
       failure_ = program_.explain(errors_since(errors_at_start_));
       next_start_ = deadline_in(failure_->code == ErrorCode::invalid ? kRestartDelayAfterDenial

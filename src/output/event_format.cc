@@ -100,6 +100,8 @@ struct EventText {
     return text;
   }
 
+  std::string operator()(const run::EvictionSafetyChanged&) const { return of_step(event.text); }
+
   std::string operator()(const run::StepFinished&) const {
     return of_step(terminal.paint(Color::green, "succeeded") +
                    (event.text.empty() ? "" : ": " + event.text));

@@ -18,10 +18,8 @@ inline constexpr const char* kRunLocal = "run_local";
 inline constexpr const char* kIf = "if";
 inline constexpr const char* kHost = "host";
 
-// The playbook that `natsctl controller` uses to drain a Pod for eviction, and the progress message
-// that signals to the controller that the Pod is safe to evict.
+// The playbook that `natsctl controller` uses to drain a Pod for eviction.
 inline constexpr const char* kEviction = "eviction";
-inline constexpr const char* kReadyForEviction = "waiting for the eviction";
 
 struct MaintenanceOptions {
   enum class Reboot { never, if_required, always };

@@ -103,7 +103,7 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
     if (!is_due(client)) continue;
     const auto kicked = system->request_server(
         now.find(client.node)->varz->server_id, "KICK", base::Json::object({{"cid", client.cid}}));
-    base::log::debug(
+    base::log::info(
         "a pull request for consumer {} was lost; disconnecting client {} from server {}: {}",
         client.consumer,
         client.name,

@@ -106,6 +106,10 @@ void map_fields(StepWaiting& data, auto&& field) {
   field("conditions", data.conditions);
 }
 
+void map_fields(EvictionSafetyChanged& data, auto&& field) {
+  field("safe", data.is_safe);
+}
+
 void map_fields(actions::ReconnectVerdict& data, auto&& field) {
   field("result", data.result);
   field("detail", data.detail);

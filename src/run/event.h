@@ -146,6 +146,13 @@ struct StepWaiting {
   std::vector<GateCondition> conditions = {};  // empty unless waiting at a health gate
 };
 
+// Tells the controller whether the drained Pod (Event::node) may be evicted now. Unlike StepWaiting,
+// this event is never dropped or delayed.
+struct EvictionSafetyChanged {
+  static constexpr std::string_view kName = "eviction_safety_changed";
+  bool is_safe = false;
+};
+
 struct StepFinished {
   static constexpr std::string_view kName = "step_finished";
   std::optional<actions::ReconnectVerdict> verdict = {};  // set only for drill steps
@@ -263,6 +270,7 @@ using EventData = std::variant<RunStarted,
                                StepStarted,
                                StepSkipped,
                                StepWaiting,
+                               EvictionSafetyChanged,
                                StepFinished,
                                StepFailed,
                                RecoveryStarted,

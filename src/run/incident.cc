@@ -3,6 +3,7 @@
 
 #include "actions/common/reconnects.h"
 #include "base/log.h"
+#include "base/redact.h"
 #include "canary/analysis.h"
 #include "cluster/store_recovery.h"
 #include "gates/unhealthy_assets.h"
@@ -84,7 +85,9 @@ Response decide_response(Execution& run, const base::Error& failure, MayWait may
              (incident.store == StoreState::recovering || is_any_catching_up(plan, now))) {
     incident.evidence = Evidence::recovering;
   }
-  base::log::debug("decision: {}: {}", describe_decision(incident), failure.what);
+  base::log::info("decision: {}: {}",
+                  describe_decision(incident),
+                  base::redacted_output(failure.what.substr(0, failure.what.find('\n'))));
   return response_to(incident);
 }
 

@@ -105,6 +105,8 @@ struct Transition {
 
   void operator()(const StepWaiting&) const {}
 
+  void operator()(const EvictionSafetyChanged&) const {}
+
   void operator()(const StepFinished& finished) const {
     state.done.insert(event.step);
     state.current.reset();

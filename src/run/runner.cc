@@ -6,6 +6,7 @@
 #include "actions/common/server.h"
 #include "base/contains.h"
 #include "base/first_few.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
 #include "checks/check_table.h"
@@ -467,6 +468,7 @@ Result<Outcome> Runner::final_outcome() {
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
+  base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, ending);
   findings::Findings doubts;
   for (const auto& consumer : run_.context.flows->consumers_in_doubt())

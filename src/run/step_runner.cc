@@ -44,6 +44,7 @@ constexpr auto kSimilarProgressInterval = std::chrono::seconds(10);
 
 // Interval for checking whether the started server has exited.
 constexpr auto kServerCheckInterval = std::chrono::seconds(1);
+constexpr auto kDiagnosisInterval = std::chrono::seconds(4);
 
 // The node in progress is completed even after the deadline, so its best-effort steps get the time
 // they usually need.
@@ -138,7 +139,14 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
         return guard_.before_effect(step);
       },
       .found = &recorder_.state().findings,
-      .canary = context_.canary};
+      .canary = context_.canary,
+      .record_eviction_safety =
+          [this, &step](bool is_safe, const std::string& text) {
+            return recorder_.record({.step = step.id,
+                                     .node = step.node,
+                                     .text = text,
+                                     .data = EvictionSafetyChanged{is_safe}});
+          }};
 }
 
 void StepRunner::report_progress(const playbook::Step& step,
@@ -410,7 +418,25 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   // Executors report a process that they could not run as an I/O error.
   attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
   TRY(applied);
-  auto passed = wait_at_gate(step, stop, exit_of_started_server(step));
+  return wait_at_own_gate(step, stop);
+}
+
+// Ends the wait early if the started server exits, or if the action finds why the gate cannot pass.
+Result<void> StepRunner::wait_at_own_gate(const playbook::Step& step, const std::stop_token& stop) {
+  const auto* action = TRY(find_action(step));
+  const auto find_exit = exit_of_started_server(step);
+  Result<void> diagnosis;
+  auto diagnosed_at = context_.clock.now();
+  auto passed = wait_at_gate(step, stop, [&] {
+    if (action->diagnose && context_.clock.now() - diagnosed_at >= kDiagnosisInterval) {
+      auto context = action_context(step, stop);
+      diagnosis = action->diagnose(context);
+      diagnosed_at = context_.clock.now();
+    }
+    if (!diagnosis) return diagnosis.error().what;
+    return find_exit ? find_exit() : std::string();
+  });
+  if (!diagnosis) return diagnosis;
   if (!passed && passed.error().code == ErrorCode::refused && applies_change(step))
     attempt_.evidence = Evidence::failed_health_check;
   return passed;
@@ -418,6 +444,7 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
 
 Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_token& stop) {
   TRY(find_action(step));
+  base::log::info("{}: started", step.id);
   last_progress_.clear();
   last_progress_at_.reset();
   similar_progress_at_.clear();

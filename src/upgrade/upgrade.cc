@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upgrade/upgrade.h"
 
+#include "actions/common/route_rejection.h"
 #include "actions/maintenance.h"
+#include "base/contains.h"
 #include "checks/config_checks.h"
 #include "cluster/snapshot_summary.h"
 #include "plan/plan_reader.h"
@@ -93,10 +95,11 @@ std::optional<plan::Release> target_of(const ReleasePath& path) {
 }
 
 // The temporary node is best effort (I29). A firewall or a scheduler may keep it from joining,
-// which no check can predict.
+// which no check can predict. A rejection, however, is evidence about the members too.
 bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary) {
   const auto state = run::fold(summary.events);
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
+  if (base::contains(state.open_risks, actions::kTempNodeRejected.id)) return false;
   return failed != nullptr && failed->type().adds_temp_node() && !state.has_temp_node() &&
          summary.reason == run::Reason::not_ready && !summary.is_asked_to_stop && plan.temp_node &&
          plan.temp_node->use == plan::TempNode::Use::automatic &&

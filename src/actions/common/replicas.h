@@ -52,7 +52,7 @@ base::Result<Failures> retry_for_groups(Context& context,
 
 // Waits until the given groups, and the durable consumers of the given streams, have a leader and
 // exactly the configured number of replicas, all current. Ignores deleted groups. A consumer
-// failure is reported under its stream.
+// failure is reported under its stream. `timeout` counts only time without progress.
 base::Result<Failures> wait_for_replicas(Context& context,
                                          const GroupKeys& keys,
                                          base::nanoseconds timeout);

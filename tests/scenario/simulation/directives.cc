@@ -212,6 +212,14 @@ bool Scenario::holds(const Words& words) {
       return host.is_temporary ? !host.server : host.starts.empty() && host.reloads == 0;
     });
   }
+  if (words[0] == "evictable") {
+    follow_journals();
+    return controller_view_.is_ready_for_eviction;
+  }
+  if (words[0] == "log")
+    return std::ranges::any_of(journals_, [&](const auto& one) {
+      return holds({"file", one.first.parent_path() / "natsctl.log", words.at(1)});
+    });
   if (words[0] == "peers") return base::join(world().jetstream.peers, ",") == words.at(1);
   if (words[0] == "stream") {
     const auto& stream =

@@ -174,6 +174,7 @@ void Scenario::follow_journals() {
   for (const auto& event : events) {
     if (event.is<run::StepFinished>() || event.is<run::StepFailed>())
       open_steps_ = std::max(0, open_steps_ - 1);
+    if (!event.step.empty()) controller_view_.add(to_json(event).dump());
     if (const auto* risks = event.as<run::RisksAccepted>()) accepted_.add_all(risks->entries);
     if (!event.is<run::StepStarted>()) continue;
     ++open_steps_;

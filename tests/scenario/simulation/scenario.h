@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/interrupt.h"
+#include "controller/run_output.h"
 #include "findings/acceptances.h"
 #include "run/journal.h"
 #include "tests/scenario/simulation/simulation.h"
@@ -69,6 +70,7 @@ class Scenario {
   std::map<fs::path, run::JournalReader> journals_;
   std::map<std::string, int> replicas_;  // by stream, as created
   int open_steps_ = 0;
+  controller::RunOutput controller_view_;
   findings::Acceptances accepted_;  // by the operator, in any command
   bool is_reversal_requested_ =
       false;  // the operator has asked for an abort, rollback or downgrade

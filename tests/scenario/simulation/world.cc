@@ -129,6 +129,8 @@ Result<void> World::start(Host& host) {
   server.binary = binary;
   load(server, *std::move(config));
   host.log += "[1] [INF] Starting nats-server\n";
+  if (binary.defect == "unauthorized")
+    host.log += "[1] [ERR] 127.0.0.1:6222 - rid:4 - Route Error 'Authorization Violation'\n";
   if (binary.defect == "hangs") return {};
   const auto delay = 200ms + std::exchange(host.delay, {});
   server.store_recovery = {clock.now() + delay, host.recovery_time};

@@ -81,7 +81,10 @@ struct Host {
 
   bool is_up() const { return server && server->is_listening; }
 
-  bool is_in_cluster() const { return is_up() && server->binary.defect != "isolated"; }
+  bool is_in_cluster() const {
+    return is_up() && server->binary.defect != "isolated" &&
+           server->binary.defect != "unauthorized";
+  }
 
   bool accepts_clients() const { return is_up() && !server->is_in_lame_duck_mode; }
 };

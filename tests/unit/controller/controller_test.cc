@@ -281,7 +281,10 @@ TEST_SUITE("controller: the output of a run") {
     };
     CHECK_FALSE(add("", run::StepStarted{}));
     CHECK_FALSE(add("nats-1 is not healthy", run::StepWaiting{}));
-    CHECK(add(playbook::kReadyForEviction, run::StepWaiting{}));
+    CHECK(add("", run::EvictionSafetyChanged{true}));
+    CHECK_FALSE(add("", run::EvictionSafetyChanged{false}));
+    CHECK_FALSE(add("waiting for the eviction", run::StepWaiting{}));
+    CHECK(add("", run::EvictionSafetyChanged{true}));
     CHECK(add("", run::ClusterSampled{}));
     CHECK_FALSE(add("", run::StepFinished{}));
     CHECK(output.reason == run::Reason::internal_error);
