@@ -7,6 +7,8 @@
 #include "gates/jetstream_context.h"
 #include "gates/unhealthy_assets.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 // Checks that the servers form one cluster. /healthz is not sufficient: it returns 200 on a server
@@ -137,7 +139,10 @@ void check_health(ConditionResults& results,
 
 std::vector<ConditionResult> full_mesh(const GateContext& context) {
   ConditionResults results("full-mesh");
-  const auto nodes = responsive_nodes(context);
+  auto nodes = responsive_nodes(context);
+  // Both ends report a missing route, and the first report is shown as the cause.
+  std::ranges::stable_partition(nodes,
+                                [&](const auto* node) { return node->name == context.step.node; });
   for (const auto* node : nodes) {
     auto mesh = cluster_nodes(context, node->name);
     if (mesh.size() == 1) continue;
