@@ -47,6 +47,9 @@ void check_auth_failures(ConditionResults& results,
   const auto& instances = locked_out.instances;
   results.add(
       node.name, instances.size() <= locked_out.tolerated, describe_failures(instances), expected);
+  // Without an old server that accepts the application, its credentials may simply be wrong.
+  if (instances.size() > locked_out.tolerated && locked_out.is_served_by_old_server)
+    results.blame_change();
 }
 
 std::vector<ConditionResult> no_new_auth_failures(const GateContext& context) {
@@ -59,11 +62,10 @@ std::vector<ConditionResult> no_new_auth_failures(const GateContext& context) {
 }  // namespace
 
 std::vector<Condition> auth_failure_conditions() {
-  return {blaming_change(
-      {"no-new-auth-failures",
-       "clients that could authenticate before the change can still do so; failures from one "
-       "client or up to 10% of clients are tolerated",
-       no_new_auth_failures})};
+  return {{"no-new-auth-failures",
+           "clients that could authenticate before the change can still do so; failures from one "
+           "client or up to 10% of clients are tolerated",
+           no_new_auth_failures}};
 }
 
 }  // namespace gates

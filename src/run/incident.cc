@@ -94,9 +94,11 @@ Response decide_response(Execution& run, const base::Error& failure, MayWait may
 Reason reason_to_pause(const Execution& run, const base::Error& failure) {
   const bool is_slow =
       failure.code == base::ErrorCode::timeout || failure.code == base::ErrorCode::inconclusive;
-  const bool is_starting =
-      !find_starting_server(run.state()).empty() ||
-      find_store_state(run.state(), run.context.poller.latest()) == StoreState::recovering;
+  const auto now = run.context.poller.latest();
+  const auto node = find_starting_server(run.state());
+  const auto* sample = now.find(node);
+  const bool is_starting = (!node.empty() && (sample == nullptr || !sample->healthz)) ||
+                           find_store_state(run.state(), now) == StoreState::recovering;
   return is_slow && is_starting ? Reason::no_progress : Reason::step_failed;
 }
 

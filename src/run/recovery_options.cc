@@ -53,7 +53,8 @@ bool can_roll_back(const RunState& state) {
          std::ranges::any_of(nodes, [&](const auto& node) {
            const auto phase = state.phase_of(node);
            return is_changed(phase) ||
-                  (phase == NodePhase::restarting && state.reason == Reason::no_progress);
+                  (phase == NodePhase::restarting &&
+                   (state.reason == Reason::no_progress || state.reason == Reason::step_failed));
          });
 }
 

@@ -85,10 +85,10 @@ TEST_SUITE("cluster: system monitoring client") {
         by_system.add(node_of(*server, false));
       }
       support::eventually("both see a whole cluster", [&] {
-        return is_whole(over_http.poll_now()) && is_whole(by_system.poll_now());
+        return is_whole(over_http.fetch()) && is_whole(by_system.fetch());
       });
-      const auto http = over_http.poll_now();
-      const auto system = by_system.poll_now();
+      const auto http = over_http.fetch();
+      const auto system = by_system.fetch();
       const std::map<std::string, std::string> rejected = {{"stranger (127.0.0.1)", "stranger"}};
       CHECK(http.nodes.at("A").logins.value().rejected == rejected);
       CHECK(system.nodes.at("A").logins.value().rejected == rejected);
@@ -152,8 +152,7 @@ TEST_SUITE("cluster: system monitoring client") {
       node.monitor = {};
       by_system.add(node);
       support::eventually("both see JetStream", [&] {
-        return over_http.poll_now().nodes["A"].jetstream &&
-               by_system.poll_now().nodes["A"].jetstream;
+        return over_http.fetch().nodes["A"].jetstream && by_system.fetch().nodes["A"].jetstream;
       });
       CHECK(over_http.latest().nodes["A"].jetstream->jsz.server_id ==
             by_system.latest().nodes["A"].jetstream->jsz.server_id);

@@ -39,7 +39,7 @@ struct GatheringServer : cluster::MonitoringClient {
     threads.clear();
     expected = at_once;
     history.round_trip = round_trip;
-    history.expire_jetstream();
+    history.require_jetstream_after(base::Time::max());
     return take_sample(*this, "A", history, base::current_clock());
   }
 
