@@ -33,10 +33,13 @@ std::size_t count_file_streams_on(const std::string& node, const Snapshot& now) 
 
 }  // namespace
 
-// A server in lame duck mode is not ready either, but it has had routes or clients.
+// /healthz lists the listeners that are not open. A server that is shutting down has closed them
+// too, but it has had routes or clients.
 bool is_recovering_store(const Sample& sample) {
-  return has_jetstream(sample) && sample.healthz &&
-         sample.healthz->error.find("ready for connections") != std::string::npos &&
+  if (!has_jetstream(sample) || !sample.healthz) return false;
+  const auto& error = sample.healthz->error;
+  return error.find("ready for connections") != std::string::npos &&
+         error.find(is_clustered(sample) ? "route" : "server") != std::string::npos &&
          sample.varz->routes.value_or(0) == 0 && sample.varz->total_connections.value_or(0) == 0;
 }
 
