@@ -36,7 +36,6 @@ std::optional<Decision> find_unready_pod(const Workload& workload) {
 }
 
 std::string find_unknown_id(const std::vector<std::string>& entries) {
-  if (entries.empty()) return {};
   static const auto catalog = upgrade::finding_catalog();
   for (const auto& entry : entries) {
     auto id = findings::id_of(entry);

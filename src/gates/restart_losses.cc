@@ -160,11 +160,11 @@ class RestartComparison {
     const auto at = groups.find(key);
     const auto* group = at == groups.end() ? nullptr : &at->second;
     if (held_.streams.contains(key)) return describe_stream(key, group);
-    auto loss = describe_consumer(key, group);
-    if (loss.empty()) return {};
     // A consumer is deleted together with its stream.
     const auto stream = groups.find(parent_of(key));
-    return stream == groups.end() || stream->second.created() > held_.taken ? "" : loss;
+    return stream == groups.end() || stream->second.created() > held_.taken
+               ? ""
+               : describe_consumer(key, group);
   }
 
   template <class Baselines>
