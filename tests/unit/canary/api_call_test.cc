@@ -35,6 +35,12 @@ TEST_SUITE("canary: API advisories") {
            Kind{"APP", "orders-*", "CONSUMER.DURABLE.CREATE", "S"}));
   }
 
+  TEST_CASE("a response without an error code is a success, and is not parsed") {
+    const auto call = parse("STREAM.INFO.S", "not JSON");
+    REQUIRE(call);
+    CHECK(call->error_code == 0);
+  }
+
   TEST_CASE("an error keeps its code and a printable description") {
     const auto call = parse(
         "STREAM.INFO.S", R"({"error":{"code":400,"err_code":10025,"description":"bad\u001b[2J"}})");

@@ -125,6 +125,25 @@ TEST_SUITE("cluster: damage") {
     }
   }
 
+  TEST_CASE_FIXTURE(Replicas, "pending messages add up only for consumers with disjoint filters") {
+    const auto add_up = [&](const std::vector<std::string>& filters, const std::string& other) {
+      configure = [=](auto& stream) {
+        stream.config.retention = "interest";
+        stream.consumer_detail = {
+            {.name = "X", .config = {.filter_subjects = filters}, .num_pending = 41},
+            {.name = "Y", .config = {.filter_subject = other}, .num_pending = 40}};
+      };
+      poll_twice({state(100, 100), state(100, 100), state(60, 100)});
+      return damage().has_value();
+    };
+    CHECK(add_up({"a"}, "b"));
+    CHECK(add_up({"a"}, "a.b"));
+    CHECK_FALSE(add_up({"a.*"}, "a.b"));
+    CHECK_FALSE(add_up({"a.>"}, "a.b.c"));
+    CHECK_FALSE(add_up({"a"}, ""));
+    CHECK_FALSE(add_up(std::vector<std::string>(300, "a"), "b"));  // too many to compare
+  }
+
   TEST_CASE_FIXTURE(Replicas, "a replica that has stopped is damaged while its leader goes on") {
     poll({state(240, 240), state(240, 240), state(78, 78)});
     poll({state(250, 250), state(249, 249), state(78, 78)});

@@ -4,6 +4,9 @@
 #include "controller/run_output.h"
 #include "playbook/maintenance.h"
 #include "run/event.h"
+#include "tests/support/certificates.h"
+#include "tests/support/ports.h"
+#include "tests/support/server_process.h"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -130,6 +133,22 @@ TEST_SUITE("controller: decisions") {
     CHECK_FALSE(decide().job);
   }
 
+  TEST_CASE_FIXTURE(Namespace, "a Pod that is being deleted is no reason to refuse the template") {
+    workload().pods[0].revision = "old";
+    auto& pod = workload().pods[1];
+    pod.terminating = pod.exited = true;
+    pod.message = "exit code 1";
+    CHECK(decide().state == State::waiting);
+    CHECK(decide().reason == "nats-1 is not ready.");
+  }
+
+  TEST_CASE_FIXTURE(Namespace, "finishing a run is not reported as a rollout") {
+    workload().record.emplace();
+    CHECK(decide().state == State::waiting);
+    workload().pods[0].revision = "old";
+    CHECK(decide().state == State::rolling_out);
+  }
+
   TEST_CASE_FIXTURE(Namespace, "a failed rollout waits for another template or acceptance") {
     workload().pods[0].revision = "old";
     workload().record = {.run = "R", .playbook = "restart", .failed_step = "nats-1/wait"};
@@ -251,6 +270,27 @@ TEST_SUITE("controller: admission") {
       now += 5min;
     }
     CHECK(admits("natsctl-b"));
+  }
+
+  TEST_CASE("streams are counted on the Pod's monitoring port, with or without TLS") {
+    const support::Authority authority;
+    const int port = support::free_port();
+    auto config = fmt::format("http: 127.0.0.1:{}", port);
+    SUBCASE("HTTP") {}
+    SUBCASE("HTTPS") {
+      config = fmt::format(
+          "https: 127.0.0.1:{}\n{}", port, authority.tls_block(authority.issue("nats", "nats")));
+    }
+    const support::ServerProcess server(
+        {.release = support::Release::real("2.10"), .config = config});
+    const auto object = Json::parse(fmt::format(
+        R"({{"spec":{{"containers":[{{"name":"nats","ports":[{{"name":"monitor","containerPort":{}}},
+            {{"name":"client","containerPort":1}}]}}]}}}})",
+        port));
+    const auto count = controller::fetch_stream_count(
+        {.name = "nats-0", .address = "127.0.0.1", .running = true, .object = *object});
+    REQUIRE(count);
+    CHECK(*count == 0);
   }
 
   TEST_CASE_FIXTURE(Namespace, "a lower count is refused while it would remove streams") {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/snapshot_summary.h"
+#include "cluster/temp_node_access.h"
+#include "config/read_config.h"
+#include "config/temp_node_config.h"
 #include "gates/conditions.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
@@ -364,6 +367,24 @@ TEST_SUITE("gates: conditions") {
     ConditionFixture fixture;
     fixture.step.node = "C";
     CHECK(fixture.is_met("healthz-ok"));
+  }
+
+  TEST_CASE_FIXTURE(ConditionFixture,
+                    "natsctl's own users on the temporary node are no difference") {
+    const support::TempDir dir;
+    start_temp();
+    plan.temp_node->node.executor.dir = dir.path();
+    for (auto& node : plan.nodes)
+      node.config = dir.file("member.conf", "authorization { users = [{user: a, password: x}] }\n");
+    auto temp_config = *config::read_server_config(plan.nodes[0]);
+    config::add_natsctl_users(temp_config, "generated");
+    dir.file("C.conf", temp_config.text());
+    CHECK_FALSE(is_met("same-auth-config"));
+
+    auto now = cluster.snapshot(clock.now());
+    now.nodes["C"].varz->tags = {cluster::kGivesAccessTag};
+    CHECK(gates::all_met(
+        gates::evaluate({"same-auth-config"}, {plan, step, now, before, clock.now()})));
   }
 
   TEST_CASE("users are compared in the configs, whatever their order and spelling") {

@@ -77,6 +77,39 @@ TEST_SUITE("gates: rejoining") {
     CHECK(progress == 0);
   }
 
+  TEST_CASE_FIXTURE(Rejoining, "brief lag is neither reported nor counted as progress") {
+    CHECK(pass(1).names.empty());
+    stream().ends_at.clear();
+    as_leader = [](nats::Jsz&) {};
+    pass(1);
+    CHECK(progress == 0);
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a replica with every message lags if its leader cannot reach it") {
+    stream().ends_at.clear();
+    CHECK(pass(30).cannot_rejoin());
+  }
+
+  TEST_CASE_FIXTURE(Rejoining, "a catch-up is described with its rate while it makes progress") {
+    std::uint64_t missing_bytes = 0;
+    std::string expected = "1 replica left";
+    SUBCASE("the size is unknown") {}
+    SUBCASE("the size is known") {
+      missing_bytes = 510;
+      expected = "100 B of 500 B at 10 B/s, about 40s left";
+    }
+    as_leader = [&](nats::Jsz& jsz) {
+      jsz.account_details[0].stream_detail[0].state.bytes = missing_bytes;
+    };
+    pass(10, [&] {
+      ++stream().ends_at["D"];
+      if (missing_bytes > 0) missing_bytes -= 10;
+    });
+    CHECK(watch.describe() == "D is catching up: " + expected);
+    pass(20);
+    CHECK(watch.describe() == "");
+  }
+
   TEST_CASE_FIXTURE(Rejoining, "a silent server and an accepted risk are no evidence") {
     SUBCASE("another server is down") {
       cluster.change("B", [](auto& b) { b.up = false; });
@@ -94,6 +127,7 @@ TEST_SUITE("gates: rejoining") {
       stream().storage = "memory";
     }
     SUBCASE("meta group") {
+      stream().ends_at.clear();
       as_leader = [](nats::Jsz& jsz) { support::meta_peer(jsz, "D").offline = true; };
     }
     const auto lag = pass(30);

@@ -114,6 +114,55 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
+  TEST_CASE_FIXTURE(Restart, "a server that has not restarted yet has lost nothing") {
+    stop();
+    remove_oldest(30);
+    report();
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(Restart,
+                    "a server that never becomes healthy is compared after its restart step") {
+    stop();
+    remove_oldest(30);
+    start();
+    recovered.reset();
+    CHECK(has(losses(), "is missing 30"));
+    step.action = "restart-node";
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(Restart, "a request may delete even a stream that denies removals") {
+    configure = [](auto& orders) { orders.config.deny_delete = orders.config.deny_purge = true; };
+    stop();
+    SUBCASE("the stream") {
+      jetstream.streams.erase(jetstream.streams.begin());
+    }
+    SUBCASE("its consumer") {
+      stream().consumers.clear();
+    }
+    api["D"].total = 1;
+    start();
+    CHECK(losses() == "");
+  }
+
+  TEST_CASE_FIXTURE(Restart,
+                    "a stream that has lost its newest messages needs only one acceptance") {
+    stop();
+    stream().last = stream().messages = 50;
+    start();
+    REQUIRE(results().size() == 1);
+    CHECK(results()[0].risks == Risks{"stream-damaged:APP/ORDERS"});
+  }
+
+  TEST_CASE_FIXTURE(Restart, "deleting every R1 stream of a cluster is not a lost store") {
+    is_standalone = false;
+    stop();
+    jetstream.streams.clear();
+    start();
+    CHECK(losses() == "");
+  }
+
   TEST_CASE_FIXTURE(Restart, "a request explains the changes of one stream") {
     stop();
     remove_oldest(100);

@@ -120,7 +120,7 @@ TEST_SUITE("gates: super-cluster") {
           "temp-node-removed: E: a gateway to a server that is not a cluster member, expected no "
           "connection to C\n");
     fixture.now.nodes["E"].gatewayz.reset();
-    CHECK_FALSE(fixture.is_met("temp-node-removed"));  // unknown
+    CHECK(has(fixture.unmet("temp-node-removed"), "E: no /gatewayz"));
   }
 
   TEST_CASE("a temporary node of a cluster with gateways has its own to every other cluster") {
