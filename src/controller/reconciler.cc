@@ -329,6 +329,8 @@ void Reconciler::finish(Workload& workload) {
   const bool is_repeated = attempts.count++ > 0 || is_still_in_state(State::refused, workload);
   auto status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
+  // A slow start is not the template's fault, so the next run may take over once the Pod is ready.
+  if (output.reason == run::Reason::no_progress) status.run_revision.clear();
   if (output.reason == run::Reason::succeeded) {
     // A rollout leaves out an outdated Pod only if its server has reloaded the config.
     if (active_->job.evicted.empty())

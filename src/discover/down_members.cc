@@ -40,6 +40,22 @@ std::string name_like(const DiscoveredServer& model, const plan::ExecutorSpec& e
                                  : name.replace(at, part.size(), place_of(executor));
 }
 
+std::vector<plan::Address> configured_routes(const std::vector<DiscoveredServer>& servers) {
+  std::vector<plan::Address> routes;
+  for (const auto& server : servers) {
+    if (is_temp_node(server)) continue;
+    for (const auto& url : server.varz.cluster.urls) {
+      const auto route = plan::parse_address(url);
+      if (route && !base::contains(routes, *route)) routes.push_back(*route);
+    }
+  }
+  return routes;
+}
+
+bool may_all_be_recovering(const std::vector<DiscoveredServer>& servers) {
+  return std::ranges::all_of(servers, may_be_recovering, &DiscoveredServer::varz);
+}
+
 }  // namespace
 
 std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& servers) {
@@ -69,14 +85,7 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
 }
 
 std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& servers) {
-  std::vector<plan::Address> routes;
-  for (const auto& server : servers) {
-    if (is_temp_node(server)) continue;
-    for (const auto& url : server.varz.cluster.urls) {
-      const auto route = plan::parse_address(url);
-      if (route && !base::contains(routes, *route)) routes.push_back(*route);
-    }
-  }
+  const auto routes = configured_routes(servers);
   auto unused = routes;
   for (const auto& server : servers) {
     const auto leads_here = [&](const plan::Address& route) { return is_route_to(route, server); };
@@ -87,6 +96,38 @@ std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& se
     });
   }
   return unused;
+}
+
+bool may_be_recovering(const nats::Varz& varz) {
+  return varz.jetstream["config"].is_object() && varz.routes.value_or(0) == 0 &&
+         varz.total_connections.value_or(0) == 0;
+}
+
+bool is_unrouted_member(const nats::Varz& candidate, const std::vector<DiscoveredServer>& servers) {
+  const auto is_candidate = [&](const DiscoveredServer& server) {
+    return server.varz.server_name == candidate.server_name;
+  };
+  const auto is_in_its_cluster = [&](const DiscoveredServer& server) {
+    return server.varz.cluster.name == candidate.cluster.name;
+  };
+  if (std::ranges::any_of(servers, is_candidate) ||
+      std::ranges::none_of(servers, is_in_its_cluster) ||
+      !(may_be_recovering(candidate) || may_all_be_recovering(servers)))
+    return false;
+  return std::ranges::count(configured_routes(servers),
+                            candidate.cluster.cluster_port,
+                            &plan::Address::port) > 0 ||
+         base::contains(absent_meta_peers(servers), candidate.server_name);
+}
+
+std::vector<plan::Address> routes_to_search(const std::vector<DiscoveredServer>& servers) {
+  if (std::ranges::none_of(servers, [](const DiscoveredServer& server) {
+        return server.varz.jetstream["config"].is_object();
+      }))
+    return {};
+  if (auto unused = unused_routes(servers); !unused.empty()) return unused;
+  const bool is_incomplete = may_all_be_recovering(servers) || !absent_meta_peers(servers).empty();
+  return is_incomplete ? configured_routes(servers) : std::vector<plan::Address>();
 }
 
 std::optional<DiscoveredServer> describe_down_member(

@@ -19,6 +19,17 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
 // known host are omitted.
 std::vector<plan::Address> unused_routes(const std::vector<DiscoveredServer>& servers);
 
+// Returns whether the server has JetStream, but neither routes nor any client so far, as is the case
+// while it recovers its store.
+bool may_be_recovering(const nats::Varz& varz);
+
+// Returns whether `candidate` is a member that is missing from `servers` only because a recovering
+// server has no routes. One of `servers` must expect it, as a configured route or a JetStream peer.
+bool is_unrouted_member(const nats::Varz& candidate, const std::vector<DiscoveredServer>& servers);
+
+// Returns the configured routes at whose hosts such a member may run. Empty if no member is missing.
+std::vector<plan::Address> routes_to_search(const std::vector<DiscoveredServer>& servers);
+
 // Builds the description of a server that is not responding. Values missing from `config` are
 // copied from `model`, a running cluster member. Returns nullopt if the config belongs to a
 // different cluster.

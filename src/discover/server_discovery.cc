@@ -329,7 +329,11 @@ class ClusterSearch {
     const auto& address = *named;
     const auto has_port = [&](const nats::Varz& varz) { return varz.port == address.port; };
     if (auto server = find_monitoring(address, {}, system_, has_port)) return server;
-    if (net::is_own_host(address.host)) return std::nullopt;
+    if (net::is_own_host(address.host)) {
+      return find_local_process(address.host, Trust::unconfirmed, [&](const nats::Varz& varz) {
+        return has_port(varz) && may_be_recovering(varz);
+      });
+    }
     Errors ignored;
     for (const auto& server : search_hosts({ssh_names_.destination(address.host)}, ignored)) {
       if (has_port(server.varz)) return server;
@@ -351,6 +355,33 @@ class ClusterSearch {
           add_other_clusters(base::Json(servers()[i].varz.gateway["gateways"]));
       }
       add_over_ssh();
+      if (visited == servers().size()) add_unrouted_members();
+    }
+  }
+
+  // A server that is recovering its store has no routes yet, so only the configured routes lead to it,
+  // or from it to the other members.
+  void add_unrouted_members() {
+    const auto is_member = [&](const nats::Varz& varz) {
+      return is_unrouted_member(varz, servers());
+    };
+    const auto routes = routes_to_search(servers());
+    if (!search_.hosts.empty()) {
+      std::set<std::string> hosts;
+      for (const auto& route : routes)
+        hosts.insert(route.host);
+      return try_hosts(hosts, false);
+    }
+    const auto inspect = [&](const plan::Address& route) {
+      if (net::is_own_host(route.host))
+        return find_local_process(route.host, Trust::unconfirmed, is_member);
+      auto server = find_monitoring(route, servers(), system_, is_member);
+      // A server on a guessed port must not direct natsctl to another host.
+      if (server) server->varz.host = route.host;
+      return server;
+    };
+    for (auto& server : concurrently(routes, inspect)) {
+      if (server) add(*std::move(server));
     }
   }
 
@@ -409,23 +440,28 @@ class ClusterSearch {
   void add_silent_local_members() {
     for (const auto& peer : missing_peers(servers())) {
       if (!net::is_own_host(peer.ip)) continue;
-      std::set<std::vector<std::string>> tried;  // command lines
-      for (const auto& listener : net::all_listeners()) {
-        const plan::Address address{listener.is_wildcard() ? peer.ip : listener.host,
-                                    listener.port};
-        const auto local = platform::inspect_local_server(address);
-        if (!local || !local->binary.filename().string().starts_with("nats-") ||
-            !server_users({}, servers()).contains(local->user) ||
-            !tried.insert(local->command).second)
-          continue;
-        // Its user runs a member on this host, and so can read what that member receives.
-        auto server = find_local_server(address, system_, Trust::member);
-        if (server && server->varz.server_id == peer.remote_id) {
-          add(*std::move(server));
-          break;
-        }
-      }
+      const auto is_peer = [&](const nats::Varz& varz) { return varz.server_id == peer.remote_id; };
+      // Its user runs a member on this host, and so can read what that member receives.
+      if (auto server = find_local_process(peer.ip, Trust::member, is_peer))
+        add(*std::move(server));
     }
+  }
+
+  // Searches the listening processes of trusted users. `host` is an address of this host.
+  std::optional<DiscoveredServer> find_local_process(
+      const std::string& host, Trust trust, const std::function<bool(const nats::Varz&)>& matches) {
+    std::set<std::vector<std::string>> tried;  // command lines
+    for (const auto& listener : net::all_listeners()) {
+      const plan::Address address{listener.is_wildcard() ? host : listener.host, listener.port};
+      const auto local = platform::inspect_local_server(address);
+      if (!local || !local->binary.filename().string().starts_with("nats-") ||
+          !server_users({}, servers()).contains(local->user) ||
+          !tried.insert(local->command).second)
+        continue;
+      auto server = find_local_server(address, system_, trust);
+      if (server && matches(server->varz)) return *std::move(server);
+    }
+    return std::nullopt;
   }
 
   void add_other_clusters(const base::Json& gateways) {
@@ -501,7 +537,8 @@ class ClusterSearch {
     const auto wanted = wanted_members();
     Errors errors;
     for (auto& server : search_hosts(destinations, errors)) {
-      if (is_among(wanted, server)) add(std::move(server));
+      if (is_among(wanted, server) || is_unrouted_member(server.varz, servers()))
+        add(std::move(server));
     }
     if (const auto searched = errors.result(); !searched && reports_failures)
       found_.obstacles.push_back(searched.error().what);

@@ -5,6 +5,7 @@
 #include "base/without_repeats.h"
 #include "checks/version_facts.h"
 #include "cluster/server_status.h"
+#include "cluster/store_recovery.h"
 #include "config/config_files.h"
 #include "config/read_config.h"
 #include "output/console.h"
@@ -30,6 +31,8 @@ std::vector<const plan::Node*> find_broken_pods(const Session& session,
     if (!platform::traits_of(node->executor).starts_from_template ||
         !session.plan.is_selected(node->name))
       continue;
+    if (const auto* sample = now.find(node->name); sample && cluster::is_recovering_store(*sample))
+      continue;
     const auto facts = session.executors.at(node->name)->facts();
     if (facts && facts->is_outdated && !facts->is_ready && !facts->is_restarting &&
         (!facts->running || unhealthy.size() == 1))
@@ -48,6 +51,18 @@ base::Result<void> try_template(const Session& session, const plan::Node& node) 
   if (rejection.empty()) return {};
   return base::Error(base::ErrorCode::refused,
                      release.version + " rejects the config: " + rejection);
+}
+
+base::Result<void> replace_pod(const Session& session, const plan::Node& node) {
+  TRY(try_template(session, node));
+  auto& executor = *session.executors.at(node.name);
+  if (const auto facts = TRY(executor.facts());
+      facts.running && facts.is_outdated && !facts.is_ready) {
+    auto stopped = executor.signal(platform::Signal::lame_duck, facts.running->id);
+    if (!stopped && stopped.error().code != base::ErrorCode::not_found) return stopped;
+  }
+  TRY(executor.start(platform::start_spec(node)));
+  return {};
 }
 
 }  // namespace
@@ -70,12 +85,7 @@ int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bo
     if (const int exit_code =
             yes ? run::kSuccess : output::ask_to_confirm("Replace " + node->name + "?"))
       return exit_code;
-    const auto replaced = [&]() -> base::Result<void> {
-      TRY(try_template(session, *node));
-      TRY(session.executors.at(node->name)->start(platform::start_spec(*node)));
-      return {};
-    }();
-    if (!replaced)
+    if (const auto replaced = replace_pod(session, *node); !replaced)
       return output::fail(session.settings.output, run::Reason::not_ready, replaced.error().what);
   }
   for (const auto* node : broken)

@@ -59,14 +59,16 @@ struct ManagedSet {
   }
 
   Json pod(std::size_t ordinal) const {
+    const bool is_slow = uids.at(ordinal) == recovering_uid;
     return *Json::parse(fmt::format(
         R"({{"metadata":{{"name":"nats-{0}","uid":"{2}","labels":{{"controller-revision-hash":"{1}"}},
                          "ownerReferences":[{{"kind":"StatefulSet","name":"nats"}}]}},
-             "status":{{"conditions":[{{"type":"Ready","status":"True"}}],
+             "status":{{"conditions":[{{"type":"Ready","status":"{3}"}}],
                         "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
         ordinal,
-        revision_of_pods,
-        uids.at(ordinal)));
+        is_slow ? revision : revision_of_pods,
+        uids.at(ordinal),
+        is_slow ? "False" : "True"));
   }
 
   Json respond(const net::HttpRequest& request) {
@@ -115,6 +117,7 @@ struct ManagedSet {
   bool has_label = true;
   bool is_cordoned = false;
   std::vector<std::string> uids = {"uid-0", "uid-1", "uid-2"};
+  std::string recovering_uid;  // of an updated Pod that is running but not ready
   Json lease = Json::object({{"metadata", Json::object({{"name", "natsctl"}})}});
   bool is_api_down = false;
   Json annotations = Json::object();
@@ -172,6 +175,21 @@ TEST_SUITE("reconciler") {
     CHECK(runs.size() == 1);
     change_template("2.14.6");
     CHECK(runs.size() == 2);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a rollout waits for a slow Pod, and then continues") {
+    change_template();
+    recovering_uid = "uid-2";
+    const run::RunRecord record{
+        .run = "run-1", .playbook = "restart", .failed_step = "nats-2/restart-node"};
+    annotations.set("natsctl/run", Json::object({{"record", to_json(record)}}).dump());
+    end_run(run::Reason::no_progress);
+    step(2h);
+    CHECK(state() == "Waiting");
+    CHECK(runs.size() == 1);
+    recovering_uid.clear();
+    step();
+    CHECK(runs.back().has("--accept=unfinished-run:run-1"));
   }
 
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: a run that has died is repeated") {

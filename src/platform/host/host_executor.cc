@@ -30,6 +30,7 @@ using base::Result;
 constexpr base::nanoseconds kReconnectTimeout =
     std::chrono::seconds(20);  // for a flapping link or a restarting sshd
 constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
+constexpr base::nanoseconds kJobStartTimeout = std::chrono::minutes(5);
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
 constexpr std::size_t kMaxFileParts = 256;
@@ -415,11 +416,21 @@ HostExecutor::Verbs HostExecutor::start_report() const {
   return verbs;
 }
 
-// The job has time limits of its own.
+// The job limits the time to stop the old server, but never gives up on a slow start.
 Result<HostResponse> HostExecutor::wait_for_job(HostResponse response) {
+  const auto& clock = base::current_clock();
+  auto stopped_at = clock.now();
   const auto has_ended = [&]() -> Result<bool> {
     if (response.is_set("restarting")) response = TRY(run_verbs(start_report())).front();
-    return !response.is_set("restarting");
+    if (!response.is_set("restarting")) return true;
+    if (response.is_set("stopping")) stopped_at = clock.now();
+    if (clock.now() - stopped_at < kJobStartTimeout) return false;
+    const auto& unit = node_.executor.service;
+    return error(ErrorCode::inconclusive,
+                 fmt::format("{} is still starting after {}; check {}",
+                             node_.name,
+                             base::format_duration(kJobStartTimeout),
+                             unit.empty() ? "its start command" : "unit " + unit));
   };
   TRY(base::wait_until({.progress = node_.name + ": waiting for the host to start the server",
                         .interval = base::milliseconds(10)},

@@ -62,7 +62,7 @@ END
     [ "$job_user" = 0 ] || [ "$job_user" = "$own_user" ] ||
       grep -qsE " $job_user +0 $(listener "$6" "$3" | grep . || echo none) " /proc/net/tcp /proc/net/tcp6 || continue
     if [ "$job_script" = "$1/job.sh" ]; then
-      has_successor "$1" || return 0
+      has_successor "$1" || is_in_start_post "$5" "${7:-$stopped}" || return 0
     elif [ "${7:-$stopped}" = "$stopped" ]; then
       return 0
     fi
@@ -74,20 +74,42 @@ has_successor() { # DIR: true if the recorded server runs, and is not the proces
   [ -r "$1/server" ] && read -r next next_start _ <"$1/server" && [ "$next" != "$stopped" ] && ! has_exited "$next" "$next_start"
 }
 
+# UNIT PID: true if the unit's next server is running, although `systemctl start` still waits for ExecStartPost
+is_in_start_post() { [ -n "$1" ] && [ "$2" != "$stopped" ] && [ "$(property SubState "$1")" = start-post ]; }
+
+server_pids() { grep -lsE '^nats-(server|broker)' /proc/[0-9]*/comm | cut -d/ -f3; }
+
+listeners_of() { # PID -> its lines of `listening`
+  { sockets "$1" socket; listening; } | awk '$1 == "socket" { own[$2]; next } $2 in own'
+}
+
+# NODE MONITOR_PORT: like find_server, but also finds a server that is recovering its store, and so listens only on its monitoring port
+find_any_server() {
+  found=$(find_server "$@")
+  [ -z "$found$5" ] && [ "$2" != 0 ] && inode=$(listener "$6" "$3") && [ -n "$inode" ] || { echo "$found"; return; }
+  for found in $(server_pids); do
+    [ "$(listeners_of "$found" | cut -d' ' -f2)" != "$inode" ] || { echo "$found"; return; }
+  done
+}
+
 observe() { # NODE MONITOR_PORT: sets `pid` to the node's server, and returns whether it is being restarted
-  pid=$(find_server "$@")
+  pid=$(find_any_server "$@")
   is_restarting "$1" "$2" "$3" "$4" "$5" "$6" "$pid" && return
   start_ticks "${pid:-0}" >/dev/null
-  [ -n "$ticks" ] || pid=$(find_server "$@") # A job may have ended just now.
+  [ -n "$ticks" ] || pid=$(find_any_server "$@") # A job may have ended just now.
   return 1
 }
 
 has_job_ended() { [ ! -e "$job/net/tcp" ] || has_successor "$1"; } # DIR, after is_restarting
 
-# NODE MONITOR_PORT: waits a moment for a job. Prints "restarting yes", or else the server and the error of the last job.
+# NODE MONITOR_PORT: waits a moment for a job. Prints "restarting yes", and "stopping yes" until the old server has exited. Without a job,
+# prints the server and the error of the last job.
 report_start() {
   while observe "$@"; do
-    within 1 0.05 has_job_ended "$1" || { echo "restarting yes"; return; }
+    within 1 0.05 has_job_ended "$1" && continue
+    echo "restarting yes"
+    [ -z "$(start_ticks "$stopped")" ] || echo "stopping yes"
+    return
   done
   [ -z "$pid" ] || printf '%s\n' "pid $pid" "start $(start_ticks "$pid")"
   [ ! -e "$1/job.failed" ] || $root tail -n 5 "$1/job.failed" | sed 's/^/failure /'
@@ -100,7 +122,7 @@ report_start() {
 #   command STOP           stdin is a script that runs the operator's start command
 #   process TTL NAME       stdin is a script that replaces itself with the server
 begin_job() {
-  dir=$1 port=$2 host=$3 pid_file=$4 unit=$5 old=$7 log=/dev/null login=''
+  dir=$1 port=$2 host=$3 pid_file=$4 unit=$5 monitor_port=$6 old=$7 log=/dev/null login=''
   [ "$old" = 0 ] || alive "$7" "$8" || { echo "process $7 is no longer running" >&2; exit 2; }
   if is_restarting "$@" && [ "$stopped" = "$old" ]; then
     [ "$old" = 0 ] || [ "$9" != INT ] || send INT "$old" || :
@@ -123,15 +145,16 @@ begin_job() {
   shift 7
   # shellcheck disable=SC2016
   taken=$($outside env HOME="${HOME-}" PATH="$PATH" sh -c 'umask 077; setsid "$@" </dev/null 2>"$0" &' "$log" \
-    sh "$dir/job.sh" "own${scope:+,user}" '' job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$login" "$@")
+    sh "$dir/job.sh" "own${scope:+,user}" '' job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$monitor_port" "$login" "$@")
   [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $($root tail -n 3 "$log")"
 }
 
 # ---- in the job
 
-run_job() { # PID NODE LOGIN START SIGNAL SECONDS USER KIND WORD...
-  old=$1 dir=$2 port=$3 host=$4 pid_file=$5 unit=$6 login=$7 old_start=$8 signal=$9 seconds=${10} expected_user=${11} kind=${12} stop=''
-  shift 12
+run_job() { # PID NODE MONITOR_PORT LOGIN START SIGNAL SECONDS USER KIND WORD...
+  old=$1 dir=$2 port=$3 host=$4 pid_file=$5 unit=$6 monitor_port=$7 login=$8 old_start=$9
+  signal=${10} seconds=${11} expected_user=${12} kind=${13} stop=''
+  shift 13
   cd / && printf 'restart/%s' "$port" >/proc/self/comm || exit 1
   [ "$kind $signal" != 'command INT' ] || stop=$1
   [ "$old" = 0 ] || [ -n "$stop" ] || has_exited "$old" "$old_start" || kill -s "$signal" "$old" || exit 1
@@ -156,7 +179,7 @@ end_server() {
   [ "$kind" = process ] || within 10 0.02 test ! -e "/proc/$old"
 }
 
-has_server() { server=$(find_server "$dir" "$port" "$host" "$pid_file" '') && [ -n "$server" ]; }
+has_server() { server=$(find_any_server "$dir" "$port" "$host" "$pid_file" '' "$monitor_port") && [ -n "$server" ]; }
 has_stopped() { [ "$(property ActiveState "$1")" != deactivating ]; } # UNIT
 
 # UNIT: the pause lets natsctl see the exit of the server. The job stays until the shutdown ends it, since the restart is not over.
@@ -177,10 +200,34 @@ start_unit() { # UNIT
 # In place, which also works on a full disk.
 record_server() { printf '%s\n' "$server $(start_ticks "$server") ${release##*/}" 1<>"$dir/server"; }
 
+# True if a server that started after this job may yet open the client port. Without monitoring, it has no port while it recovers its store.
+may_be_starting() {
+  for found in $(server_pids); do
+    start_ticks "$found" >/dev/null
+    [ "${ticks:-0}" -ge "$(start_ticks $$)" ] && [ "/proc/$found/net/tcp" -ef /proc/net/tcp ] || continue
+    [ -z "$expected_user" ] || [ "$(user_of "$found")" = "$expected_user" ] || continue
+    case $(listeners_of "$found") in '' | *":$(printf %04X "$monitor_port") "*) return 0 ;; esac
+  done
+  has_server
+}
+
+# The command may wait until the server is ready. It is never killed, because that could kill the server too.
+run_start_command() {
+  $login env -i sh "$dir/start.sh" 9<&- &
+  starter=$!
+  starter_start=$(start_ticks "$starter")
+  until within 10 0.05 has_exited "$starter" "${starter_start:-0}"; do
+    ! has_server || return 0
+  done
+  wait "$starter"
+}
+
 start_by_command() {
   # The supervisor may have started the server by itself.
-  has_server || $login timeout 120 env -i sh "$dir/start.sh" 9<&- || within 1 0.2 has_server || fail "the start command failed"
-  within 10 0.1 has_server || fail "no listener on port $port within 10s of the start command"
+  has_server || run_start_command || within 1 0.2 has_server || may_be_starting || fail "the start command failed"
+  until within 10 0.1 has_server; do
+    may_be_starting || fail "no server is running on port $port after the start command"
+  done
   user=$(user_of "$server")
   [ "${expected_user:-$user}" = "$user" ] ||
     fail "the start command runs the server as user $user, expected user $expected_user; switch to that user in the command"

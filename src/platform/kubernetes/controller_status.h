@@ -39,7 +39,7 @@ struct ControllerStatus {
   ControllerState state = ControllerState::waiting;
   std::string reason = {};        // explanation of `state`, in full sentences
   std::string desired = {};       // last observed desired_state_of(); empty if never reconciled
-  std::string run_revision = {};  // template revision at the start of the last run
+  std::string run_revision = {};  // template revision of the last run, unless it was only slow
   std::string prepared = {};      // the UID of the Pod that is safe to evict
   std::map<std::string, std::string> members =
       {};  // serving Pods that have not been drained: UID -> name

@@ -112,8 +112,10 @@ Result<Facts> KubernetesExecutor::facts() {
   facts.free_bytes = TRY(base::free_space(dir_));
   facts.active_release = active_release(stateful_set, record);
   facts.next_image = stateful_set.image;
+  // An outdated Pod may be unschedulable because of its template, and then has to be replaced.
   facts.is_restarting = ordinal_of(pod_) < stateful_set.replicas &&
-                        (!found || found->terminating || is_starting(*found));
+                        (!found || found->terminating || is_starting(*found) ||
+                         (is_pending(*found) && found->revision == stateful_set.revision));
   for (const auto& [version, image] : record.releases)
     facts.releases.push_back(version);
   if (found)
@@ -456,7 +458,7 @@ Result<StatefulSet> KubernetesExecutor::wait_for_controller() {
                         kControllerTimeout,
                         kPodPollInterval};
   if (!TRY(base::wait_until(wait, is_observed))) {
-    return Error(ErrorCode::io,
+    return Error(ErrorCode::inconclusive,
                  fmt::format("{}: the Kubernetes controller is not reconciling StatefulSet {}; "
                              "check kube-controller-manager",
                              node_.name,
@@ -471,8 +473,10 @@ Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
   const auto stateful_set = TRY(wait_for_controller());
   if (ordinal_of(pod_) >= stateful_set.replicas) TRY(client_.scale_up());
   if (const auto found = TRY(client_.pod()); found && !found->terminating) {
+    // A server that is running but not ready may be recovering its store.
+    const bool is_down_or_crashing = !found->running || (!found->ready && found->restarts > 0);
     // A new Pod also ends the kubelet's backoff, which may be long.
-    if (found->exited || (!found->ready && found->revision != stateful_set.revision))
+    if (found->exited || (is_down_or_crashing && found->revision != stateful_set.revision))
       TRY(kubectl_.remove(found->object));
   }
   return wait_for_next_pod();
@@ -486,19 +490,14 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
     found = TRY(client_.pod());
     const bool is_next = found && !found->terminating;
     if (is_next && found->running) return true;
-    if (is_next && timeout.has_failed(*found)) return start_error(*found);
-    if (!is_next) timeout.restart();
-    if (timeout.has_expired()) {
-      return Error(ErrorCode::io,
-                   fmt::format("{}: {} after {}",
-                               node_.name,
-                               found ? fmt::format("Pod {} is still being deleted", pod_)
-                                     : fmt::format("Pod {} was not created", pod_),
-                               timeout.max_duration()));
-    }
     const auto* awaited = is_next ? "start" : found ? "be deleted" : "be created";
-    wait.progress = fmt::format("{}: waiting for Pod {} to {}", node_.name, pod_, awaited);
-    return false;
+    const auto state = fmt::format(
+        "waiting for Pod {} to {}{}", pod_, awaited, is_next ? ": " + found->message : "");
+    wait.progress = node_.name + ": " + state;
+    if (!timeout.has_expired(found.value_or(Pod()))) return false;
+    if (is_next && !is_pending(*found)) return start_error(*found);
+    return Error(ErrorCode::inconclusive,
+                 fmt::format("no progress for {}: {}", timeout.limit(), state));
   };
   TRY(base::wait_until(wait, is_running));
   return process_of(*found);

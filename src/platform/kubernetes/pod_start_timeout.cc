@@ -11,30 +11,31 @@ constexpr base::nanoseconds kMaxPodStartTimeout = std::chrono::minutes(5);
 constexpr base::nanoseconds kSchedulingTimeout = std::chrono::minutes(1);
 constexpr base::nanoseconds kImageErrorGracePeriod = std::chrono::seconds(30);
 
+base::nanoseconds start_limit_of(const Pod& pod) {
+  if (pod.terminating) return kMaxPodStartTimeout;
+  if (pod.exited) return {};
+  if (is_image_error(pod)) return kImageErrorGracePeriod;
+  return pod.reason == "Unschedulable" ? kSchedulingTimeout : kMaxPodStartTimeout;
+}
+
 }  // namespace
 
-void PodStartTimeout::restart() {
-  reason_.clear();
-  reason_since_ = Clock::now();
+bool is_pending(const Pod& pod) {
+  return is_starting(pod) || pod.reason == "Unschedulable" || pod.reason == "SchedulingGated" ||
+         pod.reason == "SchedulerError";
 }
 
-bool PodStartTimeout::has_failed(const Pod& pod) {
-  const auto now = Clock::now();
-  if (pod.reason != reason_) {
-    reason_ = pod.reason;
-    reason_since_ = now;
-  }
-  return pod.exited || (is_image_error(pod) && now - reason_since_ >= kImageErrorGracePeriod) ||
-         (pod.reason == "Unschedulable" && now - reason_since_ >= kSchedulingTimeout) ||
-         has_expired();
+bool PodStartTimeout::has_expired(const Pod& pod) {
+  const auto now = base::current_clock().now();
+  // The message names the current init container. After an error, it may change with each retry.
+  const auto& state = is_starting(pod) ? pod.message : pod.reason;
+  if (seen_states_.insert(pod.terminating ? "Terminating" : state).second) last_progress_ = now;
+  limit_ = start_limit_of(pod);
+  return now - last_progress_ >= limit_;
 }
 
-bool PodStartTimeout::has_expired() const {
-  return Clock::now() - start_time_ >= kMaxPodStartTimeout;
-}
-
-std::string PodStartTimeout::max_duration() const {
-  return base::format_duration(kMaxPodStartTimeout);
+std::string PodStartTimeout::limit() const {
+  return base::format_duration(limit_);
 }
 
 }  // namespace platform

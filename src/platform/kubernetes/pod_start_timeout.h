@@ -1,33 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/clock.h"
 #include "platform/kubernetes/pod.h"
 
-#include <chrono>
+#include <set>
 #include <string>
 
-// Decides how long to wait for the server in a new Pod to start. Gives up immediately if the server
-// exits, after 30 seconds of image pull errors (the kubelet retries), and after one minute if the
-// Pod is unschedulable. Otherwise allows five minutes, since a different Kubernetes node may have
-// to attach the volume and pull the image.
 namespace platform {
 
+// Returns whether the Pod is waiting to be scheduled or started, and nothing has failed so far.
+bool is_pending(const Pod& pod);
+
+// Decides how long to wait for the server in a new Pod to start. Time counts from the last progress,
+// which is a state that the Pod has not been in before. The limit is zero if the server has exited,
+// 30 seconds for image pull errors (the kubelet retries), and one minute if the Pod is
+// unschedulable. Otherwise it is five minutes, since a different Kubernetes node may have to attach
+// the volume and pull the image.
 class PodStartTimeout {
  public:
-  // Resets the image pull and scheduling timeouts before waiting for another Pod. Does not reset
-  // the overall five-minute limit.
-  void restart();
-  // Returns whether to stop waiting for the Pod. If so, `pod.message` gives the reason.
-  bool has_failed(const Pod& pod);
-  bool has_expired() const;
-  std::string max_duration() const;  // the overall time limit, formatted as in "5m"
+  // Records the Pod's state, and returns whether to stop waiting. Pass an empty Pod if none exists.
+  bool has_expired(const Pod& pod);
+  std::string limit() const;  // for the last recorded state, formatted as in "5m"
 
  private:
-  using Clock = std::chrono::steady_clock;
-
-  Clock::time_point start_time_ = Clock::now();
-  Clock::time_point reason_since_ = start_time_;
-  std::string reason_;
+  std::set<std::string> seen_states_;
+  base::Time last_progress_;
+  base::nanoseconds limit_{};
 };
 
 }  // namespace platform

@@ -201,8 +201,8 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   const auto is_deleted = [&]() -> Result<bool> {
     const auto existing = TRY(current_pod());
     if (existing.name.empty()) return true;
-    if (timeout.has_expired())
-      return pod_error("still being deleted after " + timeout.max_duration());
+    if (existing.terminating && timeout.has_expired(existing))
+      return pod_error("still being deleted after " + timeout.limit());
     if (!existing.terminating) TRY(kubectl_.remove(existing.object));
     return false;
   };
@@ -227,7 +227,7 @@ Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
     pod = TRY(current_pod());
     if (pod.running) return true;
     if (pod.name.empty()) return pod_error("deleted during startup");
-    if (timeout.has_failed(pod)) {
+    if (timeout.has_expired(pod)) {
       const auto lines = pod.exited ? last_output(kMaxTemporaryPodErrorLines) : std::string();
       return pod_error(fmt::format("failed to start: {}{}", pod.message, format_last_lines(lines)));
     }

@@ -442,7 +442,6 @@ TEST_SUITE("kubernetes: upgrades") {
     cluster.check_all_run(old_server());
   }
 
-  // The old release must not open a store that the new one may have written.
   TEST_CASE(
       "an unschedulable Pod is reported with the scheduler's message, and the run can be resumed") {
     kubernetes::require_private_cluster();
@@ -450,7 +449,7 @@ TEST_SUITE("kubernetes: upgrades") {
     cluster.write_plan();
     cluster.lab.kubectl({"cordon", "machine-1"});
     const auto stuck = cluster.natsctl(kUpgradeByPlan);
-    CHECK_MESSAGE(support::ended_with(stuck, run::Reason::recovery_failed), stuck.text);
+    CHECK_MESSAGE(support::ended_with(stuck, run::Reason::no_progress), stuck.text);
     CHECK_MESSAGE(stuck.has("nodes are available"), stuck.text);
     cluster.lab.kubectl({"uncordon", "machine-1"});
     const auto resumed = cluster.natsctl({"resume"});

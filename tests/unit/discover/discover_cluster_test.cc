@@ -13,6 +13,7 @@
 #include "tests/support/own_network.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
+#include "tests/support/stalled_store.h"
 #include "tests/support/temp_dir.h"
 
 #include <optional>
@@ -77,6 +78,43 @@ TEST_SUITE("discover: running servers") {
       CHECK(found->notes.empty());
       for (const auto* error : {"[ERR]", "http:"})
         CHECK_MESSAGE(b.log().find(error) == std::string::npos, b.log());
+    });
+  }
+
+  TEST_CASE("a member that is recovering its store is found from any URL, unlike a stranger") {
+    support::in_own_network([] {
+      const auto settings = [](const std::string& name, int port, const std::string& store) {
+        return support::ServerSettings{.release = support::Release::real("2.10"),
+                                       .name = name,
+                                       .clustered = true,
+                                       .cluster_name = "shop",
+                                       .routes = {4001, 4011},
+                                       .monitored = true,
+                                       .may_fail = true,
+                                       .arguments = {"-js", "-sd", store},
+                                       .port = port,
+                                       .cluster_port = port + 1,
+                                       .monitor_port = port + 2};
+      };
+      const support::TempDir dir;
+      const support::StalledStore store;
+      const support::StalledStore other_store;
+      const support::ServerProcess a(settings("A", 4000, dir / "store"));
+      const support::ServerProcess b(settings("B", 4010, store.path()));
+      const support::ServerProcess stranger(settings("C", 4020, other_store.path()));
+      a.wait_for_log("Server is ready");
+      b.wait_for_log("Store Directory");
+      stranger.wait_for_log("Store Directory");
+      for (const std::string url :
+           {"http://127.0.0.1:4002", "http://127.0.0.1:4012", "nats://127.0.0.1:4010"}) {
+        CAPTURE(url);
+        const auto found = discover::discover_cluster({.urls = {url}});
+        REQUIRE_MESSAGE(found, (found ? "" : found.error().what));
+        REQUIRE(found->plan.nodes.size() == 2);
+        CHECK(found->plan.nodes[1].monitor.port == b.monitor_port());
+        CHECK(found->down.empty());
+        CHECK(found->notes.empty());
+      }
     });
   }
 

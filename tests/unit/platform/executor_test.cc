@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.h"
 #include "base/files.h"
+#include "base/injected.h"
 #include "base/proc.h"
+#include "base/text.h"
 #include "platform/platform.h"
 #include "platform/runbook.h"
 #include "tests/support/eventually.h"
 #include "tests/support/executor_contract.h"
+#include "tests/support/fake_clock.h"
 #include "tests/support/other_shell.h"
 #include "tests/support/own_network.h"
 #include "tests/support/ports.h"
 #include "tests/support/server_process.h"
+#include "tests/support/stalled_store.h"
 #include "tests/support/temp_dir.h"
 
 #include <csignal>
@@ -58,6 +62,14 @@ struct LocalCommandHost : LocalHost {
   }
 };
 
+// Each pause between two polls takes two minutes. Commands do not pause, so they do not time out.
+struct HurriedClock : support::FakeClock {
+  bool wait(base::nanoseconds duration, const std::stop_token& /*stop*/) override {
+    if (duration > 0s) advance(2min);
+    return true;
+  }
+};
+
 }  // namespace
 
 TEST_SUITE("platform: process executor") {
@@ -101,6 +113,70 @@ TEST_SUITE("platform: process executor") {
     CHECK(context->environment.contains("ODD_NAME"));
     CHECK_FALSE(context->environment.contains("NATSCTL_TEST_SECRET"));
     CHECK(*base::read_file(precious) == "as it was");
+  }
+
+  TEST_CASE("system: a server that is recovering its store is started once, and others find it") {
+    const support::StalledStore store;
+    LocalHost host;
+    host.node.monitor = {"127.0.0.1", support::free_port()};
+    auto args = host.args();
+    args.insert(args.end(),
+                {"-js", "-sd", store.path(), "-m", std::to_string(host.node.monitor.port)});
+    const auto command = "\"$NATSCTL_PROGRAM\" " + base::join(args, " ");
+    SUBCASE("a plain process") {}
+    SUBCASE("a start command") {
+      host.node.executor.start = command + " &";
+    }
+    SUBCASE("a start command that waits for the server") {
+      host.node.executor.start = command + " & wait";
+    }
+    host.again();
+    REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
+    REQUIRE(host.executor->activate(support::new_server().version));
+    const auto id = host.executor->start({args});
+    REQUIRE_MESSAGE(id, (id ? "" : id.error().what));
+
+    LocalHost other(host.node.client.port);
+    other.node.monitor = host.node.monitor;
+    other.again();
+    CHECK(*other.executor->start({args}) == *id);
+    CHECK(other.facts().running->listens == std::vector{host.node.monitor.port});
+
+    REQUIRE(host.executor->restart({*id, platform::Signal::kill, 1min, {args}}));
+    CHECK(*host.executor->start({args}) != *id);
+  }
+
+  TEST_CASE("system: a start command has not failed while its server runs without any port") {
+    support::in_own_network([] {
+      const support::StalledStore store;
+      LocalHost host;
+      const auto pid_file = host.dir / "pid";
+      host.node.executor.start =
+          fmt::format("\"$NATSCTL_PROGRAM\" -js -sd {} & printf $! >{}; false",
+                      store.path(),
+                      pid_file.string());
+      host.again();
+      REQUIRE(host.executor->stage(support::to_stage(support::new_server())));
+      REQUIRE(host.executor->activate(support::new_server().version));
+      {
+        HurriedClock clock;
+        const base::Injected<base::Clock> injected(clock);
+        const auto slow = host.executor->start({});
+        CHECK((!slow && slow.error().code == base::ErrorCode::inconclusive));
+      }
+      CHECK(host.facts().is_restarting);
+      REQUIRE(::kill(std::stoi(*base::read_file(pid_file)), SIGKILL) == 0);
+      const auto exited = host.executor->start({});
+      CHECK((!exited && exited.error().code == base::ErrorCode::io));
+    });
+  }
+
+  TEST_CASE("a server with another client port is not found by its monitoring port") {
+    const support::ServerProcess server({.release = old_server(), .monitored = true});
+    LocalHost host;
+    host.node.monitor = {"127.0.0.1", server.monitor_port()};
+    host.again();
+    CHECK_FALSE(host.facts().running);
   }
 
   TEST_CASE("a manually started server is found by its port and adopted unchanged") {

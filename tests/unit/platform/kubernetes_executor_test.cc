@@ -229,6 +229,15 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(host.set()["spec"] == before);
   }
 
+  TEST_CASE("start does not delete an outdated Pod whose server is running but not ready") {
+    Pods host;
+    host.begin_run();
+    const auto id = host.facts().running->id;
+    REQUIRE(host.executor->activate(new_server().version));
+    host.set_ready("False");
+    CHECK(*host.executor->start({}) == id);
+  }
+
   TEST_CASE("a Pod whose new image is missing or crashes returns to the old release") {
     for (const std::string program : {"", "/bin/false"}) {
       Pods host;

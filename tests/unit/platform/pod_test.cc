@@ -3,15 +3,18 @@
 
 #include "base/contains.h"
 #include "base/files.h"
+#include "base/injected.h"
 #include "base/text.h"
 #include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/kubernetes/owner.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_audit.h"
+#include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/rollout.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "tests/project_paths.h"
+#include "tests/support/fake_clock.h"
 #include "tests/support/findings.h"
 #include "tests/unit/platform/audit_findings.h"
 
@@ -129,6 +132,26 @@ TEST_SUITE("platform: pods") {
       CHECK_FALSE(platform::is_starting(pod));
     CHECK(platform::is_starting(pod_of(changed(recorded("pod"), {"status"}, nullptr))));
     CHECK(has(wrong.message, "unable to start container process"));
+  }
+
+  TEST_CASE("the start timeout counts from the last new state of the Pod") {
+    support::FakeClock clock;
+    const base::Injected<base::Clock> injected(clock);
+    platform::PodStartTimeout timeout;
+    for (const auto* reason : {"Pending", "Init", "Error", "CrashLoopBackOff"}) {
+      const platform::Pod pod{.name = "nats-0", .message = reason, .reason = reason};
+      CHECK_FALSE(timeout.has_expired(pod));
+      clock.advance(std::chrono::minutes(4));
+      CHECK_FALSE(timeout.has_expired(pod));
+    }
+    clock.advance(std::chrono::minutes(1));
+    CHECK(timeout.has_expired({.name = "nats-0", .reason = "Error"}));
+  }
+
+  TEST_CASE("an unschedulable Pod is pending, unlike one that has exited or has no image") {
+    CHECK(platform::is_pending(platform::read_pod(recorded("pod-nowhere"), "nowhere")));
+    CHECK_FALSE(platform::is_pending(platform::read_pod(recorded("pod-missing"), "missing")));
+    CHECK_FALSE(platform::is_pending(platform::read_pod(recorded("pod-wrong"), "wrong")));
   }
 
   TEST_CASE("natsctl's record on the StatefulSet round-trips") {
