@@ -6,6 +6,7 @@
 #include "checks/stream_plan.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
 #include "config/server_settings.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
@@ -218,6 +219,11 @@ void check_mesh(findings::Findings& found, const Input& input) {
     std::erase_if(*list, [&](const auto& node) { return !varz_of(input.now, node.name); });
   for (const auto& result : preview_gate({"healthz-ok"}, responsive, input.now))
     add_health_problem(found, result, input.now);
+  // A server opens its routes only after it has recovered its store.
+  for (auto* list : {&responsive.nodes, &responsive.excluded_nodes})
+    std::erase_if(*list, [&](const auto& node) {
+      return cluster::is_recovering_store(*input.now.find(node.name));
+    });
   for (const auto& result : preview_gate({"full-mesh"}, responsive, input.now))
     found.push_back(to_finding(
         kMissingRoutes,

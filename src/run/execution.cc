@@ -106,10 +106,12 @@ Result<void> Execution::hold_lease() {
   return held;
 }
 
-Result<std::vector<std::string>> Execution::release_lease(bool is_over) {
+Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome) {
   const base::CleanupScope cleanup;
   std::optional record = record_of(state());
-  if (is_over) {
+  // A slow server is no reason to keep someone else from finishing the run.
+  if (outcome.reason == Reason::no_progress) record->failed_step.clear();
+  if (outcome.is_final || !outcome.is_recorded) {
     record->server_ids.clear();
     record->node_in_progress.clear();
     record->failed_step.clear();

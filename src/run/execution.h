@@ -80,10 +80,10 @@ struct Execution {
   base::Result<void> hold_lease();
 
   // Tells the deployment platforms that the run is stopping, and releases the run's lock on the
-  // cluster. If the run has finished (`is_over`) and no changes remain to be undone, also deletes
+  // cluster. If the run has finished and no changes remain to be undone, also deletes
   // the record of the run that is stored on the nodes. Returns the nodes on which that record could
   // not be updated.
-  base::Result<std::vector<std::string>> release_lease(bool is_over);
+  base::Result<std::vector<std::string>> release_lease(const Outcome& outcome);
 
   base::Result<void> record_failure(const playbook::Step& step, const base::Error& failure);
 

@@ -74,6 +74,9 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
       (response == Response::pause || failure.code == ErrorCode::inconclusive);
   if (step.action == playbook::kMaintainHost || is_reload_undecided)
     return Outcome::paused(Reason::step_failed, failure.what);
+  // A server whose start is still pending may look stopped.
+  if (response == Response::pause && failure.code == ErrorCode::inconclusive)
+    return pause_or_roll_back(failure, response);
   const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
   if (step.is_of_member()) {
     if (auto early = TRY(settle_node(run_, step.node, intent_of(response), cause)))

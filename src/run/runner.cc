@@ -513,7 +513,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   }
   // Release the leases first: after the final event no process would release them.
   const bool had_record = state().is_recorded;
-  const auto unreleased = TRY(run_.release_lease(outcome.is_final || !outcome.is_recorded));
+  const auto unreleased = TRY(run_.release_lease(outcome));
   if (outcome.is_final && had_record && !unreleased.empty()) {
     ending.left.push_back(
         fmt::format("The lease could not be removed from {}. It expires within {}, but this run "

@@ -303,7 +303,7 @@ std::optional<std::string> FakeCluster::answer(const std::string& name,
   if (path != "/healthz") return std::nullopt;
   if (server.healthy) return R"({"status":"ok"})";
   status = server.version.starts_with("2.9.") ? 503 : 500;
-  const std::string error = "failed to be ready for connections after 1ms: server";
+  const auto error = server.health_error + ": server";
   return status == 503 ? error
                        : R"({"status":"unavailable","status_code":500,"error":")" + error + R"("})";
 }

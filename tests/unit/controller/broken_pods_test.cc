@@ -14,7 +14,8 @@ TEST_SUITE("controller: broken Pods") {
       support::FakeCluster cluster({"A"});
       cluster.change("A", [&](support::FakeServer& server) {
         server.healthy = false;
-        if (is_recovering) server.jsz.emplace();
+        server.jsz.emplace();
+        if (is_recovering) server.health_error += ": route";
       });
       cluster.serve();
       const upgrade::Settings settings;

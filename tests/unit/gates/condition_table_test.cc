@@ -246,7 +246,7 @@ TEST_SUITE("gates: what conditions report") {
   }
 
   TEST_CASE_FIXTURE(Scene, "a server that is recovering its store is named as the cause") {
-    fail_healthz("D", "failed to be ready for connections after 1ms");
+    fail_healthz("D", "failed to be ready for connections after 1ms: server, route");
     CHECK(outcome_of(results("healthz-ok")) == "D: still recovering its store");
     CHECK(outcome_of(results("replicas-current")) == "unknown: D: still recovering its store");
   }

@@ -51,6 +51,9 @@ struct TimedGate : JetStreamFixture {
   }
 
   void recover_store(std::uint64_t streams, bool is_done = false) {
+    cluster.change("D", [](auto& d) {
+      d.health_error = "failed to be ready for connections after 1ms: server, route";
+    });
     cluster.change("D", [&](auto& d) { d.healthy = is_done; });
     edit = [streams](const auto&, nats::Jsz& jsz) { jsz.streams = streams; };
   }
