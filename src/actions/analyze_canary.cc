@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // analyze-canary: sends real traffic to the canaries (the servers that are already updated), and
-// stops the run on a regression (canary/analysis.h).
+// settles the suspicions that this raises (canary/analysis.h).
 //
 // A playbook runs this step twice per node. After the restart, it makes the server the leader of a
 // few active streams. Before the restart, it observes the clients and leaders that have just moved
@@ -12,7 +12,7 @@
 #include "actions/common/reconnects.h"
 #include "actions/common/replicas.h"
 #include "base/contains.h"
-#include "base/first_few.h"
+#include "base/log.h"
 #include "canary/observer.h"
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
@@ -28,27 +28,23 @@ namespace {
 
 using base::Result;
 
-const findings::Kind kNotExercised(
-    {.id = "not-exercised",
-     .severity = findings::Severity::note,
-     .why = "natsctl could not compare how these clients, streams or requests behave on updated "
-            "and old servers.",
-     .explanation =
-         "Before the last old server restarts, every application and every kind of leaf node "
-         "should have connected to an updated server, and an updated server should have led every "
-         "active stream. natsctl avoids extra disconnects for this test and does not wait for "
-         "infrequent requests, so some may go untested. Check those yourself after the run."});
+using canary::Side;
+using canary::Suspicion;
+using canary::Verdict;
+using SuspicionState = canary::Comparison::State;
 
-// The total time that a healthy run may wait for requests. Half is reserved for the last old
-// server. Time spent on reconnects is deducted, but a reconnect is never cut short.
-constexpr base::nanoseconds kMaxHealthyWait = std::chrono::seconds(4);
-constexpr base::nanoseconds kMaxWaitAfterError = std::chrono::seconds(5);
+// How long a run without a suspicion may wait for frequent traffic: before the last old server is
+// changed, and in all other steps together. Reconnects count toward the latter.
+constexpr base::nanoseconds kMaxLastWait = std::chrono::milliseconds(2500);
+constexpr base::nanoseconds kMaxEarlyWait = std::chrono::milliseconds(1500);
+constexpr base::nanoseconds kMaxWaitForRetry = std::chrono::seconds(5);
+constexpr base::nanoseconds kMaxInvestigation = std::chrono::minutes(1);
+constexpr base::nanoseconds kMaxWaitWithoutOldServer = std::chrono::seconds(30);
 // A leaf node tries one server every second or two.
 constexpr base::nanoseconds kMaxLeafReconnect = std::chrono::seconds(15);
 constexpr std::size_t kMaxEarlyMoves = 5;  // more would overload the first canary
 constexpr int kMaxTestedApplications = 20;
 constexpr std::size_t kMaxTestedLeafs = 20;
-constexpr std::size_t kMaxUntestedNames = 5;
 
 class CanaryStep {
  public:
@@ -58,16 +54,19 @@ class CanaryStep {
   Result<void> run() {
     update();
     if (!analysis_.has_canary()) return {};
-    const bool is_last_chance = analysis_.old_servers() == std::set{context_.step.node};
-    if (restarts_servers()) TRY(lead_streams(is_last_chance));
-    if (is_last_chance) {
+    const auto old_servers = analysis_.servers_on(Side::old_server);
+    const bool is_before_last_restart = old_servers == std::set{context_.step.node};
+    if (restarts_servers()) TRY(lead_streams(is_before_last_restart));
+    if (is_before_last_restart) {
       TRY(reconnect_leaf_nodes());
       TRY(reconnect_applications());
     }
-    TRY(wait_for_requests(is_last_chance ? kMaxHealthyWait : kMaxHealthyWait / 2));
-    TRY(check_failures());
-    if (is_last_chance) report_untested();
-    return {};
+    // A reload has no such step before each change, but only after it.
+    const bool is_last_chance =
+        restarts_servers() ? is_before_last_restart : old_servers.size() == 1;
+    TRY(wait_for_traffic(is_last_chance));
+    TRY(investigate(is_last_chance));
+    return conclude();
   }
 
  private:
@@ -77,15 +76,20 @@ class CanaryStep {
 
   void update() {
     if (analysis_.has_canary()) {
-      const bool needs_jetstream =
-          !analysis_.untested_streams().empty() || !analysis_.failures().empty();
-      context_.poller.fetch(needs_jetstream ? cluster::Freshness::paced(context_.poller.latest())
+      const bool needs_jetstream = !analysis_.untested_streams().empty() ||
+                                   !analysis_.quiet_streams().empty() ||
+                                   !analysis_.suspicions().empty();
+      // At the pace of a very large cluster, a minute would be too short for a comparison.
+      const auto max_age = std::min(
+          cluster::Freshness::paced(context_.poller.latest()).max_jetstream_age, kMaxLastWait);
+      context_.poller.fetch(needs_jetstream ? cluster::Freshness{max_age}
                                             : cluster::Freshness::health());
     }
     const bool keeps_release =
         playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
     observer_.update(context_.before, keeps_release ? "" : context_.plan.release.version);
-    if (const auto all = list_connections(context_.poller, cluster::Poller::Subjects::list))
+    observer_.count_arrivals();
+    if (const auto all = list_connections(context_.poller, cluster::Poller::Subjects::omit))
       analysis_.add_connections(*all);
   }
 
@@ -198,112 +202,149 @@ class CanaryStep {
     return count;
   }
 
-  Result<void> wait_for_requests(base::nanoseconds budget) {
-    // A resumed run has forgotten the requests for which it had stopped.
-    const bool has_failed_before =
-        !findings::blocking(findings::with_id(*context_.found, canary::kRegression.id),
-                            context_.plan.policy.accept)
-             .empty();
-    const auto started = context_.clock.now();
-    TRY(wait_while("waiting for applications to use an updated server",
-                   budget - observer_.time_waited,
-                   [&] { return has_failed_before || analysis_.expects_requests(); }));
-    observer_.time_waited += context_.clock.now() - started;
-    return wait_while("a JetStream request failed on an updated server; waiting for a retry",
-                      kMaxWaitAfterError,
-                      [&] { return analysis_.has_new_errors(); });
-  }
-
-  // Omits what the operator has accepted, under this or another name.
-  std::vector<canary::Failure> open_failures() const {
-    const auto& policy = context_.plan.policy;
-    auto failures = analysis_.failures();
-    std::erase_if(failures, [&](const canary::Failure& failure) {
-      if (!findings::blocks(failure.finding, policy.accept)) return true;
-      if (failure.finding.id == canary::kLoginRejected.id)
-        return are_auth_failures_expected(context_);
-      return failure.stream.empty() && policy.accept.mentions("permission-revoked");
+  Result<void> wait_for_traffic(bool is_last_chance) {
+    // A resumed run has forgotten the traffic for which it had stopped, and that traffic may be infrequent.
+    const bool has_failed_before = std::ranges::any_of(*context_.found, [&](const auto& finding) {
+      return (finding.id == canary::kRegression.id || finding.id == canary::kInconclusive.id) &&
+             findings::blocks(finding, context_.plan.policy.accept);
     });
-    return failures;
-  }
-
-  Result<Failures> return_leaders(const std::vector<canary::Failure>& failures) {
-    const auto now = context_.poller.latest();
-    cluster::LeaderMoves moves;
-    for (const auto& [key, group] : cluster::raft_groups(now)) {
-      const bool is_affected =
-          std::ranges::count(
-              failures, cluster::path_of(group.stream_key()), &canary::Failure::stream) > 0;
-      const auto old = find_replica(group, false);
-      if (is_affected && !old.empty() && is_movable(group, now) &&
-          analysis_.is_canary(group.leader()->node))
-        moves[key] = old;
+    if (has_failed_before && !analysis_.servers_on(Side::old_server).empty()) {
+      const auto timeout = is_last_chance ? kMaxInvestigation : kMaxWaitForRetry;
+      TRY(wait_while("waiting up to " + base::format_duration(timeout) +
+                         " to see whether the error that paused this run returns",
+                     timeout,
+                     [&] { return open_suspicions().empty(); }));
     }
-    if (std::ranges::any_of(failures, &canary::Failure::involves_meta_leader))
-      TRY(move_meta_leader_to(context_, analysis_.old_servers()));
-    return transfer_leaders(context_, moves, std::chrono::seconds(10));
+    const auto budget = is_last_chance ? kMaxLastWait : kMaxEarlyWait - observer_.time_waited;
+    const auto started = context_.clock.now();
+    TRY(wait_while("waiting for applications to use an updated server", budget, [&] {
+      return analysis_.expects_traffic();
+    }));
+    observer_.time_waited += context_.clock.now() - started;
+    return wait_while(
+        "waiting to see whether an error on an updated server repeats", kMaxWaitForRetry, [&] {
+          return analysis_.has_publishes_in_flight() ||
+                 any_in(SuspicionState::suspected, open_suspicions());
+        });
   }
 
-  // A client may need several attempts to pick an old server.
-  void reconnect_subscribers(const std::vector<canary::Failure>& failures) {
-    constexpr std::size_t kMaxReconnects = 5;
-    for (const auto& failure : failures) {
-      if (failure.client && !failure.is_regression && !analysis_.old_servers().empty() &&
-          reconnected_.size() < kMaxReconnects && reconnected_.insert(failure.client->id()).second)
-        static_cast<void>(disconnect(context_, failure.client->node, {failure.client->client}));
+  static bool any_in(SuspicionState state, const std::vector<Suspicion>& suspicions) {
+    return std::ranges::count(suspicions, state, &Suspicion::state) > 0;
+  }
+
+  // Omits what the operator has accepted, and what an earlier step has already given its time.
+  std::vector<Suspicion> open_suspicions() const {
+    const auto& accepted = context_.plan.policy.accept;
+    auto suspicions = analysis_.suspicions();
+    std::erase_if(suspicions, [&](const Suspicion& suspicion) {
+      const auto& finding = suspicion.finding;
+      if (!findings::blocks(finding, accepted)) return true;
+      if (finding.id == canary::kLoginRejected.id && are_auth_failures_expected(context_))
+        return true;
+      const auto earlier = observer_.investigated.find(finding.subject);
+      if (earlier == observer_.investigated.end() || suspicion.verdict == Verdict::regression)
+        return false;
+      return suspicion.verdict == Verdict::inconclusive
+                 ? accepted.covers(canary::kInconclusive.id, finding.subject)
+                 : suspicion.last_error <= earlier->second;
+    });
+    return suspicions;
+  }
+
+  // Moves the leaders that handle the suspected traffic, where they have a replica on that side.
+  Result<void> move_traffic(const std::vector<Suspicion>& suspicions, Side side) {
+    if (suspicions.empty()) return {};
+    const auto attempt = [&]() -> Result<Failures> {
+      const auto now = context_.poller.fetch();
+      const bool to_canary = side == Side::canary;
+      cluster::LeaderMoves moves;
+      for (const auto& [key, group] : cluster::raft_groups(now)) {
+        const bool is_affected =
+            std::ranges::any_of(suspicions, [&group = group](const Suspicion& one) {
+              return one.stream == cluster::path_of(group.stream_key()) &&
+                     (group.consumer.empty() || one.involves_consumers);
+            });
+        const auto next = is_affected ? find_replica(group, to_canary) : "";
+        if (!next.empty() && is_movable(group, now) &&
+            analysis_.is_canary(group.leader()->node) != to_canary)
+          moves[key] = next;
+      }
+      auto failures = transfer_leaders(context_, moves, std::chrono::seconds(10));
+      if (std::ranges::any_of(suspicions, &Suspicion::involves_meta_leader))
+        TRY(move_meta_leader_to(context_, analysis_.servers_on(side)));
+      return failures;
+    };
+    // The elections are only a means to an end, so their notes would bury the result.
+    const auto add_note = std::exchange(
+        context_.add_note, [](const std::string& note) { base::log::info("canary: {}", note); });
+    auto moved =
+        run_best_effort(context_, {.failure = "could not move leaders", .attempt = attempt});
+    context_.add_note = add_note;
+    return moved;
+  }
+
+  // Sends the suspected traffic wherever its comparison needs it next, until all suspicions are
+  // settled. A single error can wait until the last old server is about to be changed.
+  Result<void> investigate(bool is_last_chance) {
+    const auto first = open_suspicions();
+    if (is_last_chance ? first.empty() : !any_in(SuspicionState::failing, first)) return {};
+    const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
+    base::Wait wait{.timeout = has_old_server ? kMaxInvestigation : kMaxWaitWithoutOldServer};
+    std::optional<std::pair<Side, std::size_t>> last_move;
+    TRY(context_.wait_until(wait, [&]() -> Result<bool> {
+      update();
+      auto suspicions = open_suspicions();
+      if (suspicions.empty() || any_in(SuspicionState::regression, suspicions)) return true;
+      const auto side =
+          any_in(SuspicionState::failing, suspicions) ? Side::old_server : Side::canary;
+      std::erase_if(suspicions, [&](const auto& one) {
+        return side == Side::old_server && one.state != SuspicionState::failing;
+      });
+      const auto& finding = suspicions.front().finding;
+      wait.progress = fmt::format(
+          "waiting up to {} to {}: {}: {}",
+          base::format_duration(wait.timeout),
+          has_old_server ? "compare an error with an old server" : "see whether an error clears",
+          finding.subject,
+          finding.what);
+      const std::pair move(side, suspicions.size());
+      if (has_old_server && std::exchange(last_move, move) != move)
+        TRY(move_traffic(suspicions, side));
+      return false;
+    }));
+    investigated_ = first;
+    return {};
+  }
+
+  // Without an old server, there is nothing left to protect. The run then continues, and its result
+  // reports the recorded findings.
+  Result<void> conclude() {
+    findings::Findings found;
+    auto suspicions = open_suspicions();
+    const bool has_regression = any_in(SuspicionState::regression, suspicions);
+    for (const auto& suspicion : suspicions) {
+      const auto& finding = suspicion.finding;
+      const auto verdict = suspicion.verdict;
+      if (verdict == Verdict::regression) found.push_back(finding);
+      if (verdict == Verdict::inconclusive && !has_regression)
+        found.push_back(canary::as_inconclusive(finding));
+      if (investigated_.empty()) continue;
+      auto& latest = observer_.investigated[finding.subject];
+      latest = std::max(latest, suspicion.last_error);
     }
-  }
-
-  Result<void> check_failures() {
-    const auto suspects = open_failures();
-    if (suspects.empty()) return {};
-    TRY(run_best_effort(context_,
-                        {.failure = "could not move leaders back to an old server",
-                         .attempt = [&] { return return_leaders(suspects); }}));
-    TRY(wait_while("checking whether the old servers have the same problem: " +
-                       suspects.front().finding.subject,
-                   kMaxWaitAfterError,
-                   [&] {
-                     const auto failures = open_failures();
-                     reconnect_subscribers(failures);
-                     return !failures.empty();
-                   }));
-    for (const auto& failure : open_failures()) {
-      // A stream that stays silent has only lost its publishers.
-      if (!failure.is_regression && failure.finding.subject != failure.stream)
-        context_.record_findings(
-            {kNotExercised.at(failure.finding.subject,
-                              "Not confirmed on an old server: " + failure.finding.subject + ": " +
-                                  failure.finding.what)});
-    }
-    analysis_.dismiss_unconfirmed();
-    findings::Findings regressions;
-    for (const auto& failure : open_failures())
-      regressions.push_back(failure.finding);
-    context_.record_findings(regressions);
-    return findings::refusal(regressions, context_.plan.policy.accept);
-  }
-
-  void report_untested() const {
-    std::vector<std::string> names(analysis_.untested_clients().begin(),
-                                   analysis_.untested_clients().end());
-    for (const auto& key : analysis_.untested_streams())
-      names.push_back("stream " + cluster::path_of(key));
-    std::ranges::copy(analysis_.untested_requests(), std::back_inserter(names));
-    for (const auto& account : observer_.unobserved_accounts())
-      names.push_back("the JetStream API in account " + account);
-    if (names.empty()) return;
-    context_.record_findings(
-        {kNotExercised.at("",
-                          fmt::format("Not covered by canary analysis: {}.",
-                                      base::first_few(names, kMaxUntestedNames)),
-                          "Verify manually after the run.")});
+    context_.record_findings(found);
+    if (analysis_.servers_on(Side::old_server).empty()) return {};
+    // Traffic that has returned to an old server must not skip its test on a canary.
+    auto refusal = findings::refusal(found, context_.plan.policy.accept);
+    TRY(refusal ? move_traffic(investigated_, Side::canary)
+                : move_traffic(suspicions, Side::old_server));
+    return refusal;
   }
 
   Context& context_;
   canary::Observer& observer_;
   canary::Analysis& analysis_;
-  std::set<std::pair<std::string, std::uint64_t>> reconnected_;
+  std::vector<Suspicion> investigated_;
 };
 
 }  // namespace

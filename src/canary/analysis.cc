@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "canary/analysis.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
+#include "base/text.h"
 #include "canary/locked_out.h"
-#include "clients/applications.h"
 #include "clients/client_balance.h"
 #include "cluster/client_library.h"
 #include "cluster/snapshot_summary.h"
 #include "findings/acceptances.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -21,10 +23,11 @@ const findings::Kind kRegression(
      .why = "The failure occurs only on updated servers, so finishing the run would spread it to "
             "all servers.",
      .explanation =
-         "natsctl compares how applications behave on updated and old servers: their JetStream API "
-         "requests, their subscriptions, and the progress of streams and consumers. If it finds a "
-         "regression, it rolls back the upgrade where that is safe. Otherwise it moves the leaders "
-         "back to an old server and pauses.\n\nFix the application or the config, and try again. "
+         "JetStream API requests or publishes failed on an updated server, and worked again when "
+         "natsctl moved the leaders to an old server, twice in a row. natsctl rolls back the "
+         "upgrade "
+         "where that is safe. Otherwise it pauses, with the leaders on an old server."
+         "\n\nFix the application or the config, and try again. "
          "For example, error 10025 from 2.12 or later means that a request has an unknown field. "
          "To fix it, upgrade the client library or set `jetstream { strict: false }`."});
 
@@ -37,9 +40,23 @@ const findings::Kind kLoginRejected(
          "rolls back the upgrade if that is safe. Otherwise the run pauses.\n\nThe server log "
          "shows why they were rejected. Fix their credentials or the config, and upgrade again."});
 
+const findings::Kind kInconclusive(
+    {.id = "canary-inconclusive",
+     .severity = findings::Severity::risk,
+     .why = "Either the update or a change to the application has caused the failure.",
+     .explanation = "Something that worked earlier in the run keeps failing on updated servers, "
+                    "and natsctl could not "
+                    "compare it with an old server. The traffic may be too infrequent, or no old "
+                    "server can take it over. "
+                    "natsctl never rolls back without that comparison. It pauses while an old "
+                    "server remains, and otherwise "
+                    "finishes with exit code 6.\n\nCheck whether the application has changed. If "
+                    "it has not, roll back."});
+
 namespace {
 
-constexpr int kMinErrors = 3;
+using State = Comparison::State;
+
 constexpr auto kFrequent = std::chrono::seconds(2);
 // A client that loses a request in an election sends the next one after its timeout, which is 5 to
 // 10 s by default. A longer silence means that the requests were a burst, as when a client reconnects.
@@ -49,7 +66,12 @@ constexpr std::size_t kMaxNames = 3;
 constexpr std::size_t kMaxUncountedCalls = 100'000;
 constexpr std::size_t kMaxRequestKinds = 10'000;
 
-// The other requests go to the leader of their stream or consumer.
+constexpr auto kMaxStoreDelay = std::chrono::milliseconds(500);  // of a publish that has arrived
+constexpr std::uint64_t kMaxSuccessesPerSample = 3;
+constexpr int kNotStored = -1;  // stands for the error code, which only the publisher sees
+constexpr auto kMinWatcherAge = std::chrono::seconds(5);
+
+// The meta leader validates these, even if the leader of a stream or consumer sends the response.
 bool goes_to_meta_leader(const RequestKind& kind) {
   return kind.stream.empty() ||
          !(kind.operation.ends_with(".INFO") || kind.operation.starts_with("STREAM.MSG."));
@@ -59,19 +81,39 @@ std::string stream_path(const RequestKind& kind) {
   return kind.account + "/" + kind.stream;
 }
 
-// Libraries create and drop inboxes by themselves.
-std::set<std::string> subjects_of(const nats::ConnInfo& client) {
-  std::set subjects(client.subscriptions_list.begin(), client.subscriptions_list.end());
-  std::erase_if(subjects, [](const auto& subject) {
-    return subject.starts_with('_') || subject.starts_with('$');
-  });
-  return subjects;
+std::string subject_of(const RequestKind& kind) {
+  return kind.account + "/" + kind.application;
 }
 
-// Returns how many messages the group's leader has stored or delivered.
-std::uint64_t position_of(const cluster::RaftGroupView& group) {
-  const auto& leader = *group.leader();
-  return leader.consumer ? leader.consumer->delivered.consumer_seq : leader.stream->state.last_seq;
+findings::Finding request_rejected(const ApiCall& call) {
+  const auto& kind = call.kind;
+  return kRegression.at(subject_of(kind),
+                        fmt::format("{} rejected this application's {}{} request: {} (error {}).",
+                                    call.server,
+                                    kind.operation,
+                                    kind.stream.empty() ? "" : "." + kind.stream,
+                                    call.error,
+                                    call.error_code));
+}
+
+findings::Finding publishes_rejected(const std::string& stream, const std::string& leader) {
+  return kRegression.at(stream,
+                        leader + " received publishes for this stream, but did not store them.",
+                        "The publishers receive the reason.");
+}
+
+// Key-value watchers and other ordered consumers are lost with their server.
+bool is_active_watcher(const cluster::RaftGroupView& group, const cluster::GroupReplica& leader) {
+  return group.may_be_recreated() &&
+         (leader.consumer->push_bound || leader.consumer->num_waiting > 0);
+}
+
+std::optional<std::uint64_t> last_seq_before_run(const cluster::Baseline& before,
+                                                 const std::string& key) {
+  const auto first = before.find(cluster::kWholeCluster);
+  if (first == before.end() || !first->second.jetstream) return std::nullopt;
+  const auto& streams = first->second.jetstream->streams;
+  return streams.contains(key) ? std::optional(streams.at(key).last_seq) : std::nullopt;
 }
 
 }  // namespace
@@ -96,38 +138,45 @@ findings::Finding login_rejected(const cluster::Sample& node,
       "Check the server log.");
 }
 
+findings::Finding as_inconclusive(const findings::Finding& finding) {
+  return kInconclusive.at(finding.subject, finding.what, finding.remedy);
+}
+
 void Analysis::observe(const cluster::Snapshot& now,
                        const cluster::Baseline& before,
                        const std::string& release) {
-  rejected_logins_.clear();
   for (const auto& [node, baseline] : before) {
     const auto* sample = now.find(node);
     if (!sample || !sample->varz) continue;
-    const bool is_changed = release.empty()
-                                ? sample->varz->config_load_time != baseline.config_loaded
-                                : sample->varz->version == release;
-    (is_changed ? canaries_ : old_servers_).insert(node);
-    (is_changed ? old_servers_ : canaries_).erase(node);
-    time_ = sample->varz->now;
-    if (cluster::led_meta_group(*sample)) is_meta_leader_canary_ = is_changed;
-    if (!is_changed) continue;
-    if (const auto locked_out = find_locked_out(before, now, node); locked_out.is_significant())
-      rejected_logins_.push_back(login_rejected(*sample, locked_out.instances));
+    const auto& varz = *sample->varz;
+    if (release.empty() ? varz.config_load_time != baseline.config_loaded
+                        : varz.version == release) {
+      changed_at_.try_emplace(node, release.empty() ? varz.config_load_time : varz.start);
+      old_servers_.erase(node);
+    } else {
+      old_servers_.insert(node);
+      changed_at_.erase(node);
+    }
+    time_ = varz.now;
+    // On a large cluster, /varz is much more recent than /jsz.
+    if (varz.jetstream["meta"]["leader"].text() == node && meta_leader_ != node) {
+      previous_meta_leader_ = std::exchange(meta_leader_, node);
+      meta_leader_since_ = varz.now;
+    }
   }
-  // Without an old server, credentials that have just expired look the same.
-  if (old_servers_.empty()) rejected_logins_.clear();
-
-  std::erase_if(uncounted_, [&](const ApiCall& call) {
-    const auto* sample = now.find(call.server);
-    if (!sample) return true;
-    if (!sample->varz || sample->varz->now < call.time) return false;
-    const auto changed = release.empty() ? sample->varz->config_load_time : sample->varz->start;
-    count(call, is_canary(call.server) && call.time >= changed);
-    return true;
-  });
-  observe_clients(now);
   groups_ = cluster::shared_raft_groups(now);
-  observe_streams();
+  count_calls(now);
+  observe_logins(now, before);
+  observe_clients(now);
+  observe_streams(before);
+}
+
+std::set<std::string> Analysis::servers_on(Side side) const {
+  if (side == Side::old_server) return old_servers_;
+  std::set<std::string> canaries;
+  for (const auto& [node, time] : changed_at_)
+    canaries.insert(node);
+  return canaries;
 }
 
 // ---- JetStream API
@@ -136,60 +185,88 @@ void Analysis::add_call(ApiCall call) {
   if (uncounted_.size() < kMaxUncountedCalls) uncounted_.push_back(std::move(call));
 }
 
-void Analysis::count(const ApiCall& call, bool is_of_canary) {
+// The order of the calls matters, so one that cannot be counted yet holds back the later ones.
+void Analysis::count_calls(const cluster::Snapshot& now) {
+  // Any client can publish an advisory, and one from the far future would hold back all others.
+  constexpr auto kMaxLead = std::chrono::seconds(30);
+  for (; !uncounted_.empty(); uncounted_.pop_front()) {
+    const auto& call = uncounted_.front();
+    const auto* sample = now.find(call.server);
+    if (!sample) continue;
+    if (!sample->varz) return;
+    if (call.time > sample->varz->now + kMaxLead) continue;
+    if (call.time > sample->varz->now) return;
+    count(call);
+  }
+}
+
+void Analysis::count(const ApiCall& call) {
   if (requests_.size() >= kMaxRequestKinds && !requests_.contains(call.kind)) return;
   auto& requests = requests_[call.kind];
-  if (is_of_canary && call.error_code == 0) {
-    requests.has_succeeded = true;
-  } else if (is_of_canary) {
-    ++requests.errors;
+  auto& comparison = requests.comparison;
+  if (worked_before_.contains(subject_of(call.kind))) comparison.assume_worked();
+  requests.interval = call.time - std::exchange(requests.last_seen, call.time);
+
+  const auto side_at_call = [&](const std::string& node) {
+    return is_canary(node) && call.time >= changed_at_.at(node) ? Side::canary : Side::old_server;
+  };
+  const bool knows_meta_leader = !meta_leader_.empty() && call.time >= meta_leader_since_;
+  if (call.error_code != 0) {
     requests.last_error = call;
-  } else if (call.error_code == 0) {
-    ++requests.old_successes;
-    requests.is_confirmed |= requests.errors >= kMinErrors;
-    requests.interval = call.time - std::exchange(requests.last_old_success, call.time);
-  } else {
-    requests.old_errors.insert(call.error_code);
+    requests.fails_on_meta_leader = goes_to_meta_leader(call.kind) &&
+                                    (call.server == meta_leader_ ||
+                                     (!knows_meta_leader && call.server == previous_meta_leader_));
+    return comparison.add_error(side_at_call(call.server), call.error_code, call.time);
   }
+
+  requests.has_canary_responded |= side_at_call(call.server) == Side::canary;
+  requests.has_passed_meta_leader |=
+      knows_meta_leader && side_at_call(meta_leader_) == Side::canary;
+  // A success says something about an error only if it involves the role that returned the error.
+  if (!requests.fails_on_meta_leader) return comparison.add_success(side_at_call(call.server));
+  if (knows_meta_leader) comparison.add_success(side_at_call(meta_leader_));
 }
 
-bool Analysis::has_new_errors() const {
-  return std::ranges::any_of(requests_, [&](const auto& entry) {
-    const auto& requests = entry.second;
-    return requests.is_failing() && requests.errors < kMinErrors &&
-           time_ - requests.last_error->time < 2 * kFrequent;
-  });
-}
-
-bool Analysis::expects_requests() const {
-  std::set<std::string> led;
-  for (const auto& [key, stream] : streams_) {
-    if (is_canary(leader_of(key))) led.insert(stream.path);
-  }
-  return std::ranges::any_of(requests_, [&](const auto& entry) {
-    const auto& [kind, requests] = entry;
-    return requests.is_untested() && requests.interval <= kFrequent &&
-           time_ - requests.last_old_success <= kMaxRequestPause &&
-           (goes_to_meta_leader(kind) ? is_meta_leader_canary_ : led.contains(stream_path(kind)));
-  });
-}
-
-std::set<std::string> Analysis::untested_requests() const {
-  std::set<std::string> untested;
-  std::set<std::string> tested;  // for any stream
-  for (const auto& [kind, requests] : requests_) {
-    // An ordered consumer sends a few requests whenever it moves.
-    const bool is_regular =
-        requests.old_successes >= kMinErrors && !kind.operation.ends_with(".DELETE");
-    if (is_regular || !requests.is_untested())
-      (requests.is_untested() ? untested : tested)
-          .insert(kind.operation + " by " + kind.application);
-  }
-  std::erase_if(untested, [&](const auto& name) { return tested.contains(name); });
-  return untested;
+Verdict Analysis::verdict_of(const RequestKind& kind, const Requests& requests) const {
+  const bool needs_meta_leader = goes_to_meta_leader(kind) && !meta_leader_.empty();
+  const bool covers_all_roles =
+      requests.has_canary_responded && (requests.has_passed_meta_leader || !needs_meta_leader);
+  const auto verdict = requests.comparison.verdict(time_);
+  return verdict == Verdict::passed && !covers_all_roles ? Verdict::not_covered : verdict;
 }
 
 // ---- Clients
+
+void Analysis::observe_logins(const cluster::Snapshot& now, const cluster::Baseline& before) {
+  std::set<std::string> leafs_on_old_servers;
+  for (const auto& node : old_servers_) {
+    const auto* sample = now.find(node);
+    if (!sample) continue;
+    if (sample->logins) {
+      for (const auto& [instance, application] : sample->logins->rejected)
+        rejected_by_old_servers_.insert(instance);
+    }
+    if (!sample->leafz) continue;
+    for (const auto& leaf : sample->leafz->leafs)
+      leafs_on_old_servers.insert(leaf.name);
+  }
+  rejected_logins_.clear();
+  for (const auto& [node, time] : changed_at_) {
+    auto locked_out = find_locked_out(before, now, node);
+    auto& instances = locked_out.instances;
+    std::erase_if(instances,
+                  [&](const auto& name) { return rejected_by_old_servers_.contains(name); });
+    if (instances.empty()) continue;
+    // A leaf node tries another server only while it is disconnected.
+    const bool has_leaf_returned = std::ranges::any_of(instances, [&](const std::string& name) {
+      return leafs_on_old_servers.contains(name.substr(0, name.rfind(" (")));
+    });
+    rejected_logins_[node] = {login_rejected(*now.find(node), instances),
+                              instances,
+                              locked_out.is_significant(),
+                              has_leaf_returned};
+  }
+}
 
 void Analysis::observe_clients(const cluster::Snapshot& now) {
   untested_clients_.clear();
@@ -198,7 +275,7 @@ void Analysis::observe_clients(const cluster::Snapshot& now) {
     if (is_canary(node)) names.merge(cluster::accepted_applications(sample));
     if (!sample.leafz) continue;
     for (const auto& leaf : sample.leafz->leafs) {
-      if (!leaf.is_spoke.value_or(false)) names.insert(kind_of(leaf));
+      if (!leaf.is_spoke.value_or(false)) names.insert(*applications_.insert(kind_of(leaf)).first);
     }
   }
   std::erase_if(untested_clients_,
@@ -210,55 +287,107 @@ void Analysis::add_connections(const clients::Connections& all) {
     if (!clients::is_application(client)) continue;
     // The temporary node is neither old nor a member, and runs the new release.
     const bool is_old = old_servers_.contains(node);
-    (is_old ? untested_clients_ : tested_clients_).insert(cluster::application_name(client));
-    // A server with very many subscriptions is not asked for their subjects.
-    if (client.name.empty() || std::ssize(client.subscriptions_list) < client.subscriptions)
-      continue;
-    const auto name = clients::application_of(client).name;
-    const auto subjects = subjects_of(client);
-    auto& subscriber = subscribers_.try_emplace(name, Subscriber{subjects}).first->second;
-    if (is_old) {
-      subscriber.instances.insert(cluster::instance_name(client));
-      subscriber.is_exempt |= subjects != subscriber.subjects;
-      if (auto& loss = subscriber.loss) {
-        const auto& failed = loss->client->client;
-        loss->is_regression |= client.start > failed.start &&
-                               cluster::instance_name(client) == cluster::instance_name(failed);
-      }
-    } else if (is_canary(node) && subscriber.instances.contains(cluster::instance_name(client))) {
-      std::vector<std::string> lost;
-      std::ranges::set_difference(subscriber.subjects, subjects, std::back_inserter(lost));
-      subscriber.is_exempt |= lost.empty() || !std::ranges::includes(subscriber.subjects, subjects);
-      const auto what = fmt::format("On {}, this application no longer subscribes to {}.",
-                                    node,
-                                    base::first_few(lost, kMaxNames));
-      if (subscriber.is_exempt || (subscriber.loss && subscriber.loss->is_regression)) continue;
-      subscriber.loss =
-          Failure{.finding = kRegression.at(name, what, "Check the server log on " + node + "."),
-                  .is_regression = false,
-                  .client = {{node, client}}};
+    (is_old ? untested_clients_ : tested_clients_)
+        .insert(*applications_.insert(cluster::application_name(client)).first);
+    // An older connection may have used other credentials, and an unnamed one may be another program.
+    for (auto& [canary, rejected] : rejected_logins_) {
+      rejected.works_on_old_server |=
+          is_old && !client.name.empty() && client.start >= changed_at_.at(canary) &&
+          base::contains(rejected.instances, cluster::instance_name(client));
     }
   }
   std::erase_if(untested_clients_,
                 [&](const auto& name) { return tested_clients_.contains(name); });
 }
 
-// ---- Streams and consumers
+// ---- Streams
 
-std::string Analysis::leader_of(const std::string& key) const {
-  const auto group = groups_->find(key);
-  return group != groups_->end() && group->second.leader() ? group->second.leader()->node : "";
+void Analysis::observe_streams(const cluster::Baseline& before) {
+  std::map<std::string, int> watchers;
+  for (const auto& [key, group] : *groups_) {
+    const auto* leader = group.leader();
+    if (!leader || nats::is_internal(*leader->stream)) continue;
+    if (leader->consumer) {
+      // Clients also create such consumers for a moment, for example to list keys.
+      if (is_active_watcher(group, *leader) &&
+          (has_canary() || time_ - group.created() >= kMinWatcherAge))
+        ++watchers[group.stream_key()];
+      continue;
+    }
+    const auto [at, is_new] = streams_.try_emplace(key);
+    auto& stream = at->second;
+    if (is_new) {
+      stream.path = group.path();
+      stream.last_seq = last_seq_before_run(before, key).value_or(leader->stream->state.last_seq);
+    }
+    if (worked_before_.contains(stream.path)) stream.comparison.assume_worked();
+    observe_publishes(stream, *leader);
+  }
+  for (auto& [key, stream] : streams_) {
+    stream.watchers = watchers[key];
+    if (!has_canary()) stream.watchers_before = std::max(stream.watchers_before, stream.watchers);
+  }
 }
 
-void Analysis::observe_streams() {
-  for (const auto& [key, group] : *groups_) {
-    const auto* leader = group.consumer.empty() ? group.leader() : nullptr;
-    if (!leader || nats::is_internal(*leader->stream)) continue;
-    const auto last = leader->stream->state.last_seq;
-    auto& stream = streams_.try_emplace(key, Stream{group.path(), last}).first->second;
-    stream.is_written |= last > stream.first_seen;
-    stream.is_tested |= is_canary(leader->node);
+// Duplicates and compare-and-swap conflicts are not stored either, but a healthy stream still grows.
+// So publishes count as rejected only while the stream stores nothing at all.
+void Analysis::observe_publishes(Stream& stream, const cluster::GroupReplica& leader) const {
+  const auto requested = leader.sample->requested;
+  if (std::exchange(stream.sampled, requested) == requested) return;
+  const auto side = side_of(leader.node);
+  // A server that leads a stream both before and after its restart is a new leader, too.
+  const bool is_first_canary =
+      side == Side::canary && !std::exchange(stream.was_led_by_canary, true);
+  const bool is_same_leader =
+      std::exchange(stream.leader, leader.node) == leader.node && !is_first_canary;
+  const auto last_seq = leader.stream->state.last_seq;
+  const auto stored = last_seq - std::min(last_seq, std::exchange(stream.last_seq, last_seq));
+  if (stored > 0) {
+    stream.comparison.assume_worked();
+    stream.last_growth = time_;
   }
+  if (stored > 0 || !is_same_leader) stream.arrivals.clear();
+
+  // What a new leader reports at first may be the work of the previous one.
+  stream.is_growing = stored > 0 && is_same_leader;
+  for (std::uint64_t i = 0; stream.is_growing && i < std::min(stored, kMaxSuccessesPerSample); ++i)
+    stream.comparison.add_success(side);
+  for (auto& arrivals = stream.arrivals;
+       arrivals.size() > 1 && arrivals[1].taken + kMaxStoreDelay <= requested;
+       arrivals.pop_front()) {
+    stream.comparison.add_error(side, kNotStored, time_);
+    stream.rejecting_leader = leader.node;
+  }
+}
+
+void Analysis::add_arrivals(const std::string& key, Arrivals arrivals) {
+  auto& known = streams_.at(key).arrivals;
+  if (!known.empty() && known.back().counter != arrivals.counter) known.clear();
+  if (known.empty() || arrivals.count > known.back().count) known.push_back(std::move(arrivals));
+}
+
+bool Analysis::has_publishes_in_flight() const {
+  return std::ranges::any_of(streams_, [](const auto& entry) {
+    return entry.second.arrivals.size() > 1 && !entry.second.comparison.has_new_error();
+  });
+}
+
+std::vector<const cluster::RaftGroupView*> Analysis::quiet_streams() const {
+  std::vector<const cluster::RaftGroupView*> quiet;
+  for (const auto& [key, stream] : streams_) {
+    const auto group = groups_->find(key);
+    const bool has_leader = group != groups_->end() && group->second.leader() != nullptr;
+    if (has_leader && stream.comparison.has_worked() && !stream.is_growing)
+      quiet.push_back(&group->second);
+  }
+  std::ranges::stable_sort(quiet, std::greater(), [&](const auto* group) {
+    const auto& stream = streams_.at(group->key());
+    const bool is_unverified =
+        is_canary(stream.leader) && stream.comparison.verdict(time_) != Verdict::passed;
+    return std::tuple(
+        stream.comparison.state() != State::working, is_unverified, stream.last_growth);
+  });
+  return quiet;
 }
 
 std::vector<std::string> Analysis::untested_streams() const {
@@ -267,8 +396,8 @@ std::vector<std::string> Analysis::untested_streams() const {
     requested.insert(stream_path(kind));
   std::vector<std::string> keys;
   for (const auto& [key, stream] : streams_) {
-    if (!stream.is_tested && groups_->contains(key) &&
-        (stream.is_written || requested.contains(stream.path)))
+    if (!stream.was_led_by_canary && groups_->contains(key) &&
+        (stream.comparison.has_worked() || requested.contains(stream.path)))
       keys.push_back(key);
   }
   std::stable_partition(keys.begin(), keys.end(), [&](const auto& key) {
@@ -277,74 +406,128 @@ std::vector<std::string> Analysis::untested_streams() const {
   return keys;
 }
 
-void Analysis::add_stalls(const std::vector<cluster::Stall>& stalls) {
-  using enum cluster::Stall::Cause;
-  for (const auto& stall : stalls) {
-    const auto leader = leader_of(stall.key);
-    if ((stall.cause != no_deliveries && stall.cause != no_messages) || !is_canary(leader) ||
-        !old_servers_.contains(stall.flowing_leader))
-      continue;
-    const auto& group = groups_->at(stall.key);
-    const auto what = fmt::format("No messages were {} while {} was the leader.",
-                                  stall.cause == no_messages ? "stored" : "delivered",
-                                  leader);
-    stalls_.try_emplace(
-        stall.key,
-        StalledGroup{{.finding = kRegression.at(
-                          group.path(), what, "Check the server log on " + leader + "."),
-                      .stream = cluster::path_of(group.stream_key()),
-                      .is_regression = false},
-                     position_of(group)});
+std::vector<std::string> Analysis::streams_missing_watchers() const {
+  std::vector<std::string> streams;
+  for (const auto& [key, stream] : streams_) {
+    if (stream.watchers < stream.watchers_before && groups_->contains(key))
+      streams.push_back(fmt::format("{} ({} of {})",
+                                    stream.path,
+                                    stream.watchers_before - stream.watchers,
+                                    stream.watchers_before));
   }
-  // An election also takes a stall off the list, so only a new message shows that it has ended.
-  for (auto at = stalls_.begin(); at != stalls_.end();) {
-    auto& [key, stalled] = *at;
-    const auto leader = leader_of(key);
-    const bool has_resumed = !leader.empty() && position_of(groups_->at(key)) > stalled.position;
-    stalled.failure.is_regression |= has_resumed && old_servers_.contains(leader);
-    at = has_resumed && !stalled.failure.is_regression ? stalls_.erase(at) : std::next(at);
-  }
+  return streams;
 }
 
 // ---- The result
 
-std::vector<Failure> Analysis::failures() const {
-  std::vector<Failure> all;
-  for (const auto& finding : rejected_logins_)
-    all.push_back({finding});
+bool Analysis::expects_traffic() const {
+  const auto is_awaited =
+      [&](const Comparison& comparison, Verdict verdict, base::WallTime last_seen) {
+        return verdict == Verdict::not_covered && comparison.has_worked() &&
+               !comparison.has_new_error() && time_ - last_seen <= kMaxRequestPause;
+      };
+  std::set<std::string> led_by_canary;
+  for (const auto& [key, stream] : streams_) {
+    if (!is_canary(stream.leader)) continue;
+    led_by_canary.insert(stream.path);
+    if (is_awaited(stream.comparison, stream.comparison.verdict(time_), stream.last_growth))
+      return true;
+  }
+  return std::ranges::any_of(requests_, [&](const auto& entry) {
+    const auto& [kind, requests] = entry;
+    return is_awaited(requests.comparison, verdict_of(kind, requests), requests.last_seen) &&
+           requests.interval <= kFrequent &&
+           (goes_to_meta_leader(kind) ? is_canary(meta_leader_)
+                                      : led_by_canary.contains(stream_path(kind)));
+  });
+}
+
+std::vector<Suspicion> Analysis::suspicions() const {
+  std::vector<Suspicion> all;
+  for (const auto& [node, rejected] : rejected_logins_) {
+    if (rejected.works_on_old_server) {
+      all.push_back({rejected.finding, State::regression, Verdict::regression});
+    } else if (rejected.is_significant) {
+      all.push_back({rejected.finding, State::failing, Verdict::inconclusive});
+    }
+  }
   for (const auto& [kind, requests] : requests_) {
-    if (!requests.is_failing() || requests.errors < kMinErrors) continue;
-    const auto& call = *requests.last_error;
-    // If no old server can take over, it counts that the request used to work, and keeps failing.
-    const bool is_regression =
-        requests.is_confirmed || (requests.old_successes > 0 && time_ - call.time < kFrequent);
-    if (requests.is_dismissed && !is_regression) continue;
-    const auto what = fmt::format("{} rejects this application's {}{} requests: {} (error {}).",
-                                  call.server,
-                                  kind.operation,
-                                  kind.stream.empty() ? "" : "." + kind.stream,
-                                  call.error,
-                                  call.error_code);
-    all.push_back({kRegression.at(kind.account + "/" + kind.application, what),
+    const auto& comparison = requests.comparison;
+    if (comparison.state() == State::working) continue;
+    all.push_back({request_rejected(*requests.last_error),
+                   comparison.state(),
+                   comparison.verdict(time_),
+                   comparison.last_error(),
                    stream_path(kind),
                    goes_to_meta_leader(kind),
-                   is_regression});
+                   kind.operation.starts_with("CONSUMER.")});
   }
-  for (const auto& [name, subscriber] : subscribers_) {
-    if (subscriber.loss && !subscriber.is_exempt) all.push_back(*subscriber.loss);
+  for (const auto& [key, stream] : streams_) {
+    const auto& comparison = stream.comparison;
+    if (comparison.state() == State::working) continue;
+    all.push_back({publishes_rejected(stream.path, stream.rejecting_leader),
+                   comparison.state(),
+                   comparison.verdict(time_),
+                   comparison.last_error(),
+                   stream.path});
   }
-  for (const auto& [key, stalled] : stalls_)
-    all.push_back(stalled.failure);
   return all;
 }
 
-void Analysis::dismiss_unconfirmed() {
-  std::erase_if(stalls_, [](const auto& entry) { return !entry.second.failure.is_regression; });
-  for (auto& [kind, requests] : requests_) {
-    requests.is_dismissed = requests.errors >= kMinErrors;
+findings::Findings Analysis::new_errors() const {
+  findings::Findings errors;
+  for (const auto& [node, rejected] : rejected_logins_)
+    errors.push_back(rejected.finding);
+  for (const auto& [kind, requests] : requests_) {
+    if (requests.comparison.has_new_error())
+      errors.push_back(request_rejected(*requests.last_error));
   }
-  for (auto& [name, subscriber] : subscribers_)
-    subscriber.is_exempt |= subscriber.loss && !subscriber.loss->is_regression;
+  for (const auto& [key, stream] : streams_) {
+    if (stream.comparison.has_new_error())
+      errors.push_back(publishes_rejected(stream.path, stream.rejecting_leader));
+  }
+  return errors;
+}
+
+std::string Analysis::describe_coverage(std::vector<std::string> unobserved) const {
+  std::vector<std::string> uncovered;
+  std::ranges::set_difference(applications_, tested_clients_, std::back_inserter(uncovered));
+  const auto passed_logins = applications_.size() - uncovered.size();
+  std::size_t passed_streams = 0;
+  std::size_t idle_streams = 0;
+  for (const auto& [key, stream] : streams_) {
+    if (stream.comparison.verdict(time_) == Verdict::passed) {
+      ++passed_streams;
+    } else if (!stream.comparison.has_worked()) {
+      ++idle_streams;
+    } else if (!stream.comparison.has_new_error()) {
+      uncovered.push_back("stream " + stream.path);
+    }
+  }
+  std::map<std::string, bool> has_passed;  // for any stream
+  for (const auto& [kind, requests] : requests_) {
+    if (!requests.comparison.has_new_error())
+      has_passed[kind.operation + " by " + kind.application] |=
+          verdict_of(kind, requests) == Verdict::passed;
+  }
+  const auto passed_requests =
+      std::erase_if(has_passed, [](const auto& entry) { return entry.second; });
+  for (const auto& [name, passed] : has_passed)
+    uncovered.push_back(name);
+  std::ranges::move(unobserved, std::back_inserter(uncovered));
+  if (idle_streams > 0) uncovered.push_back(base::count_of(idle_streams, "idle stream"));
+
+  std::vector<std::string> passed;
+  for (const auto& [count, noun] : {std::pair(passed_logins, "login"),
+                                    {passed_streams, "stream"},
+                                    {passed_requests, "request type"}}) {
+    if (count > 0) passed.push_back(base::count_of(count, noun));
+  }
+  if (passed.empty() && uncovered.empty() && new_errors().empty())
+    return "Canary analysis: no traffic to verify";
+  return "Canary analysis: " +
+         (passed.empty() ? "nothing verified" : base::join(passed, ", ") + " passed") +
+         (uncovered.empty() ? "" : "; not covered: " + base::first_few(uncovered, kMaxNames));
 }
 
 }  // namespace canary

@@ -2,55 +2,62 @@
 #pragma once
 
 #include "canary/api_call.h"
-#include "clients/pacing.h"
-#include "cluster/flow_watch.h"
+#include "canary/comparison.h"
+#include "clients/applications.h"
+#include "cluster/raft_groups.h"
 #include "findings/finding.h"
 
+#include <deque>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
+// Canary analysis (invariant I33) compares how applications behave on the servers that a run has
+// already updated (the canaries) and on the old servers. It needs no version-specific knowledge.
+//
+// Only three things count as failures, and all are explicit:
+// - an error response from the JetStream API (api_call.h);
+// - publishes that reach a stream leader while it stores none of them;
+// - a rejected login (locked_out.h).
+//
+// Applications also break for unrelated reasons, such as a deployment (invariant I23). A failure
+// only opens a suspicion, which actions/analyze_canary.cc settles by moving leaders between old
+// servers and canaries (comparison.h). A rejected client tries another server by itself.
 namespace canary {
 
-// Canary analysis (invariant I33) compares how applications behave on the servers that a run has already
-// updated (the canaries) and on the old servers. It needs no version-specific knowledge and does no
-// I/O.
-//
-// These count as regressions:
-// - Authentication: only canaries reject a client or leaf node (locked_out.h).
-// - JetStream API: a request succeeds on an old server, but always fails with a new error on
-//   canaries.
-// - Subscriptions: an application with a fixed set of subjects is missing some of them on a canary.
-// - Progress: a stream or consumer stalls with a canary as its leader, and resumes with an old
-//   server.
-//
-// Applications also break for unrelated reasons, such as a deployment (invariant I23).
-// actions/analyze_canary.cc therefore moves the leaders or the client back to an old server first,
-// and reports a regression only if the failure goes away. If no old server can take over, an API
-// request that used to succeed and keeps failing counts as a regression without that confirmation.
-
-extern const findings::Kind kRegression;     // subject: an application, stream or consumer
+extern const findings::Kind kRegression;     // subject: an application or a stream
 extern const findings::Kind kLoginRejected;  // subject: the node that rejects the clients
+extern const findings::Kind kInconclusive;   // subject: any of these
 
-// Returns whether a value passed to --accept names a problem found by canary analysis (kRegression
-// or kLoginRejected).
+// Returns whether a value passed to --accept names kRegression or kLoginRejected.
 bool is_regression(const std::string& risk);
 
-// A failure observed on a canary (a server that has already been updated).
-struct Failure {
-  findings::Finding finding;
-  std::string stream = {};  // "ACCOUNT/STREAM", if its leaders may be the cause
+// A failure on a canary that has neither cleared nor occurred on an old server.
+struct Suspicion {
+  findings::Finding finding;  // as it is reported if the failure is a regression
+  Comparison::State state = Comparison::State::failing;
+  Verdict verdict = Verdict::inconclusive;  // if no more evidence arrives
+  base::WallTime last_error{};              // by the servers' clocks; the epoch for logins
+  std::string stream = {};                  // "ACCOUNT/STREAM", if its leaders handle the traffic
   bool involves_meta_leader = false;
-  bool is_regression = true;                       // the failure went away on an old server
-  std::optional<clients::Connection> client = {};  // the client to retry on an old server
+  bool involves_consumers = false;
+};
+
+// The number of publishes that have reached a stream leader, stored or not.
+struct Arrivals {
+  std::string counter;  // identifies the subscriptions; counts of different ones are not comparable
+  std::int64_t count = 0;
+  base::Time taken{};
 };
 
 // Returns the name under which similar leaf nodes are grouped, e.g. "leaf node APP/edge-*". Leaf
 // nodes of one kind probably share a config.
 std::string kind_of(const nats::LeafInfo& leaf);
 
-// Accumulates observations during a run and reports failures on canaries (servers that have already
-// been updated). Not thread-safe.
+// Accumulates the observations of a run. No I/O. Not thread-safe.
 class Analysis {
  public:
   // Updates the analysis from a new snapshot. Servers that run version `release` count as canaries.
@@ -59,100 +66,111 @@ class Analysis {
   void observe(const cluster::Snapshot& now,
                const cluster::Baseline& before,
                const std::string& release);
-  // These functions add data to the snapshot last passed to observe(): client connections, and
-  // stalled streams and consumers. Each connection must include its subscriptions.
+
+  // These add data that was requested after the last observe(). `key` is a stream's group key.
   void add_connections(const clients::Connections& all);
-  void add_stalls(const std::vector<cluster::Stall>& stalls);
-  // Queues a JetStream API call for analysis. The call is not counted until observe() receives
-  // newer monitoring data from the server that handled the call. That data shows whether the server
-  // had already been updated.
+  void add_arrivals(const std::string& key, Arrivals arrivals);
+
+  // Queues a JetStream API call. It counts once observe() has newer data from the server that
+  // responded, which shows whether that server had already been updated.
   void add_call(ApiCall call);
 
-  bool is_canary(const std::string& node) const { return canaries_.contains(node); }
+  // Records that an application or stream worked before the run was resumed.
+  void assume_worked(const std::string& subject) { worked_before_.insert(subject); }
 
-  bool has_canary() const { return !canaries_.empty(); }
+  bool is_canary(const std::string& node) const { return changed_at_.contains(node); }
 
-  const std::set<std::string>& old_servers() const { return old_servers_; }
+  bool has_canary() const { return !changed_at_.empty(); }
 
-  std::vector<Failure> failures() const;
-  // Discards the failures that persisted after the workload was moved back to a server that has not
-  // been updated. Such failures are not regressions.
-  void dismiss_unconfirmed();
+  std::set<std::string> servers_on(Side side) const;
 
-  // Returns whether a JetStream API request has only just started failing on updated servers. If
-  // so, the caller should wait for the application to retry before drawing a conclusion.
-  bool has_new_errors() const;
-  // Returns whether it is worth waiting for more JetStream API requests. This is true if a frequent
-  // type of request has not yet been tested on an updated server, and an updated server would
-  // handle the next such request.
-  bool expects_requests() const;
+  std::vector<Suspicion> suspicions() const;
 
-  // Returns the keys of the active streams that have not yet had an updated server as their leader.
-  // Streams that receive API requests come first.
+  // Returns whether frequent traffic is about to reach a canary for the first time.
+  bool expects_traffic() const;
+
+  // Returns whether publishes have arrived that are neither stored nor known to be rejected.
+  bool has_publishes_in_flight() const;
+
+  // Returns the active streams that have stopped growing, for which add_arrivals() can tell
+  // rejections from silence. The most urgent come first. Valid until the next observe().
+  std::vector<const cluster::RaftGroupView*> quiet_streams() const;
+
+  // Returns the keys of the active streams that no canary has led yet. Streams that receive API
+  // requests come first.
   std::vector<std::string> untested_streams() const;
 
-  // Returns the connected applications and groups of similar leaf nodes that have not yet connected
-  // to an updated server.
+  // Returns the connected applications and kinds of leaf nodes that have not reached a canary yet.
   const std::set<std::string>& untested_clients() const { return untested_clients_; }
 
-  // Returns the kinds of JetStream API requests that no updated server has handled yet, as
-  // "<operation> by <application>", e.g. "STREAM.INFO by console".
-  std::set<std::string> untested_requests() const;
+  // Returns one line that says what has passed and what is not covered, including `unobserved`.
+  std::string describe_coverage(std::vector<std::string> unobserved = {}) const;
+
+  // Returns the errors that appeared during the run and have not cleared, whatever their cause.
+  findings::Findings new_errors() const;
+
+  // Returns the streams that have fewer watchers than before the run, as "APP/KV_prices (2 of 6)".
+  std::vector<std::string> streams_missing_watchers() const;
 
  private:
   struct Requests {
-    int old_successes = 0;
-    base::WallTime last_old_success{};
-    base::nanoseconds interval = base::nanoseconds::max();  // between the last two successes
-    std::set<int> old_errors = {};
-    bool has_succeeded = false;  // this and the next two fields refer to canaries
-    int errors = 0;
+    Comparison comparison;
+    base::WallTime last_seen{};
+    base::nanoseconds interval = base::nanoseconds::max();  // between the last two requests
+    bool has_canary_responded = false;
+    bool has_passed_meta_leader = false;  // on a canary
+    bool fails_on_meta_leader = false;
     std::optional<ApiCall> last_error = {};
-    bool is_confirmed = false;  // succeeded on an old server after failing on canaries
-    bool is_dismissed = false;
-
-    bool is_failing() const {
-      return last_error && !has_succeeded && !old_errors.contains(last_error->error_code);
-    }
-
-    bool is_untested() const { return old_successes > 0 && !has_succeeded && !last_error; }
   };
 
   struct Stream {
+    Comparison comparison;
     std::string path;
-    std::uint64_t first_seen = 0;  // the last sequence when first observed
-    bool is_written = false;
-    bool is_tested = false;
+    std::string leader = {};
+    std::string rejecting_leader = {};
+    base::Time sampled{};
+    std::uint64_t last_seq = 0;
+    base::WallTime last_growth{};
+    bool is_growing = false;
+    bool was_led_by_canary = false;
+    std::deque<Arrivals> arrivals = {};  // since it last grew, in ascending order
+    int watchers_before = 0;
+    int watchers = 0;
   };
 
-  struct StalledGroup {
-    Failure failure;
-    std::uint64_t position = 0;  // the sequence at which it stalled
+  struct RejectedLogins {
+    findings::Finding finding;
+    std::vector<std::string> instances;
+    bool is_significant = false;
+    bool works_on_old_server = false;
   };
 
-  struct Subscriber {
-    std::set<std::string> subjects;  // on old servers
-    std::set<std::string> instances = {};
-    bool is_exempt = false;  // its subjects vary, or a canary has them all
-    std::optional<Failure> loss = {};
-  };
+  Side side_of(const std::string& node) const {
+    return is_canary(node) ? Side::canary : Side::old_server;
+  }
 
-  void count(const ApiCall& call, bool is_of_canary);
+  void count_calls(const cluster::Snapshot& now);
+  void count(const ApiCall& call);
+  Verdict verdict_of(const RequestKind& kind, const Requests& requests) const;
+  void observe_logins(const cluster::Snapshot& now, const cluster::Baseline& before);
   void observe_clients(const cluster::Snapshot& now);
-  void observe_streams();
-  std::string leader_of(const std::string& key) const;
+  void observe_streams(const cluster::Baseline& before);
+  void observe_publishes(Stream& stream, const cluster::GroupReplica& leader) const;
 
-  std::set<std::string> canaries_;
+  std::map<std::string, base::WallTime> changed_at_;  // by canary
   std::set<std::string> old_servers_;
-  base::WallTime time_;  // server time
-  bool is_meta_leader_canary_ = false;
+  base::WallTime time_;      // server time
+  std::string meta_leader_;  // the last one seen
+  base::WallTime meta_leader_since_;
+  std::string previous_meta_leader_;
   std::shared_ptr<const cluster::RaftGroups> groups_;
-  std::vector<ApiCall> uncounted_;
+  std::set<std::string> worked_before_;
+  std::deque<ApiCall> uncounted_;
   std::map<RequestKind, Requests> requests_;
-  std::map<std::string, Stream> streams_;          // by Raft group key
-  std::map<std::string, StalledGroup> stalls_;     // by Raft group key
-  std::map<std::string, Subscriber> subscribers_;  // by application
-  findings::Findings rejected_logins_;
+  std::map<std::string, Stream> streams_;                  // by Raft group key
+  std::map<std::string, RejectedLogins> rejected_logins_;  // by canary
+  std::set<std::string> rejected_by_old_servers_;          // instances
+  std::set<std::string> applications_;  // and kinds of leaf nodes, if ever seen connected
   std::set<std::string> tested_clients_;
   std::set<std::string> untested_clients_;
 };
@@ -161,5 +179,8 @@ class Analysis {
 // `node`.
 findings::Finding login_rejected(const cluster::Sample& node,
                                  const std::vector<std::string>& instances);
+
+// Converts a kRegression or kLoginRejected finding that lacks proof.
+findings::Finding as_inconclusive(const findings::Finding& finding);
 
 }  // namespace canary

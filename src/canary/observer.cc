@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "canary/observer.h"
 
+#include "base/contains.h"
+#include "base/first_few.h"
+#include "base/text.h"
+#include "base/workers.h"
 #include "cluster/io/leaders.h"
 #include "cluster/temp_node_access.h"
+#include "findings/acceptances.h"
 
 #include <algorithm>
+
+#include <fmt/core.h>
 
 namespace canary {
 
@@ -12,6 +19,46 @@ namespace {
 
 constexpr std::size_t kMaxAccounts = 64;  // each takes a connection
 constexpr std::size_t kMaxQueuedCalls = 100'000;
+constexpr std::size_t kMaxCountedStreams = 16;
+constexpr std::size_t kMaxCountedSubjects = 8;  // of one stream
+constexpr auto kCountInterval = std::chrono::seconds(1);
+
+// Returns a subject that matches the filter, e.g. "orders.x" for "orders.*".
+std::string example_of(const std::string& filter) {
+  auto tokens = base::split(filter, '.');
+  std::ranges::replace_if(
+      tokens, [](const auto& token) { return token == "*" || token == ">"; }, "x");
+  return base::join(tokens, ".");
+}
+
+// A stream leader subscribes to the stream's subjects, so /subsz counts the publishes that arrive.
+// A client with the same subscription counts the same messages.
+// Source: nats-server server/stream.go, subscribeToStream.
+base::Result<Arrivals> fetch_arrivals(const cluster::Poller& poller,
+                                      const cluster::RaftGroupView& stream) {
+  const auto& leader = *stream.leader();
+  auto subjects = leader.stream->config.subjects;
+  subjects.resize(std::min(subjects.size(), kMaxCountedSubjects));
+  Arrivals arrivals;
+  for (const auto& subject : subjects) {
+    const auto options = base::Json::object(
+        {{"subscriptions", true}, {"account", stream.account_id()}, {"test", example_of(subject)}});
+    const auto response =
+        TRY(poller.request(leader.node, cluster::MonitoringEndpoint::subsz, options));
+    std::map<std::pair<std::uint64_t, std::string>, std::int64_t>
+        counts;  // oldest connection first
+    for (const auto& match : response["subscriptions_list"].items()) {
+      if (match["subject"].text() == subject && match["qgroup"].text().empty())
+        counts[{match["cid"].unsigned_integer(), match["sid"].text()}] = match["msgs"].integer();
+    }
+    if (counts.empty()) continue;
+    const auto& [id, count] = *counts.begin();
+    arrivals.counter += fmt::format("{}/{} ", id.first, id.second);
+    arrivals.count += count;
+  }
+  arrivals.taken = base::current_clock().now();
+  return arrivals;
+}
 
 }  // namespace
 
@@ -72,7 +119,45 @@ void Observer::update(const cluster::Baseline& before, const std::string& releas
   for (auto& call : calls)
     analysis.add_call(std::move(call));
   analysis.observe(poller_.latest(), before, release);
-  analysis.add_stalls(flows_.stalls());
+}
+
+void Observer::count_arrivals() {
+  const auto now = base::current_clock().now();
+  auto streams = analysis.quiet_streams();
+  streams.resize(std::min(streams.size(), kMaxCountedStreams));
+  const auto next_count = [&](const auto* stream) -> base::Time& {
+    return next_count_[{stream->key(), stream->leader()->node}];
+  };
+  std::erase_if(streams, [&](const auto* stream) { return now < next_count(stream); });
+  auto counts = base::map_concurrently(streams, kMaxCountedStreams, [&](const auto* stream) {
+    return fetch_arrivals(poller_, *stream);
+  });
+  for (std::size_t i = 0; i < streams.size(); ++i) {
+    next_count(streams[i]) = now + kCountInterval;
+    if (counts[i]) analysis.add_arrivals(streams[i]->key(), *std::move(counts[i]));
+  }
+}
+
+std::vector<std::string> Observer::summarize(const std::vector<std::string>& risks,
+                                             bool is_complete) const {
+  constexpr std::size_t kMaxNamedStreams = 5;
+  std::vector<std::string> lines;
+  for (const auto& error : analysis.new_errors()) {
+    if (!base::contains(risks, findings::entry_for(error)) &&
+        !base::contains(risks, findings::entry_for(as_inconclusive(error))))
+      lines.push_back("New error in " + error.subject + ": " + error.what);
+  }
+  if (!is_complete || !analysis.has_canary()) return lines;
+
+  if (const auto streams = analysis.streams_missing_watchers(); !streams.empty())
+    lines.insert(lines.begin(),
+                 "Watchers not recreated yet: " + base::first_few(streams, kMaxNamedStreams) +
+                     ". Some clients need 30s, and some need a restart.");
+  std::vector<std::string> unobserved;
+  for (const auto& account : unobserved_)
+    unobserved.push_back("the JetStream API in account " + account);
+  lines.insert(lines.begin(), analysis.describe_coverage(std::move(unobserved)));
+  return lines;
 }
 
 }  // namespace canary

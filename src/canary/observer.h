@@ -8,14 +8,11 @@
 
 namespace canary {
 
-// Collects data for the canary analysis during a run. Never changes the cluster, and starts no
-// threads. Not thread-safe.
+// Collects data for the canary analysis during a run. Never changes the cluster. Not thread-safe.
 class Observer {
  public:
-  // Creates an observer that gets monitoring data from `poller` and uses `flows` to detect stalled
-  // streams and consumers. The arguments must outlive the observer.
-  Observer(const plan::Plan& plan, const cluster::Poller& poller, const cluster::FlowWatch& flows)
-      : plan_(plan), poller_(poller), flows_(flows) {}
+  // The arguments must outlive the observer.
+  Observer(const plan::Plan& plan, const cluster::Poller& poller) : plan_(plan), poller_(poller) {}
 
   // Subscribes to the JetStream API advisories of each account that has streams. Idempotent. If
   // there is no temporary node to connect to, uses any server except `busy_node`, because an open
@@ -26,11 +23,20 @@ class Observer {
   // Returns the accounts that natsctl cannot access.
   const std::set<std::string>& unobserved_accounts() const { return unobserved_; }
 
-  // Feeds the analysis with the latest monitoring data, API advisories, and stalled streams and
-  // consumers. See Analysis::observe() for the arguments.
+  // Feeds the analysis with the latest monitoring data and API advisories. See Analysis::observe()
+  // for the arguments.
   void update(const cluster::Baseline& before, const std::string& release);
 
+  // Asks the leaders of a few quiet streams how many publishes have arrived, at most once per second
+  // for each stream. Call it after update().
+  void count_arrivals();
+
+  // Returns the lines for the summary of a run. Omits errors of the subjects of `risks`, which the run reports itself, and
+  // omits the coverage unless the run `is_complete`.
+  std::vector<std::string> summarize(const std::vector<std::string>& risks, bool is_complete) const;
+
   Analysis analysis;
+  std::map<std::string, base::WallTime> investigated;  // by subject: its last error at that time
   base::nanoseconds time_waited{};  // total time this run has waited for canary traffic
 
  private:
@@ -44,11 +50,11 @@ class Observer {
 
   const plan::Plan& plan_;
   const cluster::Poller& poller_;
-  const cluster::FlowWatch& flows_;
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();  // filled by connection threads
   std::optional<std::string> route_;  // the ID of the temporary node, or else the busy node
   std::map<std::string, base::Result<cluster::JetStreamApi>> apis_;  // by domain
   std::set<std::string> unobserved_;
+  std::map<std::pair<std::string, std::string>, base::Time> next_count_;  // by stream and leader
 };
 
 }  // namespace canary

@@ -198,8 +198,7 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
                .step = *flow.step,
                .cause = evidence->cause,
                .previous_leader = has_moved ? flow.flowing_leader : "",
-               .may_skip_messages = may_skip,
-               .flowing_leader = flow.flowing_leader};
+               .may_skip_messages = may_skip};
 }
 
 std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time) {

@@ -52,7 +52,6 @@ struct Stall {
   // True if another replica of the interest stream holds messages that are missing on the
   // consumer's server.
   bool may_skip_messages = false;
-  std::string flowing_leader = {};  // the last leader under which the group made progress
 };
 
 // Delivery delays of active consumers from any cause, such as an election, a lost pull request or a

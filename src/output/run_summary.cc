@@ -137,8 +137,6 @@ std::string summary_text(const ProgressState& progress,
     add(describe_verification(state, ending));
     add(describe_consumer_impact(ending.readers));
     add(state.balance);
-    for (const auto& note : findings::with_id(state.findings, "not-exercised"))
-      add(note.what);
   } else {
     text += cause_of_stop(state, ending.reason, terminal);
     if (!playbook::members_of(state.steps).empty() ||
@@ -151,6 +149,13 @@ std::string summary_text(const ProgressState& progress,
     if (ending.impact.empty() || !ending.readers.stalled.empty())
       add(describe_consumer_impact(ending.readers));
   }
+  auto canary = ending.canary;
+  if (canary.size() > kMaxLinesOfCause && !terminal.verbose) {
+    canary.resize(kMaxLinesOfCause - 1);
+    canary.push_back(
+        fmt::format("… {} more errors in the report", ending.canary.size() - canary.size()));
+  }
+  std::ranges::for_each(canary, add);
   return text + follow_ups_text(state, terminal.width);
 }
 

@@ -29,6 +29,8 @@ std::string head(const RunResult& result, int width) {
   add("traffic", traffic_sentence(result.traffic));
   add("consumers", describe_consumer_impact(result.readers));
   add("jetstream", jetstream_summary(result));
+  for (const auto& line : state.canary)
+    add("canary", line);
   for (const auto& change : state.changes)
     add("change", change);
   for (const auto& skipped : state.steps.skipped)

@@ -170,6 +170,7 @@ void map_fields(Ending& data, auto&& field) {
   field("readers", data.readers);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);
+  field("canary", data.canary);
 }
 
 void map_fields(RunPaused& data, auto&& field) {

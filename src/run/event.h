@@ -238,6 +238,7 @@ struct Ending {
   ConsumerReport readers = {};
   bool is_rollback_blocked = false;
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
+  std::vector<std::string> canary = {};          // the result of canary analysis, one line each
 };
 
 // The run is paused, and can be continued with `natsctl resume`.

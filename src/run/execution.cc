@@ -17,6 +17,7 @@
 #include "run/consumer_recovery.h"
 #include "run/next_steps.h"
 #include "run/rollback_checks.h"
+#include "run/status.h"
 
 #include <algorithm>
 #include <mutex>
@@ -185,13 +186,32 @@ void Execution::observe_canary(const Step& step) {
       platform::traits_of(context.plan.nodes.front().executor).starts_from_template;
   const bool is_change = !keeps_release(run.steps) || has_template ||
                          actions::may_apply_config_edits(run.steps, run.findings);
-  const bool is_needed =
-      is_change && !step.is_undo() && (context.canary != nullptr || step.is_of_member()) &&
+  const bool begins =
+      is_change && step.is_of_member() &&
       std::ranges::count(run.remaining_steps(), playbook::kAnalyzeCanary, &Step::action) > 0;
+  // Errors after the last analysis still belong in the summary. natsctl's own connections would
+  // delay the removal of the temporary node.
+  const bool is_needed =
+      (begins || context.canary != nullptr) && !step.is_undo() && !step.type().removes_temp_node();
+  if (begins && context.canary == nullptr) {
+    for (const auto& finding : run.findings) {
+      if (finding.id == canary::kRegression.id || finding.id == canary::kInconclusive.id)
+        canary_.analysis.assume_worked(finding.subject);
+    }
+  }
   context.canary = is_needed ? &canary_ : nullptr;
   if (!is_needed) return canary_.unsubscribe();
   canary_.subscribe(step.node);
   canary_.update(run.before, keeps_release(run.steps) ? "" : run.release);
+}
+
+std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {
+  // The errors of a rolled-back run have ended with the new version.
+  if (!canary_.analysis.has_canary() || is_rolled_back(outcome.reason)) return {};
+  const bool is_complete = state().remaining_steps().empty();
+  if (is_complete)
+    canary_.update(state().before, keeps_release(state().steps) ? "" : state().release);
+  return canary_.summarize(outcome.risks, is_complete);
 }
 
 Result<void> Execution::end_stalls(const Step& step, const std::stop_token& stop) {

@@ -120,6 +120,9 @@ struct Execution {
   // has not reconnected, uses Reason::clients_missing instead of `reason`.
   base::Result<Outcome> finish_unless_clients_missing(Reason reason, const std::string& text);
 
+  // Returns the lines of Ending::canary.
+  std::vector<std::string> summarize_canary(const Outcome& outcome);
+
   // Removes the temporary node's files, unless the node is still running or does not belong to this
   // run.
   base::Result<void> remove_temp_node_files();
@@ -142,7 +145,7 @@ struct Execution {
   const playbook::Step* find_lost_temp_node(const playbook::Step& step);
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
-  canary::Observer canary_{context.plan, context.poller, *context.flows};
+  canary::Observer canary_{context.plan, context.poller};
   bool has_begun_change_ = false;  // see platform::Deployment
   std::mutex watch_mutex_;
   std::stop_source disturbance_{std::nostopstate};  // cancels the current work

@@ -14,6 +14,8 @@ Response response_to(const Incident& incident) {
   switch (incident.evidence) {
     case Evidence::recovering:
       return Response::wait;
+    case Evidence::inconclusive:
+      return Response::pause;
     case Evidence::exited:  // even if a supervisor has started the server again
       return unless_rollback_requested(Response::revert);
     case Evidence::change_rejected:
@@ -39,6 +41,7 @@ std::string describe_decision(const Incident& incident) {
                                     "change-rejected",
                                     "failed-health-check",
                                     "cannot-rejoin",
+                                    "inconclusive",
                                     "regression"};
   constexpr std::array kStoreStates = {"ready", "recovering", "unknown"};
   constexpr std::array kResponses = {"wait", "pause", "revert", "roll-back"};

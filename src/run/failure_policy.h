@@ -15,6 +15,7 @@ enum class Evidence {
   change_rejected,      // the server or its platform refused to start or to load the config
   failed_health_check,  // see gates::GateResult::blames_change
   cannot_rejoin,        // see gates::Lag::cannot_rejoin()
+  inconclusive,         // applications fail, but canary analysis cannot tell why
   regression,           // confirmed by canary analysis
 };
 

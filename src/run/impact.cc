@@ -129,6 +129,10 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
   if (const auto nodes = subjects_of(evidence, canary::kLoginRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
             remedy + " Resuming would lock these applications out of every server."};
+  if (const auto subjects = subjects_of(evidence, canary::kInconclusive); !subjects.empty())
+    return {"Traffic that worked earlier in the run keeps failing: " + subjects + ".",
+            "natsctl could not compare it with an old server. Unless the application has changed, "
+            "suspect the update."};
   if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
     return {"Data was lost in " + lost + ".",
             "Resuming or rolling back won't recover the data. Restore it from a backup."};
@@ -157,9 +161,10 @@ Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evid
 std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence) {
   const auto reason = evidence.reason;
   if (reason == Reason::no_progress) return describe_slow_start(evidence);
-  const bool has_failed = changed_the_cluster(state) &&
-                          (reason == Reason::step_failed || reason == Reason::recovery_failed ||
-                           reason == Reason::clients_missing);
+  const bool has_failed =
+      changed_the_cluster(state) &&
+      (reason == Reason::step_failed || reason == Reason::recovery_failed ||
+       reason == Reason::clients_missing || reason == Reason::application_errors);
   if (auto lines = describe_loss(state, evidence); has_failed && !lines.empty()) return lines;
   // A stream without new messages is the weakest evidence, since its publishers may have ended.
   auto certain = evidence;

@@ -76,7 +76,10 @@ Response decide_response(Execution& run, const base::Error& failure, MayWait may
                     .store = find_store_state(run.state(), now),
                     .is_rollback_requested = plan.policy.on_failure == plan::OnFailure::rollback ||
                                              run.state().request == ControlRequest::abort};
-  if (!failure.risks.empty() && canary::is_regression(failure.risks.front())) {
+  const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
+  if (risk == canary::kInconclusive.id) {
+    incident.evidence = Evidence::inconclusive;
+  } else if (canary::is_regression(risk)) {
     incident.evidence = Evidence::regression;
     incident.is_rollback_safe = can_undo_regression(run);
   } else if (incident.evidence == Evidence::cannot_rejoin) {

@@ -2,8 +2,10 @@
 #include "run/run_state.h"
 
 #include "base/contains.h"
+#include "canary/analysis.h"
 #include "cluster/data_loss.h"
 #include "playbook/maintenance.h"
+#include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
 
 #include <algorithm>
@@ -61,6 +63,8 @@ struct Transition {
 
   void operator()(const FindingsRecorded& recorded) const {
     findings::append(state.findings, recorded.findings);
+    findings::append(state.inconclusive,
+                     findings::with_id(recorded.findings, canary::kInconclusive.id));
   }
 
   void operator()(const RisksAccepted& accepted) const { state.accepted.add_all(accepted.entries); }
@@ -92,6 +96,7 @@ struct Transition {
     if (started.changes) state.approved.erase(event.node);
     const auto* step = state.find(event.step);
     if (step == nullptr) return;
+    if (step->action == playbook::kAnalyzeCanary) state.inconclusive.clear();
     const auto& type = step->type();
     if (type.effect != playbook::Effect::none) state.ever_touched.insert(event.step);
     if (step->is_of_member()) {
@@ -273,6 +278,7 @@ struct Transition {
     state.rollback_risks = ending.rollback_risks;
     state.left = ending.left;
     state.impact = ending.impact;
+    state.canary = ending.canary;
     state.newly_lost_messages = 0;  // the final ledger includes them
     const bool counts =
         exit_code_of(ending.reason) == kPaused || ending.reason == Reason::messages_lost;

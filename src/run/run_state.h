@@ -74,7 +74,9 @@ struct RunState {
   std::vector<std::string> rollback_risks;
   std::vector<std::string> left;
   std::vector<std::string> impact;
-  findings::Findings findings;  // from preflight checks and steps
+  findings::Findings findings;           // from preflight checks and steps
+  std::vector<std::string> canary = {};  // see Ending::canary
+  findings::Findings inconclusive = {};  // the open verdicts of the latest canary analysis
   findings::Acceptances accepted;
 
   std::set<std::string> done;              // completed step IDs, including the current recovery

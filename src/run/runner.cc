@@ -65,7 +65,8 @@ ConsumerReport report_consumers(const RunnerContext& context) {
 void preview_rollback(const Execution& run, Ending& ending) {
   ending.is_rollback_blocked = run.is_rollback_blocked();
   if (ending.is_rollback_blocked ||
-      (ending.reason != Reason::step_failed && ending.reason != Reason::clients_missing))
+      (ending.reason != Reason::step_failed && ending.reason != Reason::clients_missing &&
+       ending.reason != Reason::application_errors))
     return;
   for (const auto& obstacle : run.find_rollback_obstacles()) {
     ending.is_rollback_blocked |= obstacle.severity == findings::Severity::error;
@@ -462,6 +463,11 @@ Result<Outcome> Runner::final_outcome() {
         run_.context.plan, state().steps, run_.context.poller.fetch(), state().before);
     if (!notes.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{notes}}));
   }
+  if (const auto passed = findings::refusal(state().inconclusive, run_.context.plan.policy.accept);
+      !passed) {
+    return Outcome::finished(Reason::application_errors, passed.error().what)
+        .unless_accepted(passed.error().risks);
+  }
   return run_.finish_unless_clients_missing(Reason::succeeded, state().verified);
 }
 
@@ -492,6 +498,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
                          .back = applications.back,
                          .instances = applications.instances,
                          .instances_back = applications.instances_back};
+  ending.canary = run_.summarize_canary(outcome);
   ending.readers = report_consumers(run_.context);
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
   const auto before = state().before.find(cluster::kWholeCluster);

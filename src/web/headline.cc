@@ -114,6 +114,8 @@ Headline headline_of(const PageState& page) {
   Headline headline{.status = status,
                     .title = subject_of(state) + " " + predicate_of(page, status),
                     .details = details_of(page, status)};
+  if (state.reason)
+    std::ranges::transform(state.canary, std::back_inserter(headline.details), sentence);
   std::erase(headline.details, "");
   if (status == Status::held) headline.cause = *state.hold;
   if (status == Status::failed || page.failed_step() != nullptr) headline.cause = state.message;

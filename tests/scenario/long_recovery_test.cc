@@ -6,8 +6,7 @@
 // This is not a file in cases/, because the output has hundreds of progress lines.
 TEST_CASE("system: a two-hour store recovery with 10,000 groups completes with default settings") {
   simulation::Scenario().play(R"(
-cluster A,B,C jetstream groups=10000 election=2s
-edit plan.yaml 'policy:' '# policy:'
+cluster A,B,C jetstream groups=10000 election=2s defaults
 stream ORDERS on=A,B,C messages=1000000
 B recovers-store-in 2h
 B catches-up-in 10m

@@ -132,7 +132,7 @@ Result<void> move_meta_leader_to(const Context& context, const std::set<std::str
           kStepDown, cluster::supports_placement(now, leader) ? preferred : base::Json()));
     TRY(wait_for_new_leader(context, leader));
   }
-  return Error(ErrorCode::timeout, "none of the old servers was elected meta leader");
+  return Error(ErrorCode::timeout, "none of the requested servers was elected meta leader");
 }
 
 }  // namespace actions

@@ -338,7 +338,8 @@ Result<void> refuse_if_release_rejects_clients(const Context& context) {
     const auto* sample = now.find(node);
     if (!sample || !sample->varz || sample->varz->version == before.version) continue;
     const auto instances = canary::find_locked_out(context.before, now, node).instances;
-    if (!instances.empty()) found.push_back(canary::login_rejected(*sample, instances));
+    if (!instances.empty())
+      found.push_back(canary::as_inconclusive(canary::login_rejected(*sample, instances)));
   }
   return findings::refusal(found, context.plan.policy.accept);
 }

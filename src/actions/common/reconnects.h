@@ -95,7 +95,7 @@ base::Result<void> wait_for_reconnects(const Context& context);
 // wait_for_reconnects() first.
 base::Result<void> refuse_if_clients_missing(const Context& context);
 
-// Fails with canary::kLoginRejected if clients are missing because the new version rejects their
+// Fails with canary::kInconclusive if clients are missing because the new version rejects their
 // credentials.
 base::Result<void> refuse_if_release_rejects_clients(const Context& context);
 

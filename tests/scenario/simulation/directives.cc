@@ -91,6 +91,8 @@ void Scenario::create_cluster(const Words& words) {
         base::contains(words, "unmonitored") ? ""
                                              : fmt::format("monitor: 127.0.0.1:{}, ", 8222 + i));
   }
+  if (base::contains(words, "defaults"))
+    plan = base::replace_all(plan, "gates: { stable_for: 500ms, timeout: 10s }", "");
   world().write_file("plan.yaml", plan);
   world().clock.wait(1min, {});
   if (has_jetstream) world().jetstream.peers = names;

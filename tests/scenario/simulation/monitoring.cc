@@ -237,6 +237,9 @@ Json monitor(const World& world,
     for (const auto& [stream, count] : world.direct_gets)
       matches.push(
           Json::object({{"subject", "$JS.API.DIRECT.GET." + stream + ".>"}, {"msgs", count}}));
+    if (const auto stream = world.arrivals.find(options["test"].text());
+        stream != world.arrivals.end())
+      matches.push(Json::object({{"subject", stream->first}, {"msgs", stream->second}}));
     response.set("subscriptions_list", matches);
   } else if (endpoint == "leafz") {
     auto leafs = Json::array();

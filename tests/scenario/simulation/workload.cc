@@ -12,16 +12,40 @@ namespace simulation {
 
 namespace {
 
-// `error`: with which every server responds. Only the leader of the first stream answers STREAM.INFO.
+bool is_strict(const Host& host) {
+  return host.server->binary.defect == "strict" ||
+         host.server->config.tags() == std::vector<std::string>{"strict"};
+}
+
+// Calls `send` on the schedule in the options `every=1s` and `active=10s/30s`, for as long as `is_running`.
+void send_regularly(World& world,
+                    const std::vector<std::string>& options,
+                    const std::string& default_interval,
+                    std::function<bool()> is_running,
+                    std::function<void()> send) {
+  const auto cycle = base::split(option(options, "active", "1s/1s"), '/');
+  world.repeat(*base::parse_duration(option(options, "every", default_interval)),
+               [=,
+                &world,
+                started = world.clock.now(),
+                active = *base::parse_duration(cycle.at(0)),
+                period = *base::parse_duration(cycle.at(1))] {
+                 if (is_running() && (world.clock.now() - started) % period < active) send();
+                 return is_running();
+               });
+}
+
+// `error`: with which every server responds. The leader of the request's stream handles STREAM.INFO alone. The meta
+// leader validates all other requests first, and responds only to reject them.
 void publish_advisory(World& world, const Client& client, const std::string& request, int error) {
   using base::Json;
-  const auto& leader = request.starts_with("STREAM.INFO") ? world.jetstream.streams.front().leader
-                                                          : world.jetstream.meta_leader;
-  if (leader.empty() || client.host.empty()) return;
-  const auto& server = *world.hosts.at(leader).server;
-  if (server.binary.defect == "strict" ||
-      server.config.tags() == std::vector<std::string>{"strict"})
-    error = 10025;
+  const auto& stream = *std::ranges::find(
+      world.jetstream.streams, base::split(request, '.').at(2), &support::FakeStream::name);
+  const auto& validator =
+      request.starts_with("STREAM.INFO") ? stream.leader : world.jetstream.meta_leader;
+  if (validator.empty() || stream.leader.empty() || client.host.empty()) return;
+  if (is_strict(world.hosts.at(validator))) error = 10025;
+  const auto& leader = error != 0 ? validator : stream.leader;
   auto response = Json::object();
   if (error != 0)
     response.set(
@@ -42,25 +66,34 @@ void publish_advisory(World& world, const Client& client, const std::string& req
 void publish(World& world, support::FakeStream& stream) {
   if (stream.leader.empty()) return;
   const auto& defect = world.hosts.at(stream.leader).server->binary.defect;
-  if (defect == "stores-nothing") return;
+  ++world.arrivals[stream.name];
+  if (defect == "stores-nothing" || world.broken_publishers.contains(stream.name)) return;
   ++stream.messages;
   ++stream.last;
   stream.last_write = world.clock.wall();
   for (auto& consumer : stream.consumers) {
-    if (consumer.has_pull_request && consumer.ack_floor == consumer.delivered &&
-        defect != "delivers-nothing")
+    if (consumer.has_pull_request && consumer.ack_floor == consumer.delivered)
       consumer.ack_floor = consumer.delivered = stream.last;
   }
 }
 
-// Returns false if `event` is none of these.
-bool change_traffic(World& world, support::FakeStream& stream, const std::string& event) {
+// Returns false for an unknown directive.
+bool change_traffic(World& world,
+                    support::FakeStream& stream,
+                    const std::vector<std::string>& words) {
+  const auto& event = words.at(0);
   if (event == "start-publisher") {
     stream.has_publisher = true;
-    world.repeat(200ms, [&world, &stream] {
-      publish(world, stream);
-      return stream.has_publisher;
-    });
+    send_regularly(
+        world,
+        words,
+        "200ms",
+        [&stream] { return stream.has_publisher; },
+        [&world, &stream] { publish(world, stream); });
+  } else if (event == "break-publisher") {
+    world.broken_publishers.insert(stream.name);
+  } else if (event == "fix-publisher") {
+    world.broken_publishers.erase(stream.name);
   } else if (event == "stop-publisher") {
     stream.has_publisher = false;
   } else if (event == "start-worker" || event == "stop-worker") {
@@ -94,13 +127,20 @@ void Scenario::add_client(const Words& words) {
   client.reconnects = !base::contains(words, "never-reconnects");
   client.reconnect_wait = *base::parse_duration(option(words, "reconnect-wait", "200ms"));
   if (base::contains(words, "pinned")) client.only_server = option(words, "on");
-  world().connect(client, world().hosts.at(option(words, "on")));
+  const auto is_chosen = [on = option(words, "on")](const auto& host) {
+    return on.empty() ? host.second.accepts_clients() : host.first == on;
+  };
+  world().connect(client, std::ranges::find_if(world().hosts, is_chosen)->second);
   if (!interrupt_) client.connection.start -= 5min;
   if (const auto request = option(words, "requests"); !request.empty()) {
-    world().repeat(1s, [this, &client, request, error = std::stoi(option(words, "error", "0"))] {
-      publish_advisory(world(), client, request, error);
-      return client.reconnects;
-    });
+    send_regularly(
+        world(),
+        words,
+        "1s",
+        [&client] { return client.reconnects; },
+        [this, &client, request, error = std::stoi(option(words, "error", "0"))] {
+          publish_advisory(world(), client, request, error);
+        });
   }
 }
 
@@ -174,7 +214,7 @@ bool Scenario::change_workload(const Words& words) {
   } else if (words[0] == "delete") {
     streams.erase(stream);
   } else {
-    return change_traffic(world(), *stream, words[0]);
+    return change_traffic(world(), *stream, words);
   }
   return true;
 }

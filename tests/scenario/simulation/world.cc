@@ -213,8 +213,7 @@ void World::connect(Client& client, const Host& host) {
 void World::authorize(Client& client) {
   const auto& server = *hosts.at(client.host).server;
   auto& connection = client.connection;
-  connection.subscriptions_list =
-      server.binary.defect == "drops-subscriptions" ? std::vector<std::string>() : client.subjects;
+  connection.subscriptions_list = client.subjects;
   if (!accepts_login(server, connection.authorized_user, client.password) ||
       server.binary.defect == "rejects-" + connection.name)
     return disconnect(client, "Authentication Failure");

@@ -8,6 +8,8 @@
 #include "tests/scenario/simulation/virtual_clock.h"
 #include "tests/support/fake_jetstream.h"
 
+#include <set>
+
 namespace simulation {
 
 // Hosts, servers and clients, as far as natsctl can observe them. contract_test.cc compares that with real servers.
@@ -106,8 +108,10 @@ class World {
   std::deque<Client> clients;
   // natsctl's subscriptions to the API advisories, by connection.
   std::map<const void*, std::function<void(const net::Message&)>> advisory_handlers;
-  std::map<std::string, int> direct_gets;  // by stream
-  std::vector<int> foreign_ports;          // on which other programs listen
+  std::map<std::string, int> direct_gets;   // by stream
+  std::map<std::string, int> arrivals;      // publishes, by stream
+  std::set<std::string> broken_publishers;  // streams whose publishes every version rejects
+  std::vector<int> foreign_ports;           // on which other programs listen
   support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
 
   base::nanoseconds election_time{};

@@ -75,7 +75,8 @@ TEST_SUITE("e2e: impact") {
     });
   }
 
-  TEST_CASE("a first server that rejects a leaf node returns to the old release") {
+  TEST_CASE(
+      "a rejected leaf node that knows no old server pauses the run, and a rollback restores it") {
     auto options = three_real_servers(false);
     options.members = {"A", "B"};
     const e2e::Testbed testbed(options);
@@ -101,8 +102,9 @@ TEST_SUITE("e2e: impact") {
     plan_faulty_release(testbed, options.to, "s/password: right/password: wrong/\n");
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
     CAPTURE(result.text);
-    CHECK(support::ended_with(result, run::Reason::failed_and_rolled_back));
-    CHECK(result.has("login-rejected"));
+    CHECK(support::ended_with(result, run::Reason::step_failed));
+    CHECK(result.has("canary-inconclusive"));
+    CHECK(support::ended_with(testbed.natsctl({"rollback", "--yes"}), run::Reason::rolled_back));
     check_all_run(testbed, options);
     support::eventually("the leaf node is back", has_leaf);
   }

@@ -40,15 +40,14 @@ TEST_CASE("the observer subscribes once to each account that it can access, and 
   support::eventually("all streams are listed",
                       [&] { return cluster::raft_groups(poller.fetch()).size() == 3; });
 
-  const cluster::FlowWatch flows;
-  canary::Observer observer(plan, poller, flows);
+  canary::Observer observer(plan, poller);
   observer.subscribe("");
   CHECK(observer.unobserved_accounts() == std::set<std::string>{"OTHER"});
   support::eventually("the analysis has seen the requests", [&] {
     request("app", "INFO.ONE", "");
     poller.fetch();
     observer.update({{"A", {}}}, "next");
-    return observer.analysis.untested_requests().contains("STREAM.INFO by shop");
+    return observer.analysis.describe_coverage().find("STREAM.INFO by shop") != std::string::npos;
   });
 
   const auto subscribers = [&] {
@@ -66,4 +65,49 @@ TEST_CASE("the observer subscribes once to each account that it can access, and 
   CHECK(first.size() == 1);
   observer.subscribe("");
   CHECK(subscribers() == first);
+}
+
+TEST_CASE("the observer tells rejected publishes from silence on real servers") {
+  for (const auto* series : {"2.9", "2.15"}) {
+    INFO(series);
+    const support::TempDir store;
+    const support::ServerProcess server(
+        {.release = support::Release::real(series),
+         .config = fmt::format(R"(server_name: A, jetstream {{ store_dir: "{}" }})",
+                               store.path().string()),
+         .monitored = true});
+    plan::Plan plan;
+    plan.nodes = {{.name = "A",
+                   .client = {"127.0.0.1", server.port()},
+                   .monitor = {"127.0.0.1", server.monitor_port()}}};
+    const auto client = net::NatsConnection::open(
+        {.servers = {net::client_url(plan.nodes[0])}, .name = "shop", .auth = {}, .events = {}});
+    REQUIRE(client);
+    const auto request = [&](const std::string& subject, const std::string& body) {
+      REQUIRE((*client)->request(subject, body, std::chrono::seconds(20)));
+    };
+    request("$JS.API.STREAM.CREATE.SILENT", R"({"name": "SILENT"})");
+    request("$JS.API.STREAM.CREATE.SMALL",
+            R"({"name": "SMALL", "subjects": ["other", "small.*.>"], "max_msg_size": 4})");
+    REQUIRE((*client)->subscribe("*", "", [](const net::Message&) {}));
+
+    cluster::Poller poller(base::current_clock());
+    poller.add(plan.nodes[0]);
+    canary::Observer observer(plan, poller);
+    CHECK(observer.summarize({}, true).empty());
+    observer.analysis.assume_worked("$G/SILENT");
+    observer.analysis.assume_worked("$G/SMALL");
+    support::eventually("the rejections are noticed", [&] {
+      request("small.a.b", "too large");
+      REQUIRE((*client)->publish("unrelated", ""));
+      poller.fetch();
+      observer.update({{"A", {}}}, "");
+      observer.count_arrivals();
+      return !observer.analysis.suspicions().empty();
+    });
+    CHECK(observer.summarize({}, false) ==
+          std::vector<std::string>{"New error in $G/SMALL: A received publishes for this stream, "
+                                   "but did not store them."});
+    CHECK(observer.summarize({"regression:$G/SMALL"}, false).empty());
+  }
 }

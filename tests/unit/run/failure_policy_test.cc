@@ -35,6 +35,7 @@ TEST_SUITE("run: failure policy") {
         {Evidence::failed_health_check, StoreState::ready, revert, revert, roll_back},
         {Evidence::failed_health_check, StoreState::recovering, pause, pause, pause},
         {Evidence::cannot_rejoin, StoreState::ready, pause, roll_back, roll_back},
+        {Evidence::inconclusive, StoreState::ready, pause, pause, pause},
         {Evidence::regression, StoreState::ready, pause, roll_back, roll_back},
         {Evidence::regression, StoreState::recovering, pause, pause, pause}};
     for (const auto& row : rows) {
