@@ -202,6 +202,13 @@ void add_health_problem(findings::Findings& found,
         repair.empty() ? "Wait, then check again." : repair));
   }
   if (!assets.empty()) return;
+  if (cluster::is_recovering_store(sample)) {
+    found.push_back(
+        kServerUnhealthy.at(result.node,
+                            cluster::describe_store_recovery(sample, now) + ".",
+                            "Wait, then check again. A restart would begin the recovery again."));
+    return;
+  }
   const bool is_draining = error.find("failed to be ready for connections") != std::string::npos;
   found.push_back(kServerUnhealthy.at(
       result.node,
