@@ -202,6 +202,15 @@ class CanaryStep {
     return count;
   }
 
+  // The last old server has asked its streams to step down, but the samples may not show that yet.
+  bool is_election_pending() const {
+    const auto groups = cluster::shared_raft_groups(context_.poller.latest());
+    return restarts_servers() &&
+           std::ranges::any_of(analysis_.untested_streams(), [&](const auto& key) {
+             return groups->contains(key) && !find_replica(groups->at(key), true).empty();
+           });
+  }
+
   Result<void> wait_for_traffic(bool is_last_chance) {
     // A resumed run has forgotten the traffic for which it had stopped, and that traffic may be infrequent.
     const bool has_failed_before = std::ranges::any_of(*context_.found, [&](const auto& finding) {
@@ -218,14 +227,17 @@ class CanaryStep {
     const auto budget = is_last_chance ? kMaxLastWait : kMaxEarlyWait - observer_.time_waited;
     const auto started = context_.clock.now();
     TRY(wait_while("waiting for applications to use an updated server", budget, [&] {
-      return analysis_.expects_traffic();
+      return analysis_.expects_traffic() || (is_last_chance && is_election_pending());
     }));
     observer_.time_waited += context_.clock.now() - started;
-    return wait_while(
-        "waiting to see whether an error on an updated server repeats", kMaxWaitForRetry, [&] {
-          return analysis_.has_publishes_in_flight() ||
-                 any_in(SuspicionState::suspected, open_suspicions());
-        });
+    if (analysis_.has_publishes_in_flight()) {
+      TRY(context_.pause(canary::kMaxStoreDelay));
+      context_.poller.fetch();
+      update();
+    }
+    return wait_while("waiting to see whether an error on an updated server repeats",
+                      kMaxWaitForRetry,
+                      [&] { return any_in(SuspicionState::suspected, open_suspicions()); });
   }
 
   static bool any_in(SuspicionState state, const std::vector<Suspicion>& suspicions) {

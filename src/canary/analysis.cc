@@ -66,7 +66,6 @@ constexpr std::size_t kMaxNames = 3;
 constexpr std::size_t kMaxUncountedCalls = 100'000;
 constexpr std::size_t kMaxRequestKinds = 10'000;
 
-constexpr auto kMaxStoreDelay = std::chrono::milliseconds(500);  // of a publish that has arrived
 constexpr std::uint64_t kMaxSuccessesPerSample = 3;
 constexpr int kNotStored = -1;  // stands for the error code, which only the publisher sees
 constexpr auto kMinWatcherAge = std::chrono::seconds(5);
@@ -367,8 +366,11 @@ void Analysis::add_arrivals(const std::string& key, Arrivals arrivals) {
 }
 
 bool Analysis::has_publishes_in_flight() const {
-  return std::ranges::any_of(streams_, [](const auto& entry) {
-    return entry.second.arrivals.size() > 1 && !entry.second.comparison.has_new_error();
+  return std::ranges::any_of(streams_, [&](const auto& entry) {
+    const auto& stream = entry.second;
+    return stream.arrivals.size() > 1 && is_canary(stream.leader) &&
+           !stream.comparison.has_new_error() &&
+           stream.comparison.verdict(time_) != Verdict::passed;
   });
 }
 
@@ -515,7 +517,6 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
   for (const auto& [name, passed] : has_passed)
     uncovered.push_back(name);
   std::ranges::move(unobserved, std::back_inserter(uncovered));
-  if (idle_streams > 0) uncovered.push_back(base::count_of(idle_streams, "idle stream"));
 
   std::vector<std::string> passed;
   for (const auto& [count, noun] : {std::pair(passed_logins, "login"),
@@ -525,6 +526,7 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
   }
   if (passed.empty() && uncovered.empty() && new_errors().empty())
     return "Canary analysis: no traffic to verify";
+  if (idle_streams > 0) uncovered.push_back(base::count_of(idle_streams, "idle stream"));
   return "Canary analysis: " +
          (passed.empty() ? "nothing verified" : base::join(passed, ", ") + " passed") +
          (uncovered.empty() ? "" : "; not covered: " + base::first_few(uncovered, kMaxNames));

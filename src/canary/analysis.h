@@ -46,6 +46,9 @@ struct Suspicion {
   bool involves_consumers = false;
 };
 
+// How long after its arrival a publish counts as not stored.
+inline constexpr base::milliseconds kMaxStoreDelay{500};
+
 // The number of publishes that have reached a stream leader, stored or not.
 struct Arrivals {
   std::string counter;  // identifies the subscriptions; counts of different ones are not comparable
@@ -89,7 +92,7 @@ class Analysis {
   // Returns whether frequent traffic is about to reach a canary for the first time.
   bool expects_traffic() const;
 
-  // Returns whether publishes have arrived that are neither stored nor known to be rejected.
+  // Returns whether a stream's first publishes to a canary are neither stored nor known to be rejected.
   bool has_publishes_in_flight() const;
 
   // Returns the active streams that have stopped growing, for which add_arrivals() can tell

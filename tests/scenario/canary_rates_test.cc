@@ -114,7 +114,7 @@ void measure_false_alarms(unsigned runs) {
       return std::ranges::count(host.second.starts, "2.14.4") > 0;
     });
     CHECK_FALSE_MESSAGE(is_rolled_back, transcript);
-    WARN_MESSAGE((scenario.last().exit_code == 0 || workload.has_application_bug), transcript);
+    if (scenario.last().exit_code != 0 && !workload.has_application_bug) MESSAGE(transcript);
     rolled_back += is_rolled_back;
     ++total.at(workload.has_application_bug);
     stopped.at(workload.has_application_bug) += scenario.last().exit_code != 0;
@@ -140,7 +140,7 @@ void measure_detection(unsigned runs) {
     simulation::Scenario scenario;
     const auto transcript = scenario.play(RandomWorkload(seed, true).script);
     CHECK_MESSAGE(scenario.last().exit_code != 0, transcript);
-    WARN_MESSAGE(has_unrestarted_server(scenario.world()), transcript);
+    if (!has_unrestarted_server(scenario.world())) MESSAGE(transcript);
     missed += scenario.last().exit_code == 0;
     stopped_in_time += has_unrestarted_server(scenario.world());
     rolled_back += transcript.find("[failed-and-rolled-back]") != std::string::npos;
