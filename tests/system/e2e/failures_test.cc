@@ -57,7 +57,8 @@ void check_first_recovered(const Testbed& testbed,
 
 TEST_SUITE_BEGIN("e2e: failures");
 
-TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
+// No old server serves these clients, so nothing shows that a downgrade would help. Here it would not.
+TEST_CASE("a restarted server that rejects existing clients pauses the run: exit 5") {
   auto options = three_real();
   options.stable_for = "2s";  // each of the three clients reconnects several times
   options.gate_timeout = "10s";
@@ -91,8 +92,8 @@ TEST_CASE("a release that rejects existing clients is reverted: exit 5") {
   CHECK(support::ended_with(result, run::Reason::step_failed));
   CHECK(testbed.is_reported(result, "A: new authentication failures from 3 clients"));
   // The other members may be first: that depends on how many clients A has at the start.
-  CHECK(testbed.version("A") == options.from.version);
-  CHECK(testbed.starts("A", options.from.version) == 2);
+  CHECK(testbed.version("A") == options.to.version);
+  CHECK(testbed.starts("A", options.from.version) == 1);
 }
 
 TEST_CASE("missing disk space for the release is detected before any change: exit 3") {
