@@ -13,6 +13,7 @@
 #include "actions/common/replicas.h"
 #include "base/contains.h"
 #include "base/log.h"
+#include "base/redact.h"
 #include "canary/observer.h"
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
@@ -39,6 +40,7 @@ constexpr base::nanoseconds kMaxLastWait = std::chrono::milliseconds(2500);
 constexpr base::nanoseconds kMaxEarlyWait = std::chrono::milliseconds(1500);
 constexpr base::nanoseconds kMaxWaitForRetry = std::chrono::seconds(5);
 constexpr base::nanoseconds kMaxInvestigation = std::chrono::minutes(1);
+constexpr base::nanoseconds kMoveRetryInterval = std::chrono::seconds(15);
 constexpr base::nanoseconds kMaxWaitWithoutOldServer = std::chrono::seconds(30);
 // A leaf node tries one server every second or two.
 constexpr base::nanoseconds kMaxLeafReconnect = std::chrono::seconds(15);
@@ -226,11 +228,18 @@ class CanaryStep {
     }
     const auto budget = is_last_chance ? kMaxLastWait : kMaxEarlyWait - observer_.time_waited;
     const auto started = context_.clock.now();
+    // A stream that has passed may since have begun to reject publishes. Telling takes two counts.
+    const auto needs_second_count = [&] {
+      return !analysis_.quiet_streams().empty() &&
+             context_.clock.now() - started <= canary::Observer::kCountInterval;
+    };
     TRY(wait_while("waiting for applications to use an updated server", budget, [&] {
-      return analysis_.expects_traffic() || (is_last_chance && is_election_pending());
+      return analysis_.expects_traffic() ||
+             (is_last_chance && (is_election_pending() || needs_second_count()));
     }));
     observer_.time_waited += context_.clock.now() - started;
-    if (analysis_.has_publishes_in_flight()) {
+    const bool has_waited = context_.clock.now() - started >= canary::Observer::kCountInterval;
+    if ((is_last_chance || has_waited) && analysis_.has_publishes_in_flight()) {
       TRY(context_.pause(canary::kMaxStoreDelay));
       context_.poller.fetch();
       update();
@@ -302,7 +311,8 @@ class CanaryStep {
     if (is_last_chance ? first.empty() : !any_in(SuspicionState::failing, first)) return {};
     const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
     base::Wait wait{.timeout = has_old_server ? kMaxInvestigation : kMaxWaitWithoutOldServer};
-    std::optional<std::pair<Side, std::size_t>> last_move;
+    std::string last_move;
+    auto moved_at = context_.clock.now();
     TRY(context_.wait_until(wait, [&]() -> Result<bool> {
       update();
       auto suspicions = open_suspicions();
@@ -319,9 +329,17 @@ class CanaryStep {
           has_old_server ? "compare an error with an old server" : "see whether an error clears",
           finding.subject,
           finding.what);
-      const std::pair move(side, suspicions.size());
-      if (has_old_server && std::exchange(last_move, move) != move)
-        TRY(move_traffic(suspicions, side));
+      std::string move =
+          side == Side::canary ? "testing on a canary:" : "testing on an old server:";
+      for (const auto& suspicion : suspicions)
+        move += " " + suspicion.finding.subject + ": " + suspicion.finding.what;
+      // An election can fail, or move a leader again.
+      const bool is_due = std::exchange(last_move, move) != move ||
+                          context_.clock.now() - moved_at >= kMoveRetryInterval;
+      if (!has_old_server || !is_due) return false;
+      base::log::info("canary: {}", base::redacted_output(move));
+      TRY(move_traffic(suspicions, side));
+      moved_at = context_.clock.now();
       return false;
     }));
     investigated_ = first;
@@ -344,6 +362,8 @@ class CanaryStep {
       auto& latest = observer_.investigated[finding.subject];
       latest = std::max(latest, suspicion.last_error);
     }
+    for (const auto& finding : found)
+      base::log::info("canary: verdict: {}", base::redacted_output(findings::to_line(finding)));
     context_.record_findings(found);
     if (analysis_.servers_on(Side::old_server).empty()) return {};
     // Traffic that has returned to an old server must not skip its test on a canary.

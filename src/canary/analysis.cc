@@ -98,7 +98,18 @@ findings::Finding request_rejected(const ApiCall& call) {
 findings::Finding publishes_rejected(const std::string& stream, const std::string& leader) {
   return kRegression.at(stream,
                         leader + " received publishes for this stream, but did not store them.",
-                        "The publishers receive the reason.");
+                        "Check the publishers for errors or duplicates.");
+}
+
+// A full stream with `discard: new` rejects publishes by design. The next message may not fit even
+// though a few bytes are free.
+bool is_full(const nats::StreamDetail& stream) {
+  const auto is_reached = [](std::uint64_t used, std::int64_t limit) {
+    return limit > 0 && std::cmp_greater_equal(used, limit - limit / 10);
+  };
+  return stream.config.discard == "new" &&
+         (is_reached(stream.state.messages, stream.config.max_msgs) ||
+          is_reached(stream.state.bytes, stream.config.max_bytes));
 }
 
 // Key-value watchers and other ordered consumers are lost with their server.
@@ -345,10 +356,13 @@ void Analysis::observe_publishes(Stream& stream, const cluster::GroupReplica& le
     stream.comparison.assume_worked();
     stream.last_growth = time_;
   }
-  if (stored > 0 || !is_same_leader) stream.arrivals.clear();
+  if (stored > 0 || !is_same_leader || is_full(*leader.stream)) stream.arrivals.clear();
 
   // What a new leader reports at first may be the work of the previous one.
   stream.is_growing = stored > 0 && is_same_leader;
+  // Such phases are normal for this stream, as for a lock whose holder renews it now and then.
+  if (stream.is_growing && side == Side::canary && stream.comparison.state() == State::failing)
+    stream.comparison.excuse(kNotStored);
   for (std::uint64_t i = 0; stream.is_growing && i < std::min(stored, kMaxSuccessesPerSample); ++i)
     stream.comparison.add_success(side);
   for (auto& arrivals = stream.arrivals;
@@ -369,8 +383,7 @@ bool Analysis::has_publishes_in_flight() const {
   return std::ranges::any_of(streams_, [&](const auto& entry) {
     const auto& stream = entry.second;
     return stream.arrivals.size() > 1 && is_canary(stream.leader) &&
-           !stream.comparison.has_new_error() &&
-           stream.comparison.verdict(time_) != Verdict::passed;
+           !stream.comparison.has_new_error();
   });
 }
 
@@ -485,7 +498,8 @@ findings::Findings Analysis::new_errors() const {
       errors.push_back(request_rejected(*requests.last_error));
   }
   for (const auto& [key, stream] : streams_) {
-    if (stream.comparison.has_new_error())
+    // What an old server does not store either may be duplicates or conflicts, rather than errors.
+    if (stream.comparison.state() != State::working)
       errors.push_back(publishes_rejected(stream.path, stream.rejecting_leader));
   }
   return errors;
@@ -502,7 +516,7 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
       ++passed_streams;
     } else if (!stream.comparison.has_worked()) {
       ++idle_streams;
-    } else if (!stream.comparison.has_new_error()) {
+    } else if (stream.comparison.state() == State::working) {
       uncovered.push_back("stream " + stream.path);
     }
   }

@@ -92,7 +92,7 @@ class Analysis {
   // Returns whether frequent traffic is about to reach a canary for the first time.
   bool expects_traffic() const;
 
-  // Returns whether a stream's first publishes to a canary are neither stored nor known to be rejected.
+  // Returns whether publishes to a canary are neither stored nor known to be rejected.
   bool has_publishes_in_flight() const;
 
   // Returns the active streams that have stopped growing, for which add_arrivals() can tell

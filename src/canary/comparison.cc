@@ -28,6 +28,11 @@ void Comparison::close_suspicion() {
   has_recovered_once_ = false;
 }
 
+void Comparison::excuse(int code) {
+  excused_codes_.insert(code);
+  if (code == code_) close_suspicion();
+}
+
 void Comparison::add_success(Side side) {
   has_worked_ = true;
   auto& successes = side == Side::canary ? canary_successes_ : old_successes_;
@@ -44,7 +49,7 @@ void Comparison::add_success(Side side) {
   has_passed_ |= side == Side::canary;
   has_new_error_ = false;
   if (canary_successes_ + old_successes_ >= kMemory) {
-    codes_on_old_servers_.clear();
+    excused_codes_.clear();
     errors_ = longest_gap_ = 0;
   }
 }
@@ -53,10 +58,9 @@ void Comparison::add_error(Side side, int code, base::WallTime time) {
   const int gap = std::min(canary_successes_, kMemory - 1);
   canary_successes_ = old_successes_ = 0;
   has_passed_ = false;
-  if (side == Side::old_server) codes_on_old_servers_.insert(code);
-  if (codes_on_old_servers_.contains(code)) {
+  if (side == Side::old_server) excuse(code);
+  if (excused_codes_.contains(code)) {
     has_new_error_ |= has_worked_;
-    if (code == code_) close_suspicion();
     return;
   }
 

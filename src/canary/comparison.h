@@ -42,6 +42,9 @@ class Comparison {
   void add_success(Side side);
   void add_error(Side side, int code, base::WallTime time);
 
+  // Treats an error as unrelated to the update, like one on an old server.
+  void excuse(int code);
+
   // Records that the traffic has worked before, on an unknown side.
   void assume_worked() { has_worked_ = true; }
 
@@ -66,7 +69,7 @@ class Comparison {
   bool has_passed_ = false;
   bool has_new_error_ = false;
   bool has_recovered_once_ = false;
-  std::set<int> codes_on_old_servers_;
+  std::set<int> excused_codes_;
   int code_ = 0;              // of the last error on a canary
   int errors_ = 0;            // on canaries, in this round
   int longest_gap_ = 0;       // successes between two of these errors

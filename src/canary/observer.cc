@@ -21,7 +21,6 @@ constexpr std::size_t kMaxAccounts = 64;  // each takes a connection
 constexpr std::size_t kMaxQueuedCalls = 100'000;
 constexpr std::size_t kMaxCountedStreams = 16;
 constexpr std::size_t kMaxCountedSubjects = 8;  // of one stream
-constexpr auto kCountInterval = std::chrono::seconds(1);
 
 // Returns a subject that matches the filter, e.g. "orders.x" for "orders.*".
 std::string example_of(const std::string& filter) {

@@ -27,7 +27,9 @@ class Observer {
   // for the arguments.
   void update(const cluster::Baseline& before, const std::string& release);
 
-  // Asks the leaders of a few quiet streams how many publishes have arrived, at most once per second
+  static constexpr base::nanoseconds kCountInterval = std::chrono::seconds(1);
+
+  // Asks the leaders of a few quiet streams how many publishes have arrived, at most once per interval
   // for each stream. Call it after update().
   void count_arrivals();
 

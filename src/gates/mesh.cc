@@ -141,8 +141,9 @@ std::vector<ConditionResult> full_mesh(const GateContext& context) {
   ConditionResults results("full-mesh");
   auto nodes = responsive_nodes(context);
   // Both ends report a missing route, and the first report is shown as the cause.
-  std::ranges::stable_partition(nodes,
-                                [&](const auto* node) { return node->name == context.step.node; });
+  std::stable_partition(nodes.begin(), nodes.end(), [&](const auto* node) {
+    return node->name == context.step.node;
+  });
   for (const auto* node : nodes) {
     auto mesh = cluster_nodes(context, node->name);
     if (mesh.size() == 1) continue;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
 #include "nats/version.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
@@ -350,6 +351,14 @@ std::string overview_of_rollback(const run::RunState& state,
   for (const auto& skipped : state.steps.skipped) {
     if (state.version_before(skipped.node) == state.release) staying.push_back(skipped.node);
   }
+  std::string interrupted;
+  for (const auto& node : nodes) {
+    if (const auto* sample = now.find(node); sample && cluster::is_recovering_store(*sample))
+      interrupted +=
+          row("warning",
+              cluster::describe_store_recovery(*sample, now) + "; the rollback starts that over",
+              terminal);
+  }
   const auto to = previous.empty() ? "the previous version" : base::first_few(previous, kMaxListed);
   return first_line(state.cluster,
                     state.release + " → " + to,
@@ -361,7 +370,7 @@ std::string overview_of_rollback(const run::RunState& state,
                              : base::first_few(staying, kMaxOrderedNodes) + ", already on " +
                                    state.release + " before this run",
              terminal) +
-         row("run", state.run, terminal);
+         interrupted + row("run", state.run, terminal);
 }
 
 }  // namespace output

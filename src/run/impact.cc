@@ -131,8 +131,8 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
             remedy + " Resuming would lock these applications out of every server."};
   if (const auto subjects = subjects_of(evidence, canary::kInconclusive); !subjects.empty())
     return {"Traffic that worked earlier in the run keeps failing: " + subjects + ".",
-            "natsctl could not compare it with an old server. Unless the application has changed, "
-            "suspect the update."};
+            "natsctl could not prove the cause. Unless the application has changed, suspect the "
+            "update."};
   if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
     return {"Data was lost in " + lost + ".",
             "Resuming or rolling back won't recover the data. Restore it from a backup."};

@@ -337,6 +337,13 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   auto loaded =
       is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
   if (!loaded.plan) return loaded;
+  const auto uses_images = [](const plan::Node& node) {
+    return platform::traits_of(node.executor).uses_images;
+  };
+  if (!source.image.empty() && std::ranges::none_of(loaded.plan->nodes, uses_images)) {
+    output::print_error("--image: none of these servers runs in a container; use --to or --binary");
+    return {.exit_code = run::kUsageError};
+  }
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
   auto playbook = is_file || source.names_release() ? loaded.plan->policy.playbook : "restart";

@@ -226,8 +226,10 @@ std::string describe_unfinished_run(const run::Leases::Status& status) {
   } else if (!record.node_in_progress.empty()) {
     text += " It stopped at " + record.node_in_progress + ".";
   }
-  text += record.failed_step.empty() ? " To finish it, rerun the original command from any machine."
-                                     : " " + record.user + " can continue it with natsctl resume.";
+  // The record does not say whether the run was being aborted or rolled back, but its journal does.
+  text += " " + record.user + " can continue it with natsctl resume.";
+  if (record.failed_step.empty())
+    text += " To complete the original change from any machine, rerun its command.";
   const auto undo = output::describe_undo(record);
   return undo.empty() ? text : text + " Then " + undo + ".";
 }

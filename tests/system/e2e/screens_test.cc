@@ -84,14 +84,15 @@ TEST_SUITE("e2e: screens") {
     check_width(all);
     CHECK(all.find("started") == std::string::npos);
     const auto after = lines_of_screen(all.substr(all.rfind("\n\n")));
-    REQUIRE(after.size() == 4);
+    REQUIRE(after.size() == 5);
     CHECK(std::ranges::all_of(options.members, [&](const auto& node) {
       return after[0].find("✓ " + node) != std::string::npos;
     }));
     CHECK(
         after[1].starts_with("demo runs " + options.to.version + " (was " + options.from.version));
     CHECK(after[2].ends_with("2 streams are complete"));
-    CHECK(after[3].ends_with("report.html"));
+    CHECK(after[3].starts_with("Canary analysis: "));
+    CHECK(after[4].ends_with("report.html"));
   }
 
   TEST_CASE("the demo ends with balanced clients, and its last lines show them") {

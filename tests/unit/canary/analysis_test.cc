@@ -205,7 +205,8 @@ TEST_SUITE("canary: streams") {
                                               {"D-----", "healthy"},
                                               {"++D-.", "suspected"},
                                               {"++D+.---.", "inconclusive"},
-                                              {"++D----A--", "reported"},
+                                              {"++D----A--", "healthy"},
+                                              {"++D-----+-----", "healthy"},
                                               {"++D----A+++D----A+++", "regression"}}) {
       Canary test;
       test.publish(row[0]);
@@ -223,6 +224,17 @@ TEST_SUITE("canary: streams") {
     publish("+");
     CHECK(analysis.describe_coverage() == "Canary analysis: 1 stream passed");
     CHECK_FALSE(analysis.expects_traffic());
+  }
+
+  TEST_CASE_FIXTURE(Canary,
+                    "a stream that discards new messages may reject them only when it is full") {
+    orders.settings.discard = "new";
+    orders.settings.max_msgs = 102;
+    publish("++D-----");
+    CHECK(result() == "healthy");
+    orders.settings.max_msgs = 1000;
+    publish("-----");
+    CHECK(result() == "inconclusive");
   }
 
   TEST_CASE_FIXTURE(Canary, "a count from another subscription says nothing about arrivals") {

@@ -316,6 +316,9 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.is_met("no-new-auth-failures"));
     fixture.change("A", [&](auto& a) { a.logins = instances("orders", 4); });
     CHECK(mentions(fixture.unmet("no-new-auth-failures"), "2 clients: orders-2, orders-3"));
+    CHECK(fixture.unmet("no-new-auth-failures").blames_change);
+    fixture.change("B", [](auto& b) { b.clients.clear(); });
+    CHECK_FALSE(fixture.unmet("no-new-auth-failures").blames_change);
     SUBCASE("two of twenty") {
       fixture.before["A"].clients = 20;
     }
