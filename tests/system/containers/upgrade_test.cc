@@ -284,7 +284,7 @@ TEST_SUITE("rehearsal: containers") {
     CHECK_MESSAGE(replaced.has("config-maybe-edited"), replaced.text);
   }
 
-  TEST_CASE("the old container is restored if the new one rejects its clients") {
+  TEST_CASE("the run pauses if a new container rejects its clients") {
     ContainerCluster cluster("docker", "SIGUSR2");
     cluster.write_plan(cluster.archive_of(new_server()));
     // A connection to a starting container can take a second, so the gates need their default time.
@@ -294,9 +294,14 @@ TEST_SUITE("rehearsal: containers") {
         base::write_file(cluster.plan(), plan.erase(plan.find(kShortGates), kShortGates.size())));
     const auto clients = old_clients();
     cluster.remove_old_user();
-    const auto failed = cluster.natsctl.run({"upgrade", cluster.plan(), "--yes"});
+    const auto failed = cluster.natsctl.run(
+        {"upgrade", cluster.plan(), "--yes", "--accept", "config-change:authorization"});
     CHECK_MESSAGE(support::ended_with(failed, run::Reason::step_failed), failed.text);
     CHECK_MESSAGE(failed.has("new authentication failures from 3 clients"), failed.text);
-    check_one_recovered(cluster);
+    // The old image would load the same edited config, so reverting would not help.
+    CHECK(cluster.version("a") == new_server().version);
+    CHECK_FALSE(cluster.restarted("b"));
+    CHECK_FALSE(cluster.restarted("c"));
+    CHECK(cluster.all_run());
   }
 }
