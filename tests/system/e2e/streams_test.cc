@@ -7,11 +7,13 @@
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
 #include "tests/support/findings.h"
+#include "tests/support/setup.h"
 #include "tests/support/wire.h"
 #include "tests/system/e2e/jetstream_client.h"
 #include "tests/system/e2e/kills.h"
 #include "tests/system/e2e/testbed.h"
 
+#include <algorithm>
 #include <csignal>
 
 #include <doctest/doctest.h>
@@ -361,6 +363,18 @@ TEST_SUITE("e2e: streams") {
     const auto original = shop.client->leader("ORDERS");
     shop.kill("before step_finished cluster/add-replicas", shop.restart());
     shop.lose_block("ORDERS", original == "D" ? "B" : "D", block);
+    {
+      // A 2.10 server that restarts right after a scale-up sometimes does not rejoin the group.
+      const support::Setup setup;
+      support::eventually("the restarted replica rejoins", [&] {
+        const auto info = shop.info("ORDERS");
+        return std::ranges::count_if(info["cluster"]["replicas"].items(), [](const auto& replica) {
+                 return replica["current"].boolean() &&
+                        std::chrono::nanoseconds(replica["active"].integer()) <
+                            std::chrono::seconds(1);
+               }) == 2;
+      });
+    }
     REQUIRE(shop.lacking() != "0 0 0");
     shop.kill("after step_finished cluster/add-replicas", {"resume"});
     CHECK(shop.lacking() == "0 0 0");
