@@ -118,6 +118,8 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
       risk == clients::kAuthCallout.id)
     return Outcome::paused(reason_to_pause(run_, failure), cause).unless_accepted(failure.risks);
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
+  // Updates the counts for the summary, which may date from when a server was down.
+  actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
   return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
 }
 
