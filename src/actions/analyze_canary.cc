@@ -184,7 +184,7 @@ class CanaryStep {
     std::vector<nats::ConnInfo> candidates;
     for (const auto& [server, client] : *all) {
       if (server == node.name && cluster::shuffles_servers(client) &&
-          untested.erase(cluster::application_name(client)) > 0)
+          untested.erase(analysis_.application_name(client)) > 0)
         candidates.push_back(client);
     }
     if (candidates.empty()) return {};

@@ -98,12 +98,15 @@ class ReconnectTest {
 
   // Fetches the connections that cannot be distinguished from this client after a reconnect.
   Result<std::vector<clients::Connection>> connections_like(const nats::ConnInfo& client) const {
-    auto applications = TRY(clients::list_applications(context_.poller, context_.plan));
-    auto connections = std::move(applications[clients::application_of(client)]);
-    std::erase_if(connections, [&](const clients::Connection& other) {
-      return other.client.name != client.name ||
-             (client.subscriptions > 0 && other.client.subscriptions == 0);
-    });
+    const auto applications = TRY(clients::list_applications(context_.poller, context_.plan));
+    const auto is_alike = [&](const clients::Connection& other) {
+      return other.client.name == client.name &&
+             clients::application_of(other.client) == clients::application_of(client) &&
+             (client.subscriptions == 0 || other.client.subscriptions > 0);
+    };
+    clients::Connections connections;
+    for (const auto& [application, candidates] : applications)
+      std::ranges::copy_if(candidates, std::back_inserter(connections), is_alike);
     return connections;
   }
 

@@ -282,7 +282,10 @@ void Analysis::observe_clients(const cluster::Snapshot& now) {
   untested_clients_.clear();
   for (const auto& [node, sample] : now.nodes) {
     auto& names = is_canary(node) ? tested_clients_ : untested_clients_;
-    if (is_canary(node)) names.merge(cluster::accepted_applications(sample));
+    if (is_canary(node)) {
+      for (const auto& application : cluster::accepted_applications(sample))
+        names.insert(fleets_.generalize(application));
+    }
     if (!sample.leafz) continue;
     for (const auto& leaf : sample.leafz->leafs) {
       if (!leaf.is_spoke.value_or(false)) names.insert(*applications_.insert(kind_of(leaf)).first);
@@ -292,13 +295,18 @@ void Analysis::observe_clients(const cluster::Snapshot& now) {
                 [&](const auto& name) { return tested_clients_.contains(name); });
 }
 
+std::string Analysis::application_name(const nats::ConnInfo& client) const {
+  return fleets_.generalize(cluster::application_name(client));
+}
+
 void Analysis::add_connections(const clients::Connections& all) {
+  fleets_.detect(clients::without_nodes(all));
   for (const auto& [node, client] : all) {
     if (!clients::is_application(client)) continue;
     // The temporary node is neither old nor a member, and runs the new release.
     const bool is_old = old_servers_.contains(node);
     (is_old ? untested_clients_ : tested_clients_)
-        .insert(*applications_.insert(cluster::application_name(client)).first);
+        .insert(*applications_.insert(application_name(client)).first);
     // An older connection may have used other credentials, and an unnamed one may be another program.
     for (auto& [canary, rejected] : rejected_logins_) {
       rejected.works_on_old_server |=
@@ -523,7 +531,7 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
   std::map<std::string, bool> has_passed;  // for any stream
   for (const auto& [kind, requests] : requests_) {
     if (!requests.comparison.has_new_error())
-      has_passed[kind.operation + " by " + kind.application] |=
+      has_passed[kind.operation + " by " + fleets_.generalize(kind.application)] |=
           verdict_of(kind, requests) == Verdict::passed;
   }
   const auto passed_requests =

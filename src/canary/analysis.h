@@ -106,6 +106,9 @@ class Analysis {
   // Returns the connected applications and kinds of leaf nodes that have not reached a canary yet.
   const std::set<std::string>& untested_clients() const { return untested_clients_; }
 
+  // Returns the name under which untested_clients() lists the client's application or fleet.
+  std::string application_name(const nats::ConnInfo& client) const;
+
   // Returns one line that says what has passed and what is not covered, including `unobserved`.
   std::string describe_coverage(std::vector<std::string> unobserved = {}) const;
 
@@ -176,6 +179,7 @@ class Analysis {
   std::set<std::string> applications_;  // and kinds of leaf nodes, if ever seen connected
   std::set<std::string> tested_clients_;
   std::set<std::string> untested_clients_;
+  clients::Fleets fleets_;
 };
 
 // Builds a kLoginRejected finding, which reports that the given clients failed to authenticate on

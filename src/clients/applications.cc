@@ -3,7 +3,6 @@
 
 #include "base/first_few.h"
 #include "clients/client_balance.h"
-#include "cluster/client_library.h"
 #include "nats/protocol.h"
 
 #include <fmt/core.h>
@@ -16,18 +15,20 @@ constexpr std::size_t kMaxApplicationNames = 5;
 
 }  // namespace
 
-Application application_of(const nats::ConnInfo& client) {
+Application application_of(const nats::ConnInfo& client, const Fleets& fleets) {
   const bool has_account = !client.account.empty() && client.account != nats::kGlobalAccount;
   auto library = client.lang.empty() ? "unnamed library" : client.lang;
   if (!client.lang.empty() && !client.version.empty()) library += " " + client.version;
-  return {.name = (has_account ? client.account + "/" : "") + cluster::application_name(client),
+  return {.name = (has_account ? client.account + "/" : "") + fleets.name_of(client),
           .library = std::move(library)};
 }
 
 std::string describe_applications(const std::vector<nats::ConnInfo>& clients) {
+  Fleets fleets;
+  fleets.detect(clients);
   std::map<std::string, int> counts;
   for (const auto& client : clients)
-    ++counts[application_of(client).name];
+    ++counts[application_of(client, fleets).name];
   std::vector<std::string> names;
   for (const auto& [name, count] : counts)
     names.push_back(count > 1 ? fmt::format("{} × {}", count, name) : name);
@@ -39,17 +40,30 @@ bool was_closed_by_client(const nats::ConnInfo& closed) {
   return closed.stop && (closed.reason == "Client Closed" || closed.reason == "Read Error");
 }
 
+std::vector<nats::ConnInfo> without_nodes(const Connections& connections) {
+  std::vector<nats::ConnInfo> clients;
+  clients.reserve(connections.size());
+  for (const auto& connection : connections)
+    clients.push_back(connection.client);
+  return clients;
+}
+
 base::Result<Applications> list_applications(const cluster::Poller& poller,
                                              const plan::Plan& plan) {
-  Applications applications;
+  Connections all;
   const auto snapshot = poller.latest();
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!plan.is_member(node) && !sample.varz) continue;
     auto clients = movable_clients(poller, node);
     if (!clients) return std::move(clients).error().in(node);
     for (const auto& client : *clients)
-      applications[application_of(client)].push_back({node, client});
+      all.push_back({node, client});
   }
+  Fleets fleets;
+  fleets.detect(without_nodes(all));
+  Applications applications;
+  for (const auto& connection : all)
+    applications[application_of(connection.client, fleets)].push_back(connection);
   return applications;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "clients/fleets.h"
 #include "cluster/io/poller.h"
 #include "plan/plan.h"
 
@@ -21,7 +22,8 @@ struct Application {
   auto operator<=>(const Application&) const = default;
 };
 
-Application application_of(const nats::ConnInfo& client);
+// All members of one of the `fleets` have the same application name.
+Application application_of(const nats::ConnInfo& client, const Fleets& fleets = {});
 
 // Summarizes clients by application, e.g. "3 × APP/orders-*, billing". Long lists are truncated.
 std::string describe_applications(const std::vector<nats::ConnInfo>& clients);
@@ -41,6 +43,8 @@ struct Connection {
 };
 
 using Connections = std::vector<Connection>;
+
+std::vector<nats::ConnInfo> without_nodes(const Connections& connections);
 
 using Applications = std::map<Application, Connections>;
 

@@ -23,8 +23,8 @@ const findings::Kind kMissingClients(
          "reconnect. The run pauses if most of the disconnected instances (at least two) have "
          "neither reconnected nor been replaced after 30 seconds, while those on other servers "
          "stayed connected. It also pauses if an auth callout service fails to reconnect. After a "
-         "rebalance, "
-         "every closed connection must reconnect. The subject of this finding is the application "
+         "rebalance, every closed connection must reconnect, except for a fleet's normal churn. "
+         "The subject of this finding is the application "
          "name as listed by `natsctl drill`: missing-clients:batch-*, or missing-clients:unnamed* "
          "for clients without a name. If you accept this risk, natsctl does not wait for the "
          "application, but still stops if the servers reject its credentials."});
@@ -49,19 +49,8 @@ constexpr std::size_t kMaxTopics = 64;
 constexpr auto kMinServiceAge = std::chrono::seconds(10);
 // A single instance may have been stopped just while it was disconnected.
 constexpr int kMinLostInstances = 2;
-
-std::pair<std::string, std::string> key_of(const nats::ConnInfo& client) {
-  if (!cluster::is_leaf_node(client)) return {application_of(client).name, client.lang};
-  return {application_of({.name = kLeafNodes, .account = client.account}).name, ""};
-}
-
-// A rejected connection has no account.
-bool may_belong_to(const std::pair<std::string, std::string>& key,
-                   const std::string& account,
-                   nats::ConnInfo rejected) {
-  rejected.account = account;
-  return key_of(rejected) == key;
-}
+constexpr int kChurnPercent = 2;
+constexpr int kMinChurn = 2;
 
 bool is_tracked(const nats::ConnInfo& client) {
   return cluster::has_attempted_auth(client) && !cluster::is_natsctl_client(client);
@@ -89,6 +78,11 @@ bool ExpectedClients::Group::is_gone(const Key& key) const {
 
 bool ExpectedClients::Group::has_lost_instances() const {
   return lost >= kMinLostInstances;
+}
+
+int ExpectedClients::Group::normal_churn() const {
+  if (expected.connections < kMinFleetSize) return 0;
+  return std::max(kMinChurn, expected.connections * kChurnPercent / 100);
 }
 
 int ExpectedClients::Group::count_disconnected() const {
@@ -143,12 +137,30 @@ bool ExpectedClients::Group::may_be_replaced_by(const Group& other) const {
                              [&](const auto& topic) { return other.topics.contains(topic); });
 }
 
+ExpectedClients::Key ExpectedClients::key_of(const nats::ConnInfo& client) const {
+  if (cluster::is_leaf_node(client))
+    return {application_of({.name = kLeafNodes, .account = client.account}).name, ""};
+  // An application that is tracked separately stays so, even while no subscription sets it apart.
+  Key key(application_of(client).name, client.lang);
+  const auto own = groups_.find(key);
+  if (own == groups_.end() || (own->second.initial == 0 && own->second.state == State::untouched))
+    key.first = application_of(client, fleets_).name;
+  return key;
+}
+
+// A rejected connection has no account.
+bool ExpectedClients::may_belong_to(const Key& key, nats::ConnInfo rejected) const {
+  rejected.account = groups_.at(key).account;
+  return key_of(rejected) == key;
+}
+
 void ExpectedClients::add(const Clients& leaving,
                           const Clients& all,
                           base::WallTime time,
                           Demand demand) {
   const bool is_first =
       std::ranges::none_of(groups_, [](const auto& at) { return at.second.initial > 0; });
+  fleets_.detect(all);
   std::map<Key, Presence> current;
   std::map<Key, base::WallTime> newest;
   for (const auto& client : all) {
@@ -194,7 +206,8 @@ ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
   auto& group = at->second;
   if (*closed.stop < group.since) {
     group.was_seen |= group.is_young;  // its connections come and go
-    group.has_short_lived |= *closed.stop - closed.start < kShortLife;
+    if (*closed.stop - closed.start < kShortLife) ++group.aftermath.short_lived;
+    group.has_short_lived |= group.aftermath.short_lived > group.normal_churn();
     return End::other;
   }
   // It may have unsubscribed before its end.
@@ -222,8 +235,22 @@ void ExpectedClients::remove_finished(const Clients& closed) {
 }
 
 void ExpectedClients::confirm(const Clients& clients) {
-  for (const auto& client : clients)
-    groups_[key_of(client)].state = State::back;
+  for (const auto& client : clients) {
+    auto& group = groups_[key_of(client)];
+    group.state = State::back;
+    group.present = group.expected;  // the run may end before the next update()
+  }
+}
+
+bool ExpectedClients::is_complete(const Key& key, int finished, const Clients& rejected) const {
+  const auto& group = groups_.at(key);
+  const int missing = std::max(group.expected.connections - group.present.connections,
+                               group.expected.subscribers - group.present.subscribers) -
+                      finished;
+  if (!group.was_seen || missing > group.normal_churn()) return false;
+  return missing <= 0 || std::ranges::none_of(rejected, [&](const auto& client) {
+           return client.start >= group.since && may_belong_to(key, client);
+         });
 }
 
 void ExpectedClients::update(const Clients& connections) {
@@ -231,13 +258,21 @@ void ExpectedClients::update(const Clients& connections) {
     group.present = {};
     group.aftermath = {};
   }
+  fleets_.detect(connections);
   std::map<Key, int> finished;
+  Clients rejected;
   for (const auto& client : connections) {
     if (!is_tracked(client)) continue;
     if (client.stop) {
       const auto end = note_end(client);
-      if (end != End::other) ++finished[key_of(client)];
-      if (end == End::own_accord) ++groups_[key_of(client)].aftermath.finished;
+      if (cluster::is_rejected(client)) rejected.push_back(client);
+      if (end == End::other) continue;
+      const auto key = key_of(client);
+      ++finished[key];
+      auto& group = groups_[key];
+      // A fleet's churn on the other servers does not explain why moved instances are absent.
+      const bool is_churn = group.normal_churn() > 0 && client.start <= group.disconnect.newest;
+      if (end == End::own_accord && !is_churn) ++group.aftermath.finished;
       continue;
     }
     auto& group = groups_[key_of(client)];
@@ -251,15 +286,13 @@ void ExpectedClients::update(const Clients& connections) {
   for (auto& [key, group] : groups_) {
     if (group.state == State::untouched || group.state == State::back) continue;
     for (const auto& [other, count] : newcomers) {
+      if (group.count_absent() == 0) break;
       if (other != key && may_replace(other, key)) group.aftermath.replaced += count;
     }
     group.lost = std::min(group.lost, group.count_absent());
     // Those that have left at the notification are as absent as those that were closed.
     const bool lacks_most = group.count_absent() >= kMinLostInstances && group.have_others_stayed();
-    const bool is_complete =
-        group.was_seen && group.present.connections + finished[key] >= group.expected.connections &&
-        group.present.subscribers + finished[key] >= group.expected.subscribers;
-    if (is_complete && !lacks_most && !group.has_lost_instances()) {
+    if (is_complete(key, finished[key], rejected) && !lacks_most && !group.has_lost_instances()) {
       group.state = State::back;
       group.lost = 0;
     }
@@ -287,10 +320,10 @@ void ExpectedClients::find_successors(std::map<Key, int> newcomers) {
   for (auto& [key, group] : groups_) {
     group.successor.clear();
     if (!group.is_gone(key) || group.present.connections > 0) continue;
-    for (const auto& [other_key, unused] : newcomers) {
-      if (!may_replace(other_key, key) || unused == 0) continue;
-      --newcomers[other_key];
-      group.successor = other_key.first;
+    for (auto other = newcomers.begin(); other != newcomers.end(); ++other) {
+      if (!may_replace(other->first, key)) continue;
+      group.successor = other->first.first;
+      if (--other->second == 0) newcomers.erase(other);
       group.needs_every_instance = false;
       group.lost = 0;
       break;
@@ -313,8 +346,7 @@ ExpectedClients::Clients ExpectedClients::find_locked_out(const Clients& rejecte
   for (const auto& [key, group] : groups_) {
     if (group.state != State::awaited) continue;
     for (const auto& client : rejected) {
-      if (client.start >= group.since && may_belong_to(key, group.account, client))
-        locked_out.push_back(client);
+      if (client.start >= group.since && may_belong_to(key, client)) locked_out.push_back(client);
     }
   }
   return locked_out;
@@ -333,7 +365,7 @@ void ExpectedClients::give_up(const Clients& excused) {
     if (group.state != State::awaited) continue;
     group.state = State::overdue;
     for (const auto& client : excused) {
-      if (!may_belong_to(key, group.account, client)) continue;
+      if (!may_belong_to(key, client)) continue;
       group.was_seen = true;
       group.lost = 0;
     }
@@ -374,7 +406,7 @@ findings::Findings ExpectedClients::findings() const {
       found.push_back(group.missing(name));
     } else if (!group.successor.empty()) {
       found.push_back(kFewerClients.at(name, group.successor + " has replaced this application."));
-    } else if (group.state != State::untouched && present < group.initial) {
+    } else if (group.state != State::untouched && present + group.normal_churn() < group.initial) {
       found.push_back(kFewerClients.at(
           name,
           fmt::format("The run began with {} from this application and ended with {}.",
@@ -439,11 +471,13 @@ base::Json ExpectedClients::to_json() const {
   }
   return base::Json::object(
       {{"applications", std::move(applications)},
+       {"fleets", fleets_.to_json()},
        {"unlisted_nodes", std::vector(unlisted_nodes_.begin(), unlisted_nodes_.end())}});
 }
 
 ExpectedClients ExpectedClients::from_json(const base::Json& json) {
   ExpectedClients expected;
+  expected.fleets_ = Fleets::from_json(json["fleets"]);
   for (const auto& item : json["applications"].items()) {
     const auto number = [&](const char* key) { return static_cast<int>(item[key].integer()); };
     const auto since = base::parse_time(item["since"].text());

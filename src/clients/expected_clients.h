@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/units.h"
+#include "clients/fleets.h"
 #include "findings/acceptances.h"
 #include "findings/finding.h"
 #include "nats/monitoring.h"
@@ -27,6 +28,9 @@ extern const findings::Kind kMissingClients;
 //
 // To rule out a deployment, instances count as lost only if most of those that natsctl disconnected
 // have neither reconnected nor been replaced, while those on other servers stayed connected.
+//
+// A fleet (see Fleets) is one application. In any application of that size, some instances are
+// always being switched off, so a few may stay away unless a server has rejected one of them.
 class ExpectedClients {
  public:
   using Clients = std::vector<nats::ConnInfo>;
@@ -142,9 +146,10 @@ class ExpectedClients {
   // Counts what has happened to an application's connections since natsctl started draining a
   // server, as of the last update().
   struct Aftermath {
-    int stayed = 0;    // connections that predate the disconnect
-    int finished = 0;  // connections since closed by the client
-    int replaced = 0;  // additional connections of similar applications
+    int stayed = 0;       // connections that predate the disconnect
+    int finished = 0;     // connections since closed by the client
+    int replaced = 0;     // additional connections of similar applications
+    int short_lived = 0;  // earlier connections that were closed within kShortLife
   };
 
   // The connections of an application on all servers.
@@ -163,7 +168,7 @@ class ExpectedClients {
     // details were not fetched.
     std::set<std::string> topics = {};
     bool is_auth_callout = false;
-    bool has_short_lived = false;  // has closed a connection younger than kShortLife
+    bool has_short_lived = false;  // routinely closes connections younger than kShortLife
     Disconnect disconnect = {};
     Aftermath aftermath = {};
     int lost = 0;  // disconnected instances that never reconnected
@@ -172,6 +177,7 @@ class ExpectedClients {
     bool may_be_replaced_by(const Group& other) const;
     bool is_gone(const Key& key) const;
     bool has_lost_instances() const;
+    int normal_churn() const;  // instances that may stay away; 0 below kMinFleetSize
     int count_disconnected() const;
     int count_absent() const;  // 0 unless most disconnected instances are missing
     bool have_others_stayed() const;
@@ -183,12 +189,16 @@ class ExpectedClients {
   // reconnect.
   enum class End { other, notification, own_accord };
 
+  Key key_of(const nats::ConnInfo& client) const;
+  bool may_belong_to(const Key& key, nats::ConnInfo rejected) const;
+  bool is_complete(const Key& key, int finished, const Clients& rejected) const;
   End note_end(const nats::ConnInfo& closed);
   std::map<Key, int> count_newcomers() const;
   bool may_replace(const Key& newcomer, const Key& key) const;
   void find_successors(std::map<Key, int> newcomers);
   std::size_t count_by_state(State state) const;
 
+  Fleets fleets_;
   std::map<Key, Group> groups_;
   std::set<std::string> unlisted_nodes_;
 };

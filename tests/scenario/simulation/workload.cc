@@ -121,6 +121,8 @@ void Scenario::add_client(const Words& words) {
                        .lang = option(words, "lang", "go"),
                        .version = "1.47.0",
                        .authorized_user = option(words, "user")};
+  if (base::contains(words, "numbered"))
+    client.connection.name += std::to_string(world().clients.size());
   if (const auto subject = option(words, "sub"); !subject.empty()) client.subjects = {subject};
   client.password = option(words, "password");
   if (base::contains(words, "busy")) client.connection.out_msgs = 100;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients/expected_clients.h"
 
+#include "clients/applications.h"
 #include "cluster/client_library.h"
 #include "tests/support/findings.h"
 
 #include <doctest/doctest.h>
+#include <fmt/core.h>
 
 using namespace std::chrono_literals;
 
@@ -80,7 +82,99 @@ struct Workers {
   ExpectedClients expected = expecting(times(10, old), others);
 };
 
+// Returns devices that are named by serial number.
+ConnectionList devices(int first, int count, base::WallTime start = {}) {
+  ConnectionList all;
+  for (int i = first; i < first + count; ++i)
+    all.push_back(started_at(go_client(fmt::format("a4cf{:08x}", i * 977)), start));
+  return all;
+}
+
+// natsctl has disconnected 100 of 300 devices.
+struct Fleet {
+  ConnectionList others = devices(100, 200);
+  ExpectedClients expected = expecting(devices(0, 100), others);
+
+  ConnectionList with_back(int count) const {
+    return together({others, devices(0, count, kListed + 2s)});
+  }
+};
+
 }  // namespace
+
+TEST_SUITE("clients: fleets") {
+  TEST_CASE("many clients with similar names are one application") {
+    for (const auto& [format, name] : {std::pair("{:012x}", "fleet"),
+                                       {"{}", "fleet"},
+                                       {"{0:08x}-{0:04x}-4abc-beef-{0:012x}", "fleet"},
+                                       {"a4:{0:02x}:cf:{0:02x}:ff:0b", "fleet"},
+                                       {"C02X{}JGH", "fleet"},
+                                       {"meter{}", "meter*"},
+                                       {"{:08x}.camera", "*.camera"},
+                                       {"", "unnamed@*"}}) {
+      ConnectionList all;
+      for (int i = 0; i < 200; ++i)
+        all.push_back(go_client(fmt::format(fmt::runtime(format), i), fmt::format("10.0.0.{}", i)));
+      CHECK(clients::describe_applications(all) == fmt::format("200 × {}", name));
+    }
+  }
+
+  TEST_CASE("a few clients with serial numbers are separate applications") {
+    CHECK(verdict(expecting(devices(0, 10)), devices(1, 9)) ==
+          Names{"missing-clients:a4cf00000000"});
+  }
+
+  TEST_CASE_FIXTURE(Fleet, "normal churn is neither awaited nor reported") {
+    SUBCASE("after a restart") {}
+    SUBCASE("after a rebalance") {
+      expected = expecting(devices(0, 100), others, ExpectedClients::Demand::every_instance);
+    }
+    expected.update(with_back(90));
+    CHECK(expected.awaited({}) == Names{"fleet"});
+    expected.update(with_back(95));
+    CHECK_FALSE(expected.is_waiting());
+    CHECK(expected.findings().empty());
+    CHECK(expected.count().expected == 1);
+  }
+
+  TEST_CASE_FIXTURE(Fleet, "a rejected device is not churn") {
+    const auto rejected =
+        closed_at(devices(99, 1, kListed + 2s).at(0), kListed + 2s, "Authentication Failure");
+    expected.update(together({with_back(99), {rejected}}));
+    CHECK(expected.find_locked_out({rejected}).size() == 1);
+  }
+
+  TEST_CASE_FIXTURE(Fleet, "the run pauses if most moved devices stay away, despite churn") {
+    for (std::size_t i = 0; i < 40; ++i)
+      others[i] = closed_at(others[i], kListed + 9s);
+    SUBCASE("their connections were old") {}
+    SUBCASE("their connections were young, and one was short-lived") {
+      const auto young = devices(0, 100, kListed - 20s);
+      expected = expecting(young, devices(100, 200));
+      others.push_back(closed_at(young.front(), kListed - 5s));
+    }
+    CHECK(pauses(expected, with_back(30)));
+    CHECK(expected.reasons_to_pause().size() == 1);
+  }
+
+  TEST_CASE_FIXTURE(Fleet, "a lost service is noticed, and new devices do not replace it") {
+    for (const std::string name :
+         {"billing", "oauth2server", "b2b", "facade", "api2", "0a1b2c3d"}) {
+      auto service = go_client(name);
+      if (name == "0a1b2c3d") service.subscriptions_list = {"orders.new"};
+      expected = expecting(together({devices(0, 100), {service}}), others);
+      CHECK(verdict(expected, together({with_back(100), devices(300, 5, kListed + 2s)})) ==
+            Names{"missing-clients:" + name});
+    }
+  }
+
+  TEST_CASE("the record of 100,000 devices is as small as that of one application") {
+    auto expected = expecting(devices(0, 30'000), devices(30'000, 70'000));
+    CHECK_FALSE(pauses(expected, devices(500, 100'000)));
+    CHECK(expected.count().instances_back == 100'000);
+    CHECK(expected.to_json().dump().size() < 1000);
+  }
+}
 
 TEST_SUITE("clients: lost instances") {
   TEST_CASE_FIXTURE(Workers, "most of the disconnected ones stay away while the others stay") {
@@ -145,6 +239,12 @@ TEST_SUITE("clients: lost instances") {
     expected = expecting(times(10, old));
     CHECK_FALSE(pauses(expected, {fresh}));
     CHECK(verdict(expected, {fresh}) == Names{"missing-clients:worker-*"});
+  }
+
+  TEST_CASE_FIXTURE(Workers, "confirmed instances are counted without another update") {
+    expected.confirm(times(10, old));
+    CHECK(expected.count().back == 1);
+    CHECK(expected.count().instances_back == 30);
   }
 
   TEST_CASE_FIXTURE(Workers, "instances are counted against the start") {
