@@ -82,8 +82,9 @@ std::vector<Release> Release::installed() {
 Release Release::real(const std::string& line) {
   const auto series = (line == "newest" ? "2.15" : line) + ".";  // as in get-nats-servers
   auto releases = installed();
-  std::erase_if(releases,
-                [&](const Release& release) { return !release.version.starts_with(series); });
+  std::erase_if(releases, [&](const Release& release) {
+    return !(release.version + ".").starts_with(series);
+  });
   if (releases.empty()) {
     throw std::runtime_error("no nats-server " + line + " in " + servers_directory().string() +
                              ": run tests/support/get-nats-servers");

@@ -30,6 +30,12 @@ target_link_libraries(disruption_bench PRIVATE cluster probe libnats test_suppor
 target_precompile_headers(disruption_bench REUSE_FROM standard_library)
 add_dependencies(disruption_bench natsctl)
 
+# `make bench SUITE=devices` and `SUITE=accounts`
+add_executable(large_clusters_bench EXCLUDE_FROM_ALL bench/crowd.cc bench/large_clusters.cc bench/server_costs.cc ../../bench/peer.cc
+               plain_load.cc procedures.cc testbed.cc)
+target_link_libraries(large_clusters_bench PRIVATE cluster probe libnats test_support test_main doctest::doctest)
+target_precompile_headers(large_clusters_bench REUSE_FROM standard_library)
+
 # `make bench SUITE=distance`
 add_executable(distance_bench EXCLUDE_FROM_ALL bench/distance.cc jetstream_client.cc ../lab/lab.cc)
 target_link_libraries(distance_bench PRIVATE cluster test_support test_main doctest::doctest)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/e2e/procedures.h"
 
+#include "base/files.h"
 #include "base/proc.h"
 #include "base/text.h"
 #include "net/http_client.h"
@@ -77,7 +78,7 @@ TestbedOptions config_of(const Trial& trial, const support::Authority& authority
   config.jetstream = trial.jetstream;
   if (trial.jetstream) config.accepted = {"skip-releases"};
   if (trial.system_account) {
-    config.users = two_accounts();
+    config.users = trial.accounts.empty() ? two_accounts() : trial.accounts;
     config.plan = "system_auth: { user: sys, password_file: sys.password }\n";
   } else if (trial.secured) {
     config.users = "authorization { user: app, password: app }\n";
@@ -108,6 +109,13 @@ TrialCluster::TrialCluster(Trial trial)
   cluster_.file("sys.password", "sesame\n");
   cluster_.file("C.conf", cluster_.config_of("C"));
   cluster_.change_plan("use: always", "use: " + trial_.temp_node);
+  for (std::size_t i = 0; i < trial_.leaf_ports.size(); ++i) {
+    const auto& node = config_.members.at(i);
+    cluster_.file(node + ".conf",
+                  fmt::format("{}leafnodes {{ listen: \"127.0.0.1:{}\" }}\n",
+                              cluster_.config_of(node),
+                              trial_.leaf_ports[i]));
+  }
   cluster_.up();
 }
 
@@ -178,6 +186,16 @@ std::string TrialCluster::upgrade() const {
       return result.text;
   }
   return {};
+}
+
+// Reads the first event of the journal.
+double TrialCluster::forecast() const {
+  const auto journal = base::read_or_empty(cluster_.newest_run() / "journal.jsonl");
+  const auto started = *base::Json::parse(journal.substr(0, journal.find('\n')));
+  double milliseconds = 0;
+  for (const auto& [step, takes] : started["data"]["forecast"].fields())
+    milliseconds += takes.real();
+  return milliseconds / 1000;
 }
 
 TrialResult TrialCluster::run() {

@@ -39,6 +39,8 @@ struct Trial {
   LoadShape load = {};
   bool probe = false;  // the traffic probe runs, too
   bool jetstream = false;
+  std::string accounts = {};         // replaces the default accounts in every config
+  std::vector<int> leaf_ports = {};  // one for each server, or none
 };
 
 struct TrialResult {
@@ -61,6 +63,9 @@ class TrialCluster {
 
   // Upgrades it without any load of its own. Returns the output of natsctl, if any.
   std::string upgrade() const;
+
+  // Returns the seconds that natsctl forecast for its latest run.
+  double forecast() const;
 
   // For the end of a trial. With thousands of consumers, a regular shutdown takes a minute.
   void kill() const;

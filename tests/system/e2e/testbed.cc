@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/system/e2e/testbed.h"
 
+#include "base/environment.h"
 #include "base/files.h"
 #include "base/proc.h"
 #include "base/text.h"
@@ -232,6 +233,8 @@ std::unique_ptr<NatsctlProcess> Testbed::start_natsctl(const std::vector<std::st
   static std::atomic<int> number = 0;
   const auto log = dir_ / fmt::format("natsctl-{}.log", ++number);
   std::vector<std::string> command = {support::in_build("natsctl"), "--verbose"};
+  if (const auto other = base::environment_variable("BENCH_NATSCTL"); !other.empty())
+    command.front() = other;
   if (std::find(words.begin(), words.end(), "--state-dir") == words.end()) {
     command.insert(command.end(), {"--state-dir", dir_ / "natsctl-state"});
   }

@@ -51,16 +51,6 @@ constexpr auto kMonitoring = [](const Run& run) {
   return run.cpu.monitoring / (run.cpu.total - run.cpu.monitoring);
 };
 
-// Reads the first event of the journal.
-double forecast_of(const e2e::Testbed& cluster) {
-  const auto journal = base::read_or_empty(cluster.newest_run() / "journal.jsonl");
-  const auto started = *base::Json::parse(journal.substr(0, journal.find('\n')));
-  double milliseconds = 0;
-  for (const auto& [step, takes] : started["data"]["forecast"].fields())
-    milliseconds += takes.real();
-  return milliseconds / 1000;
-}
-
 double cpu_seconds_of_exited_children() {
   tms used{};
   ::times(&used);
@@ -81,7 +71,7 @@ Run run_once(const e2e::Trial& trial, const e2e::StreamShape& shape) {
   run.cpu = meter.finish();
   run.load = load.finish();
   cluster.kill();
-  if (trial.procedure == e2e::Procedure::natsctl) run.forecast = forecast_of(cluster.testbed());
+  if (trial.procedure == e2e::Procedure::natsctl) run.forecast = cluster.forecast();
   fmt::print(stderr, "{}", output);
   return run;
 }

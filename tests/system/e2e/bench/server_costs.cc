@@ -62,10 +62,12 @@ void ServerCostMeter::sample() {
   for (const auto& node : nodes_) {
     const auto varz = cluster_.varz(node);
     const auto id = varz["server_id"].text();
+    if (id.empty()) continue;
+    peak_mib_ = std::max(peak_mib_, varz["mem"].real() / (1U << 20U));
     if (!processes_.contains(id)) {
       const auto pid = net::listener_on({"127.0.0.1", cluster_.monitor_port(node)});
       clockid_t clock{};
-      if (id.empty() || !pid || ::clock_getcpuclockid(*pid, &clock) != 0) continue;
+      if (!pid || ::clock_getcpuclockid(*pid, &clock) != 0) continue;
       processes_[id].clock = clock;
     }
     auto& process = processes_[id];
@@ -85,10 +87,14 @@ std::map<std::string, double> ServerCostMeter::total() const {
   return sum;
 }
 
-ServerCosts ServerCostMeter::finish() {
+ServerCosts ServerCostMeter::stop() {
   sampler_ = {};
+  return {.total = total()["cpu"] - at_start_["cpu"], .peak_mib = peak_mib_};
+}
+
+ServerCosts ServerCostMeter::finish() {
+  auto costs = stop();
   auto used = total();
-  ServerCosts costs{.total = used["cpu"] - at_start_["cpu"]};
   const auto& node = nodes_.front();
   const auto clock = processes_.at(cluster_.varz(node)["server_id"].text()).clock;
   net::HttpClient http(

@@ -11,10 +11,10 @@
 
 namespace e2e {
 
-// In seconds of CPU time, of all servers.
 struct ServerCosts {
-  double total = 0;
+  double total = 0;       // CPU seconds of all servers
   double monitoring = 0;  // the part for answering monitoring requests
+  double peak_mib = 0;    // resident memory of the largest server
 };
 
 // Follows the servers of a cluster through their restarts. A server counts the requests to each of its
@@ -22,6 +22,9 @@ struct ServerCosts {
 class ServerCostMeter {
  public:
   ServerCostMeter(const Testbed& cluster, std::vector<std::string> nodes);
+
+  // Ends the count, without measuring the cost of monitoring.
+  ServerCosts stop();
 
   // Ends the count, and then sends a series of each request to the first node.
   ServerCosts finish();
@@ -40,6 +43,7 @@ class ServerCostMeter {
   const std::vector<std::string> nodes_;
   std::map<std::string, Process> processes_;  // by server ID
   std::map<std::string, double> at_start_;
+  double peak_mib_ = 0;
   std::jthread sampler_;
 };
 
