@@ -58,7 +58,7 @@ base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
     return round.access.check(group);
   };
   failures =
-      TRY(retry_for_groups(context, "finding work queues", keys, kElectionTime, is_possible));
+      TRY(retry_for_groups(context, {"finding work queues"}, keys, kElectionTime, is_possible));
   std::erase_if(keys, [&](const auto& key) { return failures.contains(key); });
   return keys;
 }

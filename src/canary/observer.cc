@@ -17,7 +17,6 @@ namespace canary {
 
 namespace {
 
-constexpr std::size_t kMaxAccounts = 64;  // each takes a connection
 constexpr std::size_t kMaxQueuedCalls = 100'000;
 constexpr std::size_t kMaxCountedStreams = 16;
 constexpr std::size_t kMaxCountedSubjects = 8;  // of one stream
@@ -98,10 +97,11 @@ void Observer::subscribe(const std::string& busy_node) {
            (sample.varz && (sample.varz->auth_required || sample.varz->tls_required) &&
             plan_.auth.empty());
   });
+  const auto max_accounts = 2 * cluster::max_concurrent_accounts();  // each keeps a connection
   std::set<std::pair<std::string, std::string>> accounts;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (!accounts.emplace(group.domain, group.account).second) continue;
-    if (accounts.size() > kMaxAccounts || !subscribe_to_account(group, servers))
+    if (accounts.size() > max_accounts || !subscribe_to_account(group, servers))
       unobserved_.insert(group.account);
   }
 }

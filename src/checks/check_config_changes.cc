@@ -5,7 +5,7 @@
 #include "checks/config_checks.h"
 #include "checks/running_node.h"
 #include "cluster/client_library.h"
-#include "cluster/interest.h"
+#include "cluster/io/fetch_interest.h"
 #include "config/access.h"
 #include "config/differences.h"
 #include "config/flows.h"
@@ -219,7 +219,7 @@ void add_changed_settings(ConfigChanges& changes,
       if (disruptive.key == change.key && disruptive.applies(present, on_disk))
         change.impact = disruptive.impact;
     }
-    // See cluster/interest.h.
+    // See cluster/io/fetch_interest.h.
     if (key == "accounts" && running.varz.subscriptions.value_or(0) > cluster::kMaxSubscriptions) {
       change.impact =
           "Until a server has loaded a new account, it drops its peers' subscriptions in that "
@@ -364,6 +364,12 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
                                      const std::vector<std::string>& accounts) {
   const auto on_disk = config::flows_in(running.config);
   if (!on_disk) return {};
+  // The comparison takes a request per account, whereas a digest can prove that nothing has changed.
+  if (accounts.size() > cluster::kFewAccounts &&
+      config::has_same_digest({running.node, running.varz, running.executor, &running.host})
+          .value_or(false) &&
+      !running.pending_edit())
+    return {};
   std::vector<std::string> lost;
   std::vector<std::string> added;
   constexpr std::size_t kMaxRequests = 4;

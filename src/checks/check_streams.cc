@@ -16,7 +16,8 @@ const findings::Kind kStreamCopied(
      .why = "Copying the data takes time and uses bandwidth and storage on other servers.",
      .explanation =
          "An upgrade scales R1 and R2 streams and consumers to three replicas to keep them online, "
-         "and restores the original replica count at the end. policy.jetstream.keep_online selects "
+         "and restores the original replica count at the end. On a large cluster, it scales only "
+         "as many as the servers can afford. --keep-online or policy.jetstream.keep_online selects "
          "which ones.\n\nA replacement moves streams off the old server. A repair rebuilds a "
          "stream's other replicas from a good one."});
 
@@ -58,6 +59,15 @@ std::string describe_replicas(const cluster::RaftGroupView& group) {
       break;
   }
   return "There are only two replicas.";
+}
+
+std::string remedy_for_obstacle(const std::string& obstacle) {
+  if (obstacle == cluster::kStaleReadsObstacle)
+    return "If stale reads are preferable to downtime, use --accept stale-reads instead.";
+  if (obstacle == cluster::kBudgetObstacle)
+    return "Memory streams and the busiest streams are scaled first. To choose others, or all, use "
+           "--keep-online.";
+  return "Scale it to three replicas.";
 }
 
 bool has_restarted_replica(const Input& input, const cluster::RaftGroupView& group) {
@@ -107,13 +117,11 @@ findings::Findings check_streams(const Input& input) {
         found.push_back(
             kStreamCopied.at(group.path(), playbook::describe_replication(planned.total) + "."));
     } else if (risk && has_restarted_replica(input, group)) {
-      found.push_back(risk->at(
-          cluster::restart_risk_subject(group),
-          describe_replicas(group) +
-              (obstacle ? " natsctl cannot add more replicas: " + *obstacle + "." : ""),
-          obstacle == cluster::kStaleReadsObstacle
-              ? "If stale reads are preferable to downtime, use --accept stale-reads instead."
-              : "Scale it to three replicas."));
+      found.push_back(
+          risk->at(cluster::restart_risk_subject(group),
+                   describe_replicas(group) +
+                       (obstacle ? " natsctl cannot add more replicas: " + *obstacle + "." : ""),
+                   remedy_for_obstacle(obstacle.value_or(""))));
     }
   }
   return found;

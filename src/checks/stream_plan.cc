@@ -59,12 +59,13 @@ PlannedReplicas planned_replicas(const Input& input) {
   const bool adds = playbook::has_effect(input.steps, playbook::Effect::adds_replicas);
   PlannedAccess access(input);
   PlannedReplicas planned;
-  auto candidates = cluster::replication_candidates(input.plan, input.now, input.before);
-  for (auto& [key, group, obstacle] : candidates) {
-    if (obstacle.empty())
-      obstacle = adds ? access.obstacle(group) : "the playbook has no add-replicas step";
+  const auto find_obstacle = [&](const cluster::RaftGroupView& group) {
+    return adds ? access.obstacle(group) : "the playbook has no add-replicas step";
+  };
+  const auto candidates = cluster::replication_candidates(
+      input.plan, input.now, input.before, {.find_obstacle = find_obstacle});
+  for (const auto& [key, group, obstacle] : candidates)
     planned.obstacles[key] = obstacle;
-  }
   planned.total = cluster::total_of(candidates);
   return planned;
 }

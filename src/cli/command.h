@@ -91,6 +91,9 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source);
 // Adds the arguments that select a cluster, a target release and a playbook.
 void add_plan_options(CLI::App& app, upgrade::PlanSource& source);
 
+// Adds --keep-online, which add_plan_options() includes.
+void add_keep_online_option(CLI::App& app, upgrade::PlanSource& source);
+
 // Adds the host maintenance options --run, --run-local and --reboot to a command.
 void add_maintenance_options(CLI::App& app, upgrade::PlanSource& source);
 

@@ -128,8 +128,18 @@ void add_cluster_options(CLI::App& app, upgrade::PlanSource& source) {
   add("--save", source.save, "FILE", "Also write the plan to this new file");
 }
 
+void add_keep_online_option(CLI::App& app, upgrade::PlanSource& source) {
+  app.add_option("--keep-online",
+                 source.keep_online,
+                 "Streams to scale to R3 during the run: ORDERS,APP/*, all or none")
+      ->type_name("STREAMS")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+}
+
 void add_plan_options(CLI::App& app, upgrade::PlanSource& source) {
   add_cluster_options(app, source);
+  add_keep_online_option(app, source);
   app.add_option(
          "--playbook", source.playbook, "Built-in playbook name, or path to a playbook file")
       ->each([&source](const std::string&) { source.saves_playbook = true; })

@@ -59,6 +59,7 @@ void add_upgrade_options(CLI::App& app, UpgradeOptions& options) {
 void add_reload_options(CLI::App& app, UpgradeOptions& options) {
   options.source.playbook = playbook::kReload;
   add_cluster_options(app, options.source);
+  add_keep_online_option(app, options.source);
   app.add_option("--config",
                  options.source.files.path,
                  "New config file or directory; {node} expands to each server's name")
@@ -105,6 +106,7 @@ void add_restart_options(CLI::App& app, UpgradeOptions& options) {
   auto& source = options.source;
   source.playbook = "restart";
   add_cluster_options(app, source);
+  add_keep_online_option(app, source);
   app.add_option("--only", source.only, "Restart only these servers")
       ->type_name("SERVERS")
       ->delimiter(',')

@@ -3,9 +3,11 @@
 
 #include "cluster/replica_comparison.h"
 #include "cluster/restart_risks.h"
+#include "cluster/scaling_budget.h"
 #include "rules/changes.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/core.h>
 
@@ -74,6 +76,56 @@ std::string find_drawback(const plan::Plan& plan,
   return {};
 }
 
+bool is_scaled_with_stream(const RaftGroupView& group) {
+  const auto& replica = group.replicas.front();
+  return replica.consumer && replica.stream->config.num_replicas < kOnlineReplicas;
+}
+
+struct ScalingPriority {
+  bool loses_data = false;
+  bool has_open_risk = false;
+  bool is_active = false;
+  int rate = 0;  // log2 of the messages per day, so that small changes keep the order
+
+  auto operator<=>(const ScalingPriority&) const = default;
+};
+
+// The average since the stream was created needs only one sample, and changes slowly.
+int rate_class_of(const RaftGroupView& group) {
+  using Days = std::chrono::duration<double, std::chrono::days::period>;
+  const auto& replica = group.replicas.front();
+  const auto& stream = *replica.stream;
+  const auto messages =
+      replica.consumer
+          ? replica.consumer->delivered.consumer_seq
+          : stream.state.last_seq - std::min(stream.state.last_seq, stream.config.first_seq);
+  const auto age = std::max<Days>(replica.sample->jsz.now - group.created(), std::chrono::hours(1));
+  return std::ilogb(1 + static_cast<double>(messages) / age.count());
+}
+
+// Consumers that are scaled with their stream share its priority, and so stay behind it.
+void sort_by_priority(std::vector<const RaftGroupView*>& order,
+                      const plan::Plan& plan,
+                      const RaftGroups& groups) {
+  std::map<std::string, ScalingPriority> priorities;
+  std::map<const RaftGroupView*, const ScalingPriority*> by_group;
+  for (const auto& [key, group] : groups) {
+    auto& priority = priorities[is_scaled_with_stream(group) ? group.stream_key() : key];
+    by_group[&group] = &priority;
+    if (const auto* risk = restart_risk(group); risk && !group.is_ephemeral()) {
+      if (risk == &kStreamLost) priority.loses_data = true;
+      if (!plan.policy.accept.covers(risk->id, group.path())) priority.has_open_risk = true;
+    }
+    if (is_scaled_with_stream(group)) continue;
+    const auto& replica = group.replicas.front();
+    priority.is_active = nats::was_written_recently(*replica.stream, replica.sample->jsz.now);
+    priority.rate = rate_class_of(group);
+  }
+  std::stable_sort(order.begin(), order.end(), [&](const auto* a, const auto* b) {
+    return *by_group.at(a) > *by_group.at(b);
+  });
+}
+
 }  // namespace
 
 bool may_get_stale_reads(const RaftGroupView& group) {
@@ -89,39 +141,59 @@ std::uint64_t ReplicationCandidate::bytes_to_copy() const {
 
 std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Snapshot& now,
-                                                         const Baseline& before) {
-  std::vector<ReplicationCandidate> candidates;
-  Placement placement(plan, now, before);
+                                                         const Baseline& before,
+                                                         const ReplicationContext& context) {
   const auto groups = raft_groups(now);
   const auto for_all = scaling_obstacle(now);
-  const auto find_obstacle = [&](const RaftGroupView& group) {
-    auto obstacle = for_all;
-    if (obstacle.empty() &&
-        compare_replicas(now, groups, group, {&plan.policy.accept, &before}).damage)
-      obstacle = "its replicas differ";
-    for (const auto& replica : group.replicas) {
-      if (obstacle.empty() && !replica.consumer) obstacle = find_drawback(plan, now, replica);
-    }
-    if (obstacle.empty()) obstacle = placement.find_defect(group, group.expected_replicas());
-    if (obstacle.empty() && may_get_stale_reads(group) &&
-        !plan.policy.accept.covers(kStaleReads.id, group.path()))
-      obstacle = kStaleReadsObstacle;
-    return obstacle.empty() ? placement.reserve(group, {kOnlineReplicas}) : obstacle;
-  };
-  std::set<std::string> kept_online;
+  const auto find_obstacle =
+      [&](const RaftGroupView& group, Placement& placement, ScalingBudget& budget) {
+        auto obstacle = for_all;
+        if (obstacle.empty() &&
+            compare_replicas(now, groups, group, {&plan.policy.accept, &before}).damage)
+          obstacle = "its replicas differ";
+        for (const auto& replica : group.replicas) {
+          if (obstacle.empty() && !replica.consumer) obstacle = find_drawback(plan, now, replica);
+        }
+        if (obstacle.empty()) obstacle = placement.find_defect(group, group.expected_replicas());
+        if (obstacle.empty() && may_get_stale_reads(group) &&
+            !plan.policy.accept.covers(kStaleReads.id, group.path()))
+          obstacle = kStaleReadsObstacle;
+        if (obstacle.empty() && !plan.policy.jetstream.keep_online && !budget.allows(group))
+          obstacle = kBudgetObstacle;
+        if (obstacle.empty()) obstacle = placement.reserve(group, {kOnlineReplicas});
+        if (obstacle.empty() && context.find_obstacle) obstacle = context.find_obstacle(group);
+        if (obstacle.empty()) budget.charge(group);
+        return obstacle;
+      };
+  std::vector<const RaftGroupView*> order;
   for (const auto& [key, group] : groups) {
-    if (!has_too_few_replicas(group)) continue;
-    ReplicationCandidate candidate{key, group};
-    const auto& replica = group.replicas.front();
-    const bool follows_stream =
-        replica.consumer && replica.stream->config.num_replicas < kOnlineReplicas;
-    if (follows_stream ? !kept_online.contains(group.stream_key()) : !is_selected(plan, candidate))
-      continue;
-    candidate.obstacle = find_obstacle(group);
-    if (candidate.obstacle.empty()) kept_online.insert(key);
-    candidates.push_back(std::move(candidate));
+    if (has_too_few_replicas(group)) order.push_back(&group);
   }
-  return candidates;
+  const auto select_in_order = [&] {
+    Placement placement(plan, now, before);
+    ScalingBudget budget(plan, groups, context.scaled);
+    std::vector<ReplicationCandidate> candidates;
+    std::set<std::string> kept_online;
+    for (const auto* group : order) {
+      ReplicationCandidate candidate{group->key(), *group};
+      if (is_scaled_with_stream(*group) ? !kept_online.contains(group->stream_key())
+                                        : !is_selected(plan, candidate))
+        continue;
+      candidate.obstacle = find_obstacle(*group, placement, budget);
+      if (candidate.obstacle.empty()) kept_online.insert(candidate.key);
+      candidates.push_back(std::move(candidate));
+    }
+    return candidates;
+  };
+  // Within the budget, the result does not depend on traffic.
+  if (auto candidates = select_in_order(); !exceeds_budget(candidates)) return candidates;
+  sort_by_priority(order, plan, groups);
+  return select_in_order();
+}
+
+bool exceeds_budget(const std::vector<ReplicationCandidate>& candidates) {
+  return std::ranges::any_of(candidates,
+                             [](const auto& one) { return one.obstacle == kBudgetObstacle; });
 }
 
 plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates) {

@@ -7,6 +7,8 @@
 #include "plan/cluster_view.h"
 #include "plan/plan.h"
 
+#include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,10 @@ extern const findings::Kind kStaleReads;
 // The operator must then accept either stale reads or an outage (invariant I29).
 inline constexpr const char* kStaleReadsObstacle =
     "adding replicas could cause direct gets to return stale values";
+
+// The reason reported for the streams and consumers that do not fit into the ScalingBudget.
+inline constexpr const char* kBudgetObstacle =
+    "scaling all streams and consumers would put too much load on the servers";
 
 // Returns whether adding replicas would break the read-after-write consistency that the stream's
 // clients currently have.
@@ -40,12 +46,26 @@ struct ReplicationCandidate {
   std::uint64_t bytes_to_copy() const;
 };
 
+// Facts that affect the selection, but are not in the monitoring data.
+struct ReplicationContext {
+  std::set<std::string> scaled = {};  // keys of the groups that an unfinished run has selected
+  // Returns why the run cannot change the group, or an empty string if it can. Optional.
+  std::function<std::string(const RaftGroupView&)> find_obstacle = nullptr;
+};
+
 // Returns the streams and consumers that need extra replicas to stay online under the plan's
 // policy. Each stream precedes its consumers. `before` supplies the versions that a rollback would
 // restore.
+//
+// Unless the plan sets keep_online, the total is limited by a ScalingBudget. The budget goes first
+// to data that a restart would erase, then to groups whose risk is not accepted, then to the busiest.
 std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Snapshot& now,
-                                                         const Baseline& before = {});
+                                                         const Baseline& before = {},
+                                                         const ReplicationContext& context = {});
+
+// Returns whether the budget has excluded any of the candidates.
+bool exceeds_budget(const std::vector<ReplicationCandidate>& candidates);
 
 // Returns how many of the candidate streams and consumers can be kept online by adding replicas,
 // and the total number of bytes to copy.

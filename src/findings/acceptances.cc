@@ -16,12 +16,20 @@ namespace {
 
 constexpr std::size_t kMaxRefusalLines = 10;
 
-bool matches(const std::string& pattern, const std::string& subject) {
+bool matches(std::string_view pattern, std::string_view subject) {
+  // A plan can accept thousands of streams by name, so most mismatches must be cheap.
+  const auto differs =
+      std::mismatch(pattern.begin(), pattern.end(), subject.begin(), subject.end()).first;
+  const auto is_special = [](char c) { return c == '*' || c == '?' || c == '[' || c == '\\'; };
+  if (differs != pattern.end() && std::none_of(pattern.begin(), differs + 1, is_special))
+    return false;
   // FNM_LEADING_DIR lets "APP/ORDERS" match "APP/ORDERS/worker".
-  return pattern == subject || ::fnmatch(pattern.c_str(), subject.c_str(), FNM_LEADING_DIR) == 0;
+  return pattern == subject ||
+         ::fnmatch(std::string(pattern).c_str(), std::string(subject).c_str(), FNM_LEADING_DIR) ==
+             0;
 }
 
-bool matches_with_or_without_account(const std::string& pattern, const std::string& subject) {
+bool matches_with_or_without_account(std::string_view pattern, std::string_view subject) {
   const auto slash = subject.find('/');
   return matches(pattern, subject) ||
          (slash != std::string::npos && matches(pattern, subject.substr(slash + 1)));
@@ -30,10 +38,11 @@ bool matches_with_or_without_account(const std::string& pattern, const std::stri
 }  // namespace
 
 bool Acceptances::covers(std::string_view id, std::string_view subject) const {
-  return std::ranges::any_of(entries, [&](const std::string& entry) {
-    if (id_of(entry) != id) return false;
+  return std::ranges::any_of(entries, [&](std::string_view entry) {
+    if (!entry.starts_with(id)) return false;
     return entry.size() == id.size() ||
-           matches_with_or_without_account(entry.substr(id.size() + 1), std::string(subject));
+           (entry[id.size()] == ':' &&
+            matches_with_or_without_account(entry.substr(id.size() + 1), subject));
   });
 }
 

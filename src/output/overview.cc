@@ -79,6 +79,9 @@ std::string temporary_changes(const plan::Plan& plan,
   if (!names.empty()) {
     changes.push_back(fmt::format(
         "{} {} scaled to R3", base::first_few(names, 2), names.size() == 1 ? "is" : "are"));
+    const auto& copied = preview.chosen.replication;
+    if (const auto bytes = copied.disk + copied.memory; bytes > 0)
+      changes.back() += fmt::format(" ({} to copy)", base::format_bytes(bytes));
   }
   return base::join(changes, "; ");
 }

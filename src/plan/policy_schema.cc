@@ -83,7 +83,7 @@ const MapSchema<Policy::JetStream>& jetstream_map() {
                      optional_value(streams_value()),
                      "R1 and R2 streams and consumers to scale to R3 during the run: all, or a "
                      "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] "
-                     "turns this off; default all"),
+                     "turns this off; default: as many as fit into the scaling budget"),
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
                      size_value(),

@@ -38,6 +38,8 @@ constexpr nanoseconds kRestartPerGroup = 10ms;  // elections, recovery and catch
 constexpr nanoseconds kScalingPerGroup = 5ms;   // in each direction
 // If a hundred groups are scaled up together, one repeats its election in every other run.
 constexpr nanoseconds kRepeatedElection = 3s;
+// Among fifty streams with publishers, a few always do (measured on 2.12.15).
+constexpr nanoseconds kRepeatedStreamElections = 9s;
 // Before 2.11, each round returns half of the leaders to their server.
 constexpr nanoseconds kLeaderRound = 1s;
 constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
@@ -93,6 +95,8 @@ nanoseconds time_for_size(const plan::Plan& plan,
   switch (step.type().effect) {
     case Effect::adds_replicas:
       return kScalingPerGroup * scaled + kRepeatedElection * std::min(scaled, 100L) / 100 +
+             kRepeatedStreamElections * std::min(static_cast<int>(view.replication.streams), 50) /
+                 50 +
              copy_time(view.replication);
     case Effect::restores_replicas:
       return kScalingPerGroup * scaled +

@@ -127,10 +127,13 @@ std::string command_line(const std::string& state_dir, Arguments arguments) {
 
 Arguments arguments_of_repair(Arguments arguments) {
   std::erase_if(arguments, [](const auto& word) {
-    return word == "--yes" || word == "-y" || word == "--dry-run";
+    return word == "--yes" || word == "-y" || word == "--dry-run" ||
+           word.starts_with("--keep-online=");
   });
-  if (const auto option = std::ranges::find(arguments, "--playbook"); arguments.end() - option >= 2)
-    arguments.erase(option, option + 2);
+  for (const auto* name : {"--playbook", "--keep-online"}) {
+    if (const auto option = std::ranges::find(arguments, name); arguments.end() - option >= 2)
+      arguments.erase(option, option + 2);
+  }
   constexpr std::array kCommands = {"check", "restart", "status", "upgrade"};
   const auto command = std::ranges::find_first_of(arguments, kCommands);
   if (command == arguments.end()) return {};

@@ -462,18 +462,21 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   if (release.sha256.empty()) {
     if (const auto digest = base::sha256_of_file(release.binary)) release.sha256 = *digest;
   }
+  // Pins the reviewed streams, since others may become busier. Later runs select their own.
+  const auto reusable = session.plan;
+  if (new_run.kept_online) session.plan.policy.jetstream.keep_online = new_run.kept_online;
   const auto text = plan::write_plan(session.plan);
   const auto create_journal = [&]() -> Result<run::Journal> {
     active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
     TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
     if (new_run.target) {
       TRY(base::write_file(active_run->store.next_plan_of(active_run->run),
-                           plan::write_plan(with_release(session.plan, *new_run.target)),
+                           plan::write_plan(with_release(reusable, *new_run.target)),
                            base::FileMode::secret));
     }
     if (!session.has_plan_file) {  // a command in the summary may refer to the file
       TRY(base::create_directory(session.plan.file.parent_path()));
-      TRY(base::write_file(session.plan.file, text, base::FileMode::secret));
+      TRY(base::write_file(session.plan.file, plan::write_plan(reusable), base::FileMode::secret));
     }
     if (const auto& store = active_run->store; !new_run.repeats.empty())
       TRY(actions::inherit_expected_clients(store.run_directory(new_run.repeats),

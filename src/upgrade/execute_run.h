@@ -30,6 +30,7 @@ struct NewRun {
   std::optional<plan::Release> target = {};        // final release, if more runs follow this one
   std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
   std::optional<run::RunRecord> paused_run = {};   // run that stays paused during this run
+  std::optional<std::vector<std::string>> kept_online = {};  // see Review
 };
 
 // Options of commands that execute steps.

@@ -344,6 +344,11 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     output::print_error("--image: none of these servers runs in a container; use --to or --binary");
     return {.exit_code = run::kUsageError};
   }
+  if (auto streams = source.keep_online; !streams.empty()) {
+    if (streams == std::vector<std::string>{"all"}) streams = {"*"};
+    if (streams == std::vector<std::string>{"none"}) streams.clear();
+    loaded.plan->policy.jetstream.keep_online = std::move(streams);
+  }
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
   auto playbook = is_file || source.names_release() ? loaded.plan->policy.playbook : "restart";

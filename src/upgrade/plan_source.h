@@ -36,6 +36,9 @@ struct PlanSource {
   std::string playbook = {};    // built-in playbook or file; overrides the plan's playbook
   bool saves_playbook = false;  // `playbook` comes from --playbook, not from the command
 
+  // Overrides policy.jetstream.keep_online: stream patterns, "all" or "none".
+  std::vector<std::string> keep_online = {};
+
   playbook::RepairOptions repair = {};     // options of `natsctl repair`
   playbook::Replacement replacement = {};  // the server to remove, and its replacement
   playbook::MaintenanceOptions maintenance = {};

@@ -7,7 +7,9 @@
 #include "base/without_repeats.h"
 #include "checks/check_table.h"
 #include "checks/gate_preview.h"
+#include "checks/jetstream_checks.h"
 #include "checks/version_facts.h"
+#include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "config/config_files.h"
@@ -238,6 +240,18 @@ void look_at_templates(const Session& session, plan::ClusterView& view) {
   }
 }
 
+// Returns the streams and consumers that fit into the scaling budget, or nullopt if all do.
+std::optional<std::vector<std::string>> select_within_budget(const Review& review) {
+  cluster::ReplicationContext context;
+  if (review.predecessor) {
+    for (const auto& [key, original] : review.predecessor->scaled)
+      context.scaled.insert(key);
+  }
+  const auto candidates = cluster::replication_candidates(review.plan, review.now, {}, context);
+  if (!cluster::exceeds_budget(candidates)) return std::nullopt;
+  return cluster::total_of(candidates).names;
+}
+
 // Compiles the steps, gets the releases that they need, and checks both.
 void check_steps(Review& review,
                  const Session& session,
@@ -378,6 +392,10 @@ Review review_cluster(const Session& session,
                 .predecessor = succession.taken_over,
                 .paused_run = succession.left_paused};
   const auto& plan = review.plan;
+  const auto within_budget = select_within_budget(review);
+  // The checks cannot see how much of the budget an unfinished run has used.
+  if (within_budget && review.predecessor && !review.predecessor->scaled.empty())
+    review.plan.policy.jetstream.keep_online = within_budget;
   auto view = cluster::observe(plan, review.now);
   if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
   if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
@@ -388,6 +406,8 @@ Review review_cluster(const Session& session,
     view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
+  review.plan.policy.jetstream.keep_online = session.plan.policy.jetstream.keep_online;
+  if (within_budget) review.kept_online = review.subjects_of(checks::kStreamCopied);
   add_findings_of_path(review);
   // Other findings may be the effects of a live run, and their remedies would disturb it.
   if (!unfinished.obstacle.empty()) review.findings.clear();

@@ -41,6 +41,8 @@ struct Review {
   std::optional<run::RunRecord> paused_run = {};            // run to leave paused
   std::map<std::string, ConfigChange> config_changes = {};  // by node
   std::vector<std::string> change_lines = {};               // "max_payload: 1048576 → 2097152"
+  // The streams and consumers to scale, if the scaling budget does not cover all of them.
+  std::optional<std::vector<std::string>> kept_online = {};
 
   std::vector<std::string> subjects_of(const findings::Kind& kind) const;
   bool has_error() const;

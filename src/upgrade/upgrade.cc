@@ -193,7 +193,8 @@ NewRun run_of(const Review& review) {
           .findings = review.findings,
           .target = target_of(review.path),
           .predecessor = review.predecessor,
-          .paused_run = review.paused_run};
+          .paused_run = review.paused_run,
+          .kept_online = review.kept_online};
 }
 
 // Cleans up after an unfinished run or a broken template. Returns 0 to continue.

@@ -2,12 +2,29 @@
 #include "actions/common/for_each_group.h"
 
 #include "base/workers.h"
+#include "cluster/io/jetstream_api.h"
 
+#include <algorithm>
 #include <atomic>
+#include <set>
 
 #include <fmt/format.h>
 
 namespace actions {
+
+namespace {
+
+// Workers share a connection only if their groups are in the same account.
+std::size_t count_workers(const Groups& groups, Concurrency concurrency) {
+  std::set<std::string_view> accounts;
+  for (const auto* group : groups)
+    accounts.insert(group->account);
+  const auto wanted = static_cast<std::size_t>(concurrency);
+  const auto limit = cluster::max_concurrent_accounts();
+  return accounts.size() > limit ? std::min(wanted, limit) : wanted;
+}
+
+}  // namespace
 
 base::Result<void> for_each_group(
     const Context& context,
@@ -25,7 +42,7 @@ base::Result<void> for_each_group(
   };
   const auto& report = base::wait_context().on_progress;
   const base::Workers workers(
-      groups.size(), static_cast<std::size_t>(concurrency), [&](std::size_t at) {
+      groups.size(), count_workers(groups, concurrency), [&](std::size_t at) {
         const base::ProgressScope scope([&](const auto& text) { report(count() + "; " + text); });
         if (has_failed || context.stop.stop_requested()) {
           is_incomplete = true;

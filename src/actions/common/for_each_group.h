@@ -24,6 +24,9 @@ enum class Concurrency : std::size_t {
   // The concurrency limit for work that transfers messages. The limit is low because each transfer
   // reads from disk at full speed.
   transfers = 4,
+  // The concurrency limit for scaling streams up. A server creates replicas one at a time. If it
+  // falls behind, it misses their first election, and the streams have no leader for 4 to 9 s.
+  scale_ups = 4,
 };
 
 // Calls `work` for each group, in order, on several threads that inherit the caller's WaitContext.

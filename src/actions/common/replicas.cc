@@ -211,7 +211,7 @@ void fail_all(Failures& failures, const base::Error& error) {
 // Updates the reasons in `pending`. Removes the groups that are done or deleted, and moves those that
 // are given up to `failed`.
 Result<void> run_round(Context& context,
-                       const std::string& activity,
+                       const GroupActivity& activity,
                        const GroupAttempt& attempt,
                        Failures& pending,
                        Failures& failed) {
@@ -222,17 +222,18 @@ Result<void> run_round(Context& context,
     groups.push_back(&jetstream.groups->at(key));
   cluster::StreamAccess access(context.plan, context.poller);
   std::mutex mutex;
-  return for_each_group(context, activity, groups, Concurrency::requests, [&](const auto& group) {
-    auto attempted = attempt({jetstream, access}, group);
-    if (!attempted && attempted.error().code == ErrorCode::canceled) return attempted;
-    const std::lock_guard lock(mutex);
-    pending.erase(group.key());
-    if (!attempted) {
-      auto& failures = attempted.error().code == ErrorCode::invalid ? failed : pending;
-      failures[group.key()] = attempted.error().what;
-    }
-    return Result<void>();
-  });
+  return for_each_group(
+      context, activity.name, groups, activity.concurrency, [&](const auto& group) {
+        auto attempted = attempt({jetstream, access}, group);
+        if (!attempted && attempted.error().code == ErrorCode::canceled) return attempted;
+        const std::lock_guard lock(mutex);
+        pending.erase(group.key());
+        if (!attempted) {
+          auto& failures = attempted.error().code == ErrorCode::invalid ? failed : pending;
+          failures[group.key()] = attempted.error().what;
+        }
+        return Result<void>();
+      });
 }
 
 // Returns the mirror and the sources of the stream that worked at the start of the run.
@@ -322,7 +323,7 @@ Result<void> retry(Context& context,
 }
 
 Result<Failures> retry_for_groups(Context& context,
-                                  const std::string& activity,
+                                  const GroupActivity& activity,
                                   const GroupKeys& keys,
                                   base::nanoseconds patience,
                                   const GroupAttempt& attempt) {
@@ -342,7 +343,7 @@ Result<Failures> retry_for_groups(Context& context,
     if (pending.empty()) return true;
     if (pending.size() < count) last_progress = context.clock.now();
     wait.progress = fmt::format("{}: {} of {} done; {}: {}",
-                                activity,
+                                activity.name,
                                 keys.size() - pending.size(),
                                 keys.size(),
                                 pending.begin()->first,
@@ -390,7 +391,7 @@ Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& ke
       consumers.insert(key);
   }
   return retry_for_groups(
-      context, "comparing acks", consumers, kPatience, repeat_missing_acknowledgments);
+      context, {"comparing acks"}, consumers, kPatience, repeat_missing_acknowledgments);
 }
 
 Result<std::size_t> request_step_downs(const Context& context,
@@ -447,7 +448,7 @@ Result<Failures> transfer_leaders(Context& context,
     TRY(elections.request(round, group, can_choose ? node : ""));
     return Error(ErrorCode::timeout, node + " has not been elected leader");
   };
-  return retry_for_groups(context, "moving leaders", keys_of(node_by_key), patience, transfer);
+  return retry_for_groups(context, {"moving leaders"}, keys_of(node_by_key), patience, transfer);
 }
 
 GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now) {
@@ -504,7 +505,7 @@ Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
     return Error(ErrorCode::timeout, silence);
   };
   return retry_for_groups(
-      context, "verifying mirrors and sources", with_origins(context, keys), kPatience, ensure);
+      context, {"verifying mirrors and sources"}, with_origins(context, keys), kPatience, ensure);
 }
 
 }  // namespace actions

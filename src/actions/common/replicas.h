@@ -3,6 +3,7 @@
 
 #include "actions/action.h"
 #include "actions/common/best_effort.h"
+#include "actions/common/for_each_group.h"
 #include "cluster/io/stream_access.h"
 #include "cluster/leader_moves.h"
 #include "gates/jetstream_context.h"
@@ -37,6 +38,11 @@ struct Round {
 
 using GroupAttempt = std::function<base::Result<void>(const Round&, const cluster::RaftGroupView&)>;
 
+struct GroupActivity {
+  std::string name;  // for progress reports
+  Concurrency concurrency = Concurrency::requests;
+};
+
 // Retries `attempt` for each group in `keys` until the call succeeds or returns ErrorCode::invalid,
 // or the group is deleted. Each round processes the groups concurrently, with fresh data and new
 // connections. If no group completes within the `patience` timeout, all remaining groups are
@@ -45,7 +51,7 @@ using GroupAttempt = std::function<base::Result<void>(const Round&, const cluste
 // In this function and those below, per-group errors are returned in Failures. The call itself
 // fails only with ErrorCode::canceled.
 base::Result<Failures> retry_for_groups(Context& context,
-                                        const std::string& activity,
+                                        const GroupActivity& activity,
                                         const GroupKeys& keys,
                                         base::nanoseconds patience,
                                         const GroupAttempt& attempt);

@@ -57,9 +57,14 @@ Result<Failures> set_counts(Context& context,
     return TRY(round.access.api(group))->set_replicas(group, info["config"], original.*count);
   };
   const bool is_restore = count == &ScaledGroup::replicas;
+  const bool grows_streams = std::ranges::any_of(keys, [&](const auto& key) {
+    const auto& original = context.scaled.at(key);
+    return original.group.consumer.empty() && original.has_grown() != is_restore;
+  });
   auto failures =
       TRY(retry_for_groups(context,
-                           is_restore ? "restoring replicas" : "changing replica counts",
+                           {is_restore ? "restoring replicas" : "changing replica counts",
+                            grows_streams ? Concurrency::scale_ups : Concurrency::requests},
                            keys,
                            kScaleRequestTimeout,
                            scale));

@@ -18,6 +18,7 @@ using base::Result;
 
 constexpr base::nanoseconds kInterestTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxInterestRequests = 4;  // to one server at a time
+constexpr const char* kJetStreamImport = "$JS.API.>";
 
 // Returns whether servers or leaf nodes use the subject internally, or it carries responses of
 // imported services.
@@ -60,13 +61,33 @@ Result<std::set<std::string>> service_imports(MonitoringClient& server,
   return subjects;
 }
 
-Result<void> add_own(Interest& interest, MonitoringClient& server, const std::string& account) {
-  const auto options =
-      Json::object({{"subscriptions", true}, {"account", account}, {"limit", kMaxSubscriptions}});
-  const auto subsz = TRY(fetch_page<nats::Subsz>(server, MonitoringEndpoint::subsz, options));
-  if (!subsz.page) return {};
-  const auto services = TRY(service_imports(server, account));
-  for (const auto& one : subsz.page->subscriptions_list) {
+// Every account imports the JetStream API and some system services. One internal client holds the
+// subscriptions of all its service imports. Returns whether that client has no others.
+// Source: nats-server server/accounts.go, addServiceImportSub; observed on 2.9.10, 2.12.15 and 2.15.1.
+bool has_only_built_in_imports(const std::vector<nats::SubInfo>& subscriptions) {
+  std::set<std::uint64_t> importers;
+  for (const auto& one : subscriptions) {
+    if (one.subject == "$SYS.REQ.ACCOUNT.PING.CONNZ") importers.insert(one.cid);
+  }
+  return std::ranges::all_of(subscriptions, [&](const nats::SubInfo& one) {
+    return is_internal(one.subject) ||
+           (!importers.empty() && importers.contains(one.cid) == (one.subject == kJetStreamImport));
+  });
+}
+
+Result<void> add_own(Interest& interest,
+                     MonitoringClient& server,
+                     const std::string& account,
+                     const std::optional<SubscriptionsByAccount>& all) {
+  std::vector<nats::SubInfo> subscriptions;
+  if (all && all->contains(account)) {
+    subscriptions = all->at(account);
+  } else {
+    subscriptions = TRY(fetch_account_subscriptions(server, account));
+  }
+  std::set<std::string> services = {kJetStreamImport};
+  if (!has_only_built_in_imports(subscriptions)) services = TRY(service_imports(server, account));
+  for (const auto& one : subscriptions) {
     if (!is_internal(one.subject) && !services.contains(one.subject))
       interest.own[{account, one.subject}].insert({.account = one.account, .cid = one.cid});
   }
@@ -133,6 +154,32 @@ Result<void> add_gateways(Interest& interest, MonitoringClient& server) {
 
 }  // namespace
 
+std::optional<SubscriptionsByAccount> fetch_all_subscriptions(MonitoringClient& server) {
+  const auto options = Json::object({{"subscriptions", true}, {"limit", kMaxSubscriptions}});
+  auto subsz = fetch_page<nats::Subsz>(server, MonitoringEndpoint::subsz, options);
+  if (!subsz || !subsz->page || std::ssize(subsz->page->subscriptions_list) >= kMaxSubscriptions)
+    return std::nullopt;
+  SubscriptionsByAccount all;
+  std::set<std::pair<std::uint64_t, std::string>> ids;
+  for (auto& one : subsz->page->subscriptions_list) {
+    // A subscription to an imported stream is listed twice, both times with the importing account.
+    const bool is_repeated = !ids.emplace(one.cid, one.sid).second;
+    if (is_repeated || one.account.empty()) return std::nullopt;
+    auto& of_account = all[one.account];
+    of_account.push_back(std::move(one));
+  }
+  return all;
+}
+
+Result<std::vector<nats::SubInfo>> fetch_account_subscriptions(MonitoringClient& server,
+                                                               const std::string& account) {
+  const auto options =
+      Json::object({{"subscriptions", true}, {"account", account}, {"limit", kMaxSubscriptions}});
+  auto subsz = TRY(fetch_page<nats::Subsz>(server, MonitoringEndpoint::subsz, options));
+  if (!subsz.page) return std::vector<nats::SubInfo>();
+  return std::move(subsz.page->subscriptions_list);
+}
+
 Result<Interest> fetch_interest(MonitoringClient& server) {
   auto overview = base::map_concurrently(
       std::vector{MonitoringEndpoint::varz, MonitoringEndpoint::accountz},
@@ -146,12 +193,14 @@ Result<Interest> fetch_interest(MonitoringClient& server) {
   for (const auto& account : accountz["accounts"].texts()) {
     if (account != accountz["system_account"].text()) interest.accounts.insert(account);
   }
+  const auto all =
+      interest.accounts.size() > kFewAccounts ? fetch_all_subscriptions(server) : std::nullopt;
   // No two requests write to the same result or field.
   std::vector<std::function<Result<void>()>> requests;
   std::map<std::string, Interest> of_accounts;
   for (const auto& account : interest.accounts)
     requests.emplace_back(
-        [&, own = &of_accounts[account]] { return add_own(*own, server, account); });
+        [&, own = &of_accounts[account]] { return add_own(*own, server, account, all); });
   if (!varz.leaf.fields().empty())
     requests.emplace_back([&] { return add_leafs(interest, server); });
   requests.emplace_back([&] { return add_others(interest, server); });

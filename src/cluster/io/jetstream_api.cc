@@ -10,6 +10,7 @@
 #include <mutex>
 
 #include <fmt/core.h>
+#include <sys/resource.h>
 
 namespace cluster {
 
@@ -66,10 +67,19 @@ class ChunkQueue {
 
 }  // namespace
 
+std::size_t max_concurrent_accounts() {
+  constexpr std::size_t kMaxConnections = 32;
+  constexpr std::size_t kShareOfFiles = 12;  // several clients exist at a time
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return kMaxConnections;
+  return std::clamp<std::size_t>(files.rlim_cur / kShareOfFiles, 1, kMaxConnections);
+}
+
 Result<JetStreamApi> JetStreamApi::open(const std::vector<std::string>& servers,
                                         const plan::Auth& auth) {
   JetStreamApi api;
-  api.connections_[""] = TRY(net::NatsConnection::open(settings_for(servers, auth)));
+  Connection connection = TRY(net::NatsConnection::open(settings_for(servers, auth)));
+  api.connections_.emplace_back("", std::move(connection));
   return api;
 }
 
@@ -87,23 +97,36 @@ JetStreamApi JetStreamApi::of_some_accounts(const std::vector<std::string>& serv
   return api;
 }
 
-Result<net::NatsConnection*> JetStreamApi::connection_to(const std::string& account) {
-  if (!access_ && credentials_.empty()) return connections_.at("").get();
+void JetStreamApi::close_idle_connections() {
+  const auto limit = max_concurrent_accounts();
+  for (auto at = connections_.begin(); at != connections_.end() && connections_.size() >= limit;)
+    at = at->second.use_count() == 1 ? connections_.erase(at) : at + 1;
+}
+
+Result<JetStreamApi::Connection> JetStreamApi::connection_to(const std::string& account) {
+  if (!access_ && credentials_.empty()) return connections_.front().second;
   const std::lock_guard lock(*mutex_);
-  auto& connection = connections_[account];
-  if (connection) return connection.get();
+  const auto known =
+      std::ranges::find_if(connections_, [&](const auto& one) { return one.first == account; });
+  if (known != connections_.end()) {
+    std::rotate(known, known + 1, connections_.end());
+    return connections_.back().second;
+  }
   net::ConnectSettings settings;
   if (access_) {
     settings = settings_for(access_->servers, access_->auth);
     settings.auth.user = access_user_of(account);
-    settings.generated = TRY(access_->generated());
+    if (!generated_) generated_ = TRY(access_->generated());
+    settings.generated = *generated_;
   } else if (credentials_.contains(account)) {
     settings = settings_for(servers_, credentials_.at(account));
   } else {
     return Error(ErrorCode::refused, "there is no credentials file for this account");
   }
-  connection = TRY(net::NatsConnection::open(settings));
-  return connection.get();
+  close_idle_connections();
+  Connection connection = TRY(net::NatsConnection::open(settings));
+  connections_.emplace_back(account, connection);
+  return connection;
 }
 
 Result<Json> JetStreamApi::request(const RaftGroupView& group,
@@ -117,7 +140,7 @@ Result<Json> JetStreamApi::send(const std::string& account,
                                 const Json& payload,
                                 base::nanoseconds timeout) {
   const auto text = payload.is_null() ? std::string() : payload.dump();
-  auto* connection = TRY(connection_to(account));
+  const auto connection = TRY(connection_to(account));
   const auto response = TRY(connection->request(subject, text, timeout));
   auto json = TRY(Json::parse(response.data));
   const auto* error = json.find("error");
@@ -154,7 +177,7 @@ Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::stri
 Result<void> JetStreamApi::repeat_acknowledgments(const RaftGroupView& consumer,
                                                   std::uint64_t first,
                                                   const nats::SequencePair& floor) {
-  auto* connection = TRY(connection_to(consumer.account));
+  const auto connection = TRY(connection_to(consumer.account));
   for (auto sequence = first; sequence <= floor.stream_seq; ++sequence) {
     const auto subject = fmt::format("$JS.ACK.{}.{}.1.{}.{}.0.0",
                                      consumer.stream,
@@ -193,7 +216,11 @@ Result<std::vector<std::string>> JetStreamApi::stream_names(const std::string& a
 Result<void> JetStreamApi::subscribe(const std::string& account,
                                      const std::string& subject,
                                      std::function<void(const net::Message&)> handler) {
-  return TRY(connection_to(account))->subscribe(subject, "", std::move(handler));
+  const auto connection = TRY(connection_to(account));
+  TRY(connection->subscribe(subject, "", std::move(handler)));
+  const std::lock_guard lock(*mutex_);
+  subscribed_.push_back(connection);
+  return {};
 }
 
 Result<Json> JetStreamApi::account_info(const std::string& account) {
@@ -203,7 +230,7 @@ Result<Json> JetStreamApi::account_info(const std::string& account) {
 Result<Json> JetStreamApi::snapshot(const RaftGroupView& stream,
                                     const std::function<Result<void>(std::string_view)>& write,
                                     base::nanoseconds timeout) {
-  auto* connection = TRY(connection_to(stream.account));
+  const auto connection = TRY(connection_to(stream.account));
   const auto inbox = net::new_inbox();
   const auto chunks = std::make_shared<ChunkQueue>();
   TRY(connection->subscribe(

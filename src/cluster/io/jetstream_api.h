@@ -24,6 +24,12 @@
 // docs.nats.io/reference/reference-protocols/nats_api_reference
 namespace cluster {
 
+// Returns how many accounts natsctl works on at the same time. Each takes a connection, with a
+// socket and a few threads. The result is 32, or less if the limit on open files is low.
+std::size_t max_concurrent_accounts();
+
+// Keeps up to max_concurrent_accounts() connections open, and closes the least recently used one to
+// make room. A connection with a pending request or a subscription is never closed.
 class JetStreamApi {
  public:
   // Connects to one of the servers.
@@ -79,7 +85,7 @@ class JetStreamApi {
   // Takes a snapshot of the stream and its consumers, and passes it to `write` in chunks on the
   // calling thread. Stops if `write` fails. The server verifies the message checksums first.
   // Returns {"config": …, "state": …}. The caller must verify that the snapshot is complete. Each
-  // call leaves a subscription open until this object is destroyed.
+  // call leaves a subscription open until the connection is closed.
   base::Result<base::Json> snapshot(
       const RaftGroupView& stream,
       const std::function<base::Result<void>(std::string_view)>& write,
@@ -88,7 +94,10 @@ class JetStreamApi {
  private:
   JetStreamApi() = default;
 
-  base::Result<net::NatsConnection*> connection_to(const std::string& account);
+  using Connection = std::shared_ptr<net::NatsConnection>;
+
+  base::Result<Connection> connection_to(const std::string& account);
+  void close_idle_connections();
   base::Result<base::Json> send(const std::string& account,
                                 const std::string& subject,
                                 const base::Json& payload,
@@ -96,10 +105,12 @@ class JetStreamApi {
 
   // If neither `access_` nor `credentials_` is set, a single connection serves every request.
   std::optional<SystemSettings> access_;
-  std::map<std::string, plan::Auth> credentials_;  // by account
-  std::vector<std::string> servers_;               // used with credentials_
-  std::map<std::string, std::unique_ptr<net::NatsConnection>> connections_;  // by account
-  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();  // protects connections_
+  std::map<std::string, plan::Auth> credentials_;                       // by account
+  std::vector<std::string> servers_;                                    // used with credentials_
+  std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();  // protects the rest
+  std::optional<net::GeneratedCredentials> generated_;                  // used with access_
+  std::vector<std::pair<std::string, Connection>> connections_;         // least recently used first
+  std::vector<Connection> subscribed_;
 };
 
 }  // namespace cluster

@@ -3,7 +3,7 @@
 
 #include "base/wait.h"
 #include "cluster/client_library.h"
-#include "cluster/interest.h"
+#include "cluster/io/fetch_interest.h"
 #include "cluster/raft_groups.h"
 #include "cluster/snapshot_summary.h"
 
@@ -106,15 +106,10 @@ Result<nats::Jsz> fetch_jsz(MonitoringClient& server, base::nanoseconds timeout)
 
 // Each stream subscribes to its direct gets, so /subsz counts them. Verified with 2.11.17, 2.12.15 and 2.15.1.
 // Returns the streams whose counters are known to be zero.
-std::set<std::string> find_unread_streams(MonitoringClient& server, const std::string& account) {
+std::set<std::string> find_unread_streams(const std::vector<nats::SubInfo>& subscriptions) {
   constexpr std::string_view kPrefix = "$JS.API.DIRECT.GET.";
-  const auto options =
-      Json::object({{"subscriptions", true}, {"account", account}, {"limit", kMaxSubscriptions}});
-  const auto subsz =
-      fetch_endpoint<nats::Subsz>(server, MonitoringEndpoint::subsz, options, kJszTimeout);
-  if (!subsz || !subsz->page) return {};
   std::map<std::string, std::int64_t> gets;
-  for (const auto& one : subsz->page->subscriptions_list) {
+  for (const auto& one : subscriptions) {
     if (one.subject.starts_with(kPrefix))
       gets[one.subject.substr(kPrefix.size(),
                               one.subject.find('.', kPrefix.size()) - kPrefix.size())] += one.msgs;
@@ -128,17 +123,32 @@ std::set<std::string> find_unread_streams(MonitoringClient& server, const std::s
 
 void add_directly_read(std::set<std::string>& paths,
                        MonitoringClient& server,
-                       const nats::Jsz& jsz) {
+                       const nats::Jsz& jsz,
+                       std::int64_t subscriptions) {
+  constexpr std::int64_t kSubscriptionsPerRequest =
+      200;  // that are worth listing to save a request
+  std::map<const nats::AccountDetail*, std::vector<std::string>> streams;
   for (const auto& account : jsz.account_details) {
-    std::optional<std::set<std::string>> unread;
     for (const auto& stream : account.stream_detail) {
-      const auto path = account.name + "/" + stream.name;
-      if (stream.config.num_replicas != 1 || !stream.config.allow_direct || stream.mirror ||
-          !nats::was_written_recently(stream, jsz.now) || paths.contains(path))
-        continue;
-      if (!unread)
-        unread = find_unread_streams(server, account.id.empty() ? account.name : account.id);
-      if (!unread->contains(stream.name)) paths.insert(path);
+      if (stream.config.num_replicas == 1 && stream.config.allow_direct && !stream.mirror &&
+          nats::was_written_recently(stream, jsz.now) &&
+          !paths.contains(account.name + "/" + stream.name))
+        streams[&account].push_back(stream.name);
+    }
+  }
+  const bool lists_all = streams.size() > kFewAccounts &&
+                         subscriptions <= kSubscriptionsPerRequest * std::ssize(streams);
+  const auto all = lists_all ? fetch_all_subscriptions(server) : std::nullopt;
+  for (const auto& [account, names] : streams) {
+    const auto& id = account->id.empty() ? account->name : account->id;
+    std::set<std::string> unread;
+    if (all && all->contains(id)) {
+      unread = find_unread_streams(all->at(id));
+    } else if (const auto listed = fetch_account_subscriptions(server, id)) {
+      unread = find_unread_streams(*listed);
+    }
+    for (const auto& name : names) {
+      if (!unread.contains(name)) paths.insert(account->name + "/" + name);
     }
   }
 }
@@ -305,7 +315,8 @@ class Poll {
     const bool is_due = !last || (started_ - *last >= kDirectGetInterval && sample_.healthz &&
                                   sample_.healthz->ok());
     if (is_due && data->jsz.meta_cluster) {
-      add_directly_read(history_.directly_read, server_, data->jsz);
+      add_directly_read(
+          history_.directly_read, server_, data->jsz, sample_.varz->subscriptions.value_or(0));
       history_.direct_gets_counted = started_;
     }
     data->directly_read = history_.directly_read;

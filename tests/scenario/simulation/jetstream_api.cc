@@ -64,7 +64,10 @@ Json step_down(World& world,
 Json call_stream(World& world, FakeStream& stream, const std::string& verb, const Json& request) {
   if (stream.leader.empty()) return {};
   if (verb == "STREAM.INFO") {
-    const auto jsz = jsz_of(world, world.hosts.at(stream.leader)).to_json();
+    auto report = jsz_of(world, world.hosts.at(stream.leader));
+    std::erase_if(report.account_details.front().stream_detail,
+                  [&](const auto& other) { return other.name != stream.name; });
+    const auto jsz = report.to_json();
     for (const auto& info : jsz["account_details"].items().front()["stream_detail"].items()) {
       if (info["name"].text() == stream.name) return info;
     }

@@ -161,6 +161,46 @@ void keep_recovered_part(const World& world, const Host& host, nats::Jsz& jsz) {
   }
 }
 
+// Moves the streams to their accounts, and keeps the requested account or page.
+nats::Jsz split_accounts(const World& world, nats::Jsz jsz, const Json& options) {
+  if (world.accounts.empty() || jsz.account_details.empty()) return jsz;
+  auto global = std::move(jsz.account_details.front());
+  std::map<std::string, nats::AccountDetail> accounts;
+  for (auto& stream : std::exchange(global.stream_detail, {})) {
+    auto& account = accounts.try_emplace(world.account_of(stream.name), global).first->second;
+    account.stream_detail.push_back(std::move(stream));
+  }
+  const auto number = [&](const char* key, std::int64_t otherwise) {
+    return options[key].is_text() ? std::stol(options[key].text())
+                                  : options[key].integer(otherwise);
+  };
+  auto skipped = number("offset", 0);
+  const auto limit = number("limit", 1024);
+  const auto wanted = options["acc"].text(options["account"].text());
+  jsz.account_details.clear();
+  for (auto& [name, account] : accounts) {
+    account.name = account.id = name;
+    if ((wanted.empty() || wanted == name) && --skipped < 0 &&
+        std::ssize(jsz.account_details) < limit)
+      jsz.account_details.push_back(std::move(account));
+  }
+  return jsz;
+}
+
+// Each account imports system services and the JetStream API.
+void add_built_in_imports(Json& subscriptions, const Host& host, const Json& options) {
+  if (options.find("test") != nullptr) return;
+  const auto wanted = options["acc"].text(options["account"].text());
+  int cid = 0;
+  for (const auto& account :
+       wanted.empty() ? host.server->config.accounts() : std::vector{wanted}) {
+    ++cid;
+    for (const auto* subject : {"$SYS.REQ.ACCOUNT.PING.CONNZ", "$JS.API.>"})
+      subscriptions.push(Json::object(
+          {{"account", account}, {"subject", subject}, {"sid", subject}, {"cid", cid}}));
+  }
+}
+
 }  // namespace
 
 nats::Jsz jsz_of(const World& world, const Host& host) {
@@ -178,12 +218,14 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
   account.name = account.id = "$G";
   account.reserved_memory = account.reserved_storage = UINT64_MAX;
   jsz.streams = account.stream_detail.size();
+  auto next = world.jetstream.streams.begin();  // both lists have the same order
   for (auto& stream : account.stream_detail) {
     stream.cluster->name = jsz.meta_cluster->name;
     stream.config.subjects = {stream.name};
     stream.state.first_ts = stream.created;
-    const auto& model =
-        *std::ranges::find(world.jetstream.streams, stream.name, &support::FakeStream::name);
+    next = std::ranges::find(
+        next, world.jetstream.streams.end(), stream.name, &support::FakeStream::name);
+    const auto& model = *next;
     describe_lag(world, host, model, stream);
     stream.state.bytes = 100 * stream.state.messages;
     stream.state.last_ts =
@@ -213,11 +255,12 @@ Json monitor(const World& world,
              const Host& host,
              const std::string& endpoint,
              const Json& options) {
+  ++world.requests[endpoint];
   if (endpoint == "varz") return varz_of(world, host);
   if (endpoint == "routez") return routez_of(world, host);
   if (endpoint == "connz") return connz_of(world, host, options);
   if (endpoint == "healthz") return healthz_of(world, host);
-  if (endpoint == "jsz") return jsz_of(world, host).to_json();
+  if (endpoint == "jsz") return split_accounts(world, jsz_of(world, host), options).to_json();
   auto response = Json::object({{"server_id", host.server->id}});
   if (endpoint == "accountz") {
     auto accounts = host.server->config.accounts();
@@ -229,14 +272,17 @@ Json monitor(const World& world,
   } else if (endpoint == "subsz") {
     response.set("num_subscriptions", 0);
     auto matches = Json::array();
+    add_built_in_imports(matches, host, options);
     for (const auto& client : world.clients) {
       if (client.host == host.name &&
           base::contains(client.connection.subscriptions_list, options["test"].text()))
         matches.push(Json::object({{"subject", options["test"]}, {"cid", client.connection.cid}}));
     }
     for (const auto& [stream, count] : world.direct_gets)
-      matches.push(
-          Json::object({{"subject", "$JS.API.DIRECT.GET." + stream + ".>"}, {"msgs", count}}));
+      matches.push(Json::object({{"subject", "$JS.API.DIRECT.GET." + stream + ".>"},
+                                 {"account", world.account_of(stream)},
+                                 {"sid", stream},
+                                 {"msgs", count}}));
     if (const auto stream = world.arrivals.find(options["test"].text());
         stream != world.arrivals.end())
       matches.push(Json::object({{"subject", stream->first}, {"msgs", stream->second}}));

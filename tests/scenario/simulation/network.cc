@@ -55,9 +55,15 @@ net::HttpResponse serve_file(const fs::path& path) {
 class Connection final : public net::NatsConnection {
  public:
   Connection(World& world, const Host& host, net::ConnectionEvents events)
-      : world_(world), host_(host), id_(host.server->id), events_(std::move(events)) {}
+      : world_(world), host_(host), id_(host.server->id), events_(std::move(events)) {
+    ++world_.opened_connections;
+    world_.max_open_connections = std::max(world_.max_open_connections, ++world_.open_connections);
+  }
 
-  ~Connection() override { world_.advisory_handlers.erase(this); }
+  ~Connection() override {
+    --world_.open_connections;
+    world_.advisory_handlers.erase(this);
+  }
 
   Result<std::vector<net::Message>> request_many(const std::string& subject,
                                                  std::string_view data,

@@ -16,6 +16,7 @@ base::Json monitor(const World& world,
 // `subject` lacks the prefix "$JS.API.". Null: nobody responds.
 base::Json call_jetstream(World& world, const std::string& subject, const base::Json& request);
 
+// Lists all streams in one account.
 nats::Jsz jsz_of(const World& world, const Host& host);
 
 }  // namespace simulation

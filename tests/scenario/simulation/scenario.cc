@@ -227,7 +227,9 @@ void Scenario::check_quorum_without(const Host& host) {
                                                                           : cluster::kStreamOffline;
     // A stream that an application creates during a run does not stop that run.
     const bool is_new = world().clock.wall() - *base::parse_time(stream.created) < 24h;
-    if (stream.replicas < 3 && (is_new || accepted_.covers(risk.id, "$G/" + stream.name))) continue;
+    if (stream.replicas < 3 &&
+        (is_new || accepted_.covers(risk.id, world().account_of(stream.name) + "/" + stream.name)))
+      continue;
     require_quorum(stream.name, stream.copies, [&](const Host& peer) {
       return world().last_sequence(stream, peer) == stream.last ||
              world().clock.now() - peer.server->lag.begin <= kNormalLag;

@@ -173,6 +173,8 @@ void Scenario::add_stream(const Words& words) {
                       &stream.settings.max_msgs_per_subject}) {
     if (*limit == 0) *limit = -1;
   }
+  if (const auto account = option(words, "account"); !account.empty())
+    world().accounts[stream.name] = account;
   if (stream.settings.allow_direct) world().direct_gets[stream.name] = 0;
   if (base::contains(words, "unhealthy")) world().unhealthy_stream = stream.name;
   const auto removed = std::stoul(option(words, "removed", "0"));

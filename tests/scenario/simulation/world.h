@@ -114,6 +114,14 @@ class World {
   std::vector<int> foreign_ports;           // on which other programs listen
   support::FakeJetStream jetstream{.servers = {}, .peers = {}, .meta_leader = {}, .streams = {}};
 
+  std::map<std::string, std::string> accounts;  // by stream, unless that is in the global account
+
+  // What natsctl costs.
+  mutable std::map<std::string, int> requests;  // by monitoring endpoint
+  int opened_connections = 0;
+  int open_connections = 0;
+  int max_open_connections = 0;
+
   base::nanoseconds election_time{};
   std::uint64_t unlisted_consumers = 0;  // on each server; /jsz only counts them
   std::string unhealthy_stream;          // fails /healthz on every server
@@ -122,6 +130,10 @@ class World {
   std::vector<std::string> violations;   // of invariants
   std::function<void()> before_request = [] {};
   std::function<void(const Host&)> before_stop = [](const Host&) {};  // that natsctl requests
+
+  std::string account_of(const std::string& stream) const {
+    return accounts.contains(stream) ? accounts.at(stream) : "$G";
+  }
 
   // Every request of natsctl begins with this. Returns whether it gets to the host.
   bool reaches(const Host* host);
