@@ -17,6 +17,8 @@
 #include "canary/observer.h"
 #include "cluster/client_library.h"
 #include "cluster/restart_risks.h"
+#include "cluster/snapshot_summary.h"
+#include "playbook/large_clusters.h"
 #include "playbook/operation_type.h"
 
 #include <algorithm>
@@ -91,8 +93,11 @@ class CanaryStep {
         playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
     observer_.update(context_.before, keeps_release ? "" : context_.plan.release.version);
     observer_.count_arrivals();
+    if (context_.clock.now() < next_listing_) return;
     if (const auto all = list_connections(context_.poller, cluster::Poller::Subjects::omit))
       analysis_.add_connections(*all);
+    next_listing_ = context_.clock.now() + playbook::min_listing_interval(
+                                               cluster::total_clients(context_.poller.latest()));
   }
 
   Result<void> wait_while(const std::string& progress,
@@ -193,6 +198,7 @@ class CanaryStep {
     static_cast<void>(BatchMover(context_).move(
         node.name, clients::choose_batch(candidates, *all, kMaxTestedApplications), *all));
     observer_.time_waited += context_.clock.now() - started;
+    next_listing_ = base::Time::min();
     update();
     return base::check_canceled();
   }
@@ -377,6 +383,7 @@ class CanaryStep {
   canary::Observer& observer_;
   canary::Analysis& analysis_;
   std::vector<Suspicion> investigated_;
+  base::Time next_listing_ = base::Time::min();  // of all connections
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "playbook/playbook.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <fmt/core.h>
@@ -121,11 +122,14 @@ class Rebalance {
       if (context_.clock.now() >= end_)
         return Error(ErrorCode::timeout, "clients are moving too slowly");
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
-      const auto expected = TRY(load_expected_clients(context_.run_directory));
+      // A move by rate does not wait for every client, which must not disqualify the others.
+      if (!expected_ || !mover_.moves_by_rate())
+        expected_ = TRY(load_expected_clients(context_.run_directory));
       // The oldest are first.
       auto candidates =
-          clients::find_safe_to_disconnect(node, all, closed, expected, context_.clock.wall());
+          clients::find_safe_to_disconnect(node, all, closed, *expected_, context_.clock.wall());
       if (has_arrivals) std::ranges::reverse(candidates);
+      if (mover_.moves_by_rate()) prefer_known_clients(candidates, count - disconnected);
       const auto batch =
           mover_.choose(clients::quietest_first(std::move(candidates)), all, count - disconnected);
       if (batch.empty()) break;
@@ -133,6 +137,14 @@ class Rebalance {
       disconnected += static_cast<int>(batch.size());
     }
     return disconnected;
+  }
+
+  // If enough of the candidates have already reconnected during this run, moves only those.
+  void prefer_known_clients(std::vector<nats::ConnInfo>& candidates, int needed) {
+    const auto is_known = [&](const auto& client) { return expected_->has_reconnected(client); };
+    if (std::ranges::count_if(candidates, is_known) < needed) return;
+    std::erase_if(candidates, std::not_fn(is_known));
+    mover_.skip_slow_start();
   }
 
   Result<void> move(const std::string& node,
@@ -150,7 +162,7 @@ class Rebalance {
                    "some clients have not reconnected yet: " +
                        clients::describe_applications(arrivals->missing));
     }
-    TRY(confirm_reconnects(context_, batch));
+    if (!mover_.moves_by_rate()) TRY(confirm_reconnects(context_, batch));
     futile_moves_ += arrivals->returned - arrivals->moved;
     if (futile_moves_ <= kMaxFutileMoves) return {};
     return Error(ErrorCode::refused,
@@ -161,6 +173,7 @@ class Rebalance {
   const std::string cluster_;
   const base::Time end_;
   BatchMover mover_{context_};
+  std::optional<clients::ExpectedClients> expected_;
   int futile_moves_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include "base/workers.h"
 #include "cluster/client_library.h"
 #include "playbook/forecast.h"
+#include "playbook/large_clusters.h"
 
 #include <algorithm>
 #include <functional>
@@ -53,10 +54,12 @@ Load excess(const Load& load, const playbook::Step& step) {
   const double mean = total_of(load) / static_cast<double>(load.size());
   const double limit = playbook::client_limit(step, mean);
   if (std::ranges::all_of(load, [&](const auto& one) { return one.second <= limit; })) return {};
-  const int target = static_cast<int>(playbook::rebalance_target(step, mean));
+  // In a large cluster, a further round costs more than a few needless disconnects.
+  const bool is_large = playbook::has_many_clients(total_of(load));
+  const int target = static_cast<int>(is_large ? mean : playbook::rebalance_target(step, mean));
   Load result;
   for (const auto& [node, count] : load) {
-    if (count > target) result[node] = count - target;
+    if (count > (is_large ? limit : target)) result[node] = count - target;
   }
   return result;
 }

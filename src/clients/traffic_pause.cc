@@ -33,6 +33,13 @@ base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanosecond
   return (interval + best - idle % interval) % interval;
 }
 
+bool is_busy(const nats::ConnInfo& client) {
+  // The first few messages of a connection say nothing about its rate.
+  constexpr std::int64_t kMinMessages = 10;
+  return client.out_msgs >= kMinMessages &&
+         mean_interval(client, client.out_msgs) <= std::chrono::seconds(1);
+}
+
 bool is_busy_tls_subscriber(const nats::ConnInfo& client) {
   return !client.tls_version.empty() &&
          mean_interval(client, client.out_msgs) <= kMaxMessageInterval;

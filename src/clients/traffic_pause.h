@@ -31,4 +31,7 @@ base::nanoseconds delay_until_pause(base::nanoseconds interval, base::nanosecond
 // reconnects.
 bool is_busy_tls_subscriber(const nats::ConnInfo& client);
 
+// Returns whether the client receives at least one message per second.
+bool is_busy(const nats::ConnInfo& client);
+
 }  // namespace clients

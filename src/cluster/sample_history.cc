@@ -52,6 +52,24 @@ bool SampleHistory::needs_auth_results(const nats::Varz& varz, base::Time now) {
          now - last_connection_ <= kMaxLoginDuration;
 }
 
+std::optional<Clients> SampleHistory::reusable_clients(const nats::Varz& varz,
+                                                       base::Time now) const {
+  constexpr std::int64_t kMaxAlwaysListed = 1000;
+  constexpr auto kIntervalPerConnection = std::chrono::milliseconds(2);
+  const auto connections = varz.connections.value_or(0);
+  const auto fewest = std::min(connections, listed_.connections);
+  if (varz.server_id != listed_.server_id || fewest <= kMaxAlwaysListed ||
+      now - listed_.time >= kIntervalPerConnection * fewest)
+    return std::nullopt;
+  auto clients = listed_.clients;
+  clients.total += connections - listed_.connections;
+  return clients;
+}
+
+void SampleHistory::store_clients(const Clients& clients, const nats::Varz& varz, base::Time now) {
+  listed_ = {varz.server_id, now, varz.connections.value_or(0), clients};
+}
+
 void SampleHistory::prune(base::Time now) {
   // Keeps the oldest sample of each age class, from 2^n to 2^(n+1) milliseconds: it is the next one
   // to enter the class above.

@@ -37,6 +37,12 @@ class SampleHistory {
 
   void store_auth_results(std::optional<AuthResults> logins) { logins_ = std::move(logins); }
 
+  // Returns the stored summary of the clients with their current number, or nullopt if it is time to
+  // fetch another. Listing thousands of connections at every poll would be a load on the server,
+  // and the summary describes only the oldest ones.
+  std::optional<Clients> reusable_clients(const nats::Varz& varz, base::Time now) const;
+  void store_clients(const Clients& clients, const nats::Varz& varz, base::Time now);
+
   // How long old /jsz responses are kept in Sample::jetstream_earlier. This is longer than the
   // polling interval of any server.
   static constexpr base::nanoseconds kHistoryWindow = std::chrono::minutes(2);
@@ -48,6 +54,7 @@ class SampleHistory {
   // The server features seen so far, used to predict which requests the next poll will need.
   struct Outline {
     std::string server_id = {};  // empty if the server has not responded
+    bool reuses_clients = false;
     bool has_new_auth_results = false;
     bool has_gateways = false;
     bool has_leafs = false;
@@ -72,6 +79,13 @@ class SampleHistory {
   std::vector<std::shared_ptr<const JetStreamSample>> earlier_;  // newest first
   base::nanoseconds interval_{};
   std::optional<EarlierSample> previous_poll_;
+
+  struct ListedClients {
+    std::string server_id = {};
+    base::Time time{};
+    std::int64_t connections = 0;  // in /varz, which does not count leaf nodes
+    Clients clients = {};
+  } listed_;
 
   std::string auth_results_of_;  // server ID
   std::optional<AuthResults> logins_;

@@ -217,6 +217,13 @@ int client_count(const Sample& sample) {
   return sample.varz ? static_cast<int>(sample.varz->connections.value_or(0)) : 0;
 }
 
+int total_clients(const Snapshot& snapshot) {
+  int total = 0;
+  for (const auto& [node, sample] : snapshot.nodes)
+    total += client_count(sample);
+  return total;
+}
+
 std::string describe_clients(const Sample& sample) {
   const auto total = static_cast<std::size_t>(client_count(sample));
   auto text = base::count_of(total, "client");

@@ -33,6 +33,7 @@ Clients summarize_clients(nats::Connz connz);
 // Returns the number of client connections, excluding natsctl's test clients, or 0 if the server
 // did not report it. Some test clients may be counted if the sample's connection list is truncated.
 int client_count(const Sample& sample);
+int total_clients(const Snapshot& snapshot);  // of all servers
 
 // Returns a summary such as "12 clients from billing, 10.0.0.7". Unnamed clients are identified by
 // host.

@@ -102,6 +102,7 @@ void add_credentials(AuthSettings& logins, const ConfigValue& user, const std::s
   const auto name = text_at(user, "user", text_at(user, "nkey"));
   if (!name.empty()) logins.accounts[name] = account;
   const auto secret = text_at(user, name.empty() ? "token" : "password");
+  logins.has_bcrypt_hash |= is_bcrypt_hash(secret);
   if (!secret.empty() && !is_bcrypt_hash(secret)) logins.passwords[name] = secret;
 }
 

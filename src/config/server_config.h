@@ -86,6 +86,7 @@ struct AuthSettings {
   std::map<std::string, std::string> passwords = {};
   bool token = false;
   bool needed = false;  // clients need credentials, or no_auth_user applies
+  bool has_bcrypt_hash = false;
 };
 
 // A parsed server config. Copyable. May contain secrets.

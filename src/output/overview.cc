@@ -86,6 +86,16 @@ std::string temporary_changes(const plan::Plan& plan,
   return base::join(changes, "; ");
 }
 
+// In a small cluster, moving the clients takes seconds and needs no explanation.
+std::string describe_drains(const playbook::Forecast& forecast) {
+  if (!forecast.has_many_clients || forecast.moved == 0) return {};
+  const bool is_adaptive =
+      std::ranges::count(
+          forecast.rows, playbook::DrainMethod::rate, &playbook::ForecastRow::method) > 0;
+  return is_adaptive ? "moved at a rate that the other servers can authenticate"
+                     : "moved at a steady rate by lame duck mode";
+}
+
 std::string path_text(const std::string& from, const RunDetails& details) {
   const auto& omitted = details.omitted_hops;
   if (details.releases.size() == 1) return omitted.empty() ? "" : "direct, " + omitted;
@@ -210,6 +220,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("path", path_text(from, details), terminal) +
          row("order", order_of(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
+         row("clients", describe_drains(preview.chosen), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          rows("hosts", details.host_changes, kMaxHostChanges, terminal);

@@ -82,6 +82,8 @@ struct ClusterView {
   // Whether the cluster's config allows a single temporary node to serve application clients and
   // also define the extra users that natsctl needs to log in to the cluster's accounts.
   bool can_share_temp_node = true;
+  // See config::has_costly_authentication(). Read only in a cluster with many clients.
+  bool has_costly_authentication = true;
   // Whether all servers must reload at the same time. This is required if the route password may
   // change, because servers with different passwords cannot connect to each other.
   bool reloads_together = false;

@@ -2,6 +2,7 @@
 #include "playbook/forecast.h"
 
 #include "base/text.h"
+#include "playbook/large_clusters.h"
 #include "playbook/playbook.h"
 #include "rules/changes.h"
 
@@ -31,6 +32,8 @@ constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the client
 constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to disconnect it
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
+constexpr nanoseconds kRampUp = 15s;    // of a drain by rate; see clients/disconnect_rate.h
+constexpr int kHopsPerMove = 2;         // most clients try a restarted server last
 // Measured by `make bench SUITE=disruption`, with three servers on one host with two cores.
 constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
 constexpr nanoseconds kRaftContact = 1s;        // until a started server has had its heartbeats
@@ -134,11 +137,13 @@ class Simulation {
       : plan_(plan), view_(view), has_access_(plan.system_auth) {
     for (const auto& [name, node] : view.nodes) {
       if (node.reachable) load_[name] = node.clients;
+      total_clients_ += node.clients;
       versions_[name] = node.version;
       if (node.jetstream) running_version_ = node.version;
       if (!node.advertises) not_advertising_.insert(name);
     }
     result_.before = load_;
+    result_.has_many_clients = has_many_clients(total_clients_);
     update_max_clients();
   }
 
@@ -154,7 +159,7 @@ class Simulation {
       load_.try_emplace(step.node, 0.0);
       has_access_ = has_access_ || view_.can_share_temp_node;
     } else if (type.effect == Effect::drains_server) {
-      if (moves_in_batches(step.node)) drain(step.node, row);
+      if (method_of(step.node) != DrainMethod::lame_duck_mode) drain(step.node, row);
     } else if (type.stops_server()) {
       if (drained_ != step.node) drain(step.node, row);
       if (type.restarts_member()) load_.try_emplace(step.node, 0.0);
@@ -166,7 +171,7 @@ class Simulation {
         drain(drained_ = plan_.temp_node->node.name, row);
       for (const auto& cluster : plan_.clusters())
         row.moved += rebalance(cluster, step);
-      if (row.moved >= 0.5) row.takes += kRebalance;
+      if (row.moved >= 0.5) row.takes += rebalance_time(row.moved);
     }
     if (type.needs_leases()) stable_for_ = {};
     if (step.gate && step.gate->stable_for > stable_for_)
@@ -184,16 +189,25 @@ class Simulation {
   }
 
  private:
-  bool moves_in_batches(const std::string& node) const {
+  DrainMethod method_of(const std::string& node) const {
     const bool can_move = has_access_ && !not_advertising_.contains(node);
-    return can_drain_in_batches(plan_.policy.drain, can_move, version_of(node));
+    return can_drain_in_batches(plan_.policy.drain, can_move, version_of(node))
+               ? choose_drain_method(total_clients_, view_.has_costly_authentication)
+               : DrainMethod::lame_duck_mode;
+  }
+
+  nanoseconds rebalance_time(double moved) const {
+    if (!result_.has_many_clients) return kRebalance;
+    const auto rate = max_disconnect_rate(plan_.policy.drain, result_.peak_clients);
+    const auto moving = base::milliseconds(std::lround(1000 * kHopsPerMove * moved / rate));
+    return std::min(kRebalance + moving, plan_.policy.drain.duration);
   }
 
   void drain(const std::string& node, ForecastRow& row) {
     const auto at = load_.find(node);
     const double clients = (at == load_.end() ? 0.0 : at->second) + clients_of_probe(plan_);
-    row.in_batches = moves_in_batches(node);
-    row.takes += drain_time(plan_.policy.drain, row.in_batches, version_of(node), clients);
+    row.method = method_of(node);
+    row.takes += drain_time(plan_.policy.drain, row.method, clients);
     row.drained = drained_ = node;
     row.moved = stop_server(node);
   }
@@ -266,6 +280,7 @@ class Simulation {
   std::string running_version_;            // of the servers with JetStream, at the current step
   std::string drained_;                    // the node that has no clients until its restart
   std::set<std::string> not_advertising_;  // their clients are left to lame duck mode
+  std::int64_t total_clients_ = 0;
   Load load_;
   std::map<std::string, double> disconnected_clients_;  // disconnected clients, by cluster
   Forecast result_;
@@ -280,6 +295,17 @@ base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients) {
                               static_cast<double>(pacing.count()) / clients);
   const auto pauses = kJitter * pause * std::max(clients - 1, 0.0);
   return drain.grace + nanoseconds(std::llround(pauses));
+}
+
+double max_disconnect_rate(const plan::Policy::Drain& drain, double clients) {
+  constexpr double kMinRate = 20;
+  const std::chrono::duration<double> pacing = drain.duration - drain.grace;
+  return std::max(kMinRate, clients / (kJitter * std::max(pacing.count(), 1.0)));
+}
+
+DrainMethod choose_drain_method(std::int64_t total_clients, bool has_costly_authentication) {
+  if (!has_many_clients(total_clients)) return DrainMethod::batches;
+  return has_costly_authentication ? DrainMethod::rate : DrainMethod::lame_duck_mode;
 }
 
 base::nanoseconds batched_drain_time(const plan::Policy::Drain& drain, double clients) {
@@ -301,12 +327,12 @@ bool can_drain_in_batches(const plan::Policy::Drain& drain,
   return has_access && drain.adaptive && can_disconnect_clients(version);
 }
 
-base::nanoseconds drain_time(const plan::Policy::Drain& drain,
-                             bool has_access,
-                             const std::string& version,
-                             double clients) {
-  return can_drain_in_batches(drain, has_access, version) ? batched_drain_time(drain, clients)
-                                                          : drain_time(drain, clients);
+base::nanoseconds drain_time(const plan::Policy::Drain& drain, DrainMethod method, double clients) {
+  if (method == DrainMethod::lame_duck_mode) return drain_time(drain, clients);
+  if (method == DrainMethod::batches || clients <= kMaxIndividualMoves)
+    return batched_drain_time(drain, clients);
+  return kRampUp +
+         base::milliseconds(std::lround(1000 * clients / max_disconnect_rate(drain, clients)));
 }
 
 double client_limit(const Step& step, double mean) {

@@ -18,13 +18,20 @@ namespace playbook {
 // server is assumed to reconnect to any other server with equal probability.
 using Load = std::map<std::string, double>;
 
+// How most clients of a server are disconnected.
+enum class DrainMethod {
+  lame_duck_mode,  // by the server, at a fixed rate
+  batches,         // by natsctl, which waits for each client
+  rate,            // by natsctl, at a rate that adapts to the load of the other servers
+};
+
 struct ForecastRow {
   std::string step;  // step ID
   base::nanoseconds takes{};
   Load clients = {};         // after the step; omits nodes that are down
   double moved = 0;          // clients that had to reconnect
   std::string drained = {};  // node drained by the step
-  bool in_batches = false;   // drained by natsctl, not by the server's lame duck mode
+  DrainMethod method = DrainMethod::lame_duck_mode;
 };
 
 struct Forecast {
@@ -35,6 +42,7 @@ struct Forecast {
   double moved = 0;         // total number of moved connections
   double peak_clients = 0;  // max clients on one server during the run
   std::string peak_node;
+  bool has_many_clients = false;  // see large_clusters.h
   plan::Replication replication;  // empty if no step adds replicas
 };
 
@@ -44,6 +52,15 @@ struct Forecast {
 // server's random jitter.
 // Source: nats-server server/server.go lameDuckMode; measured on 2.9.10, 2.10.27, 2.15.1.
 base::nanoseconds drain_time(const plan::Policy::Drain& drain, double clients);
+
+// Returns how many clients per second lame duck mode disconnects from a server that has `clients`,
+// but at least 20. natsctl does not exceed this rate in a large cluster.
+double max_disconnect_rate(const plan::Policy::Drain& drain, double clients);
+
+// Chooses how to drain a server from which natsctl can disconnect clients. `total_clients` counts
+// those of all servers. In a large cluster, natsctl improves on lame duck mode only by slowing down
+// when authentication overloads the other servers.
+DrainMethod choose_drain_method(std::int64_t total_clients, bool has_costly_authentication);
 
 // Estimates how long natsctl takes to drain a server in batches. Assumes that the other servers are
 // not overloaded and that clients ignore the lame duck notification.
@@ -58,11 +75,8 @@ bool can_drain_in_batches(const plan::Policy::Drain& drain,
                           bool has_access,
                           const std::string& version);
 
-// Returns the estimated drain time, using batches if possible and lame duck mode otherwise.
-base::nanoseconds drain_time(const plan::Policy::Drain& drain,
-                             bool has_access,
-                             const std::string& version,
-                             double clients);
+// Estimates how long a drain with this method takes.
+base::nanoseconds drain_time(const plan::Policy::Drain& drain, DrainMethod method, double clients);
 
 // Returns the maximum number of clients per server that a rebalance-clients step allows: the step's
 // `max_over_mean` times `mean`, rounded up.

@@ -59,21 +59,20 @@ std::string describe_forecast(const Forecast& forecast) {
 
 // Describes the limits of the drains, and the method for each node.
 std::string drain_sentence(const plan::Plan& plan, const Forecast& forecast) {
-  std::vector<std::string> in_batches;
-  std::vector<std::string> by_lame_duck;
+  std::map<DrainMethod, std::vector<std::string>> nodes;
   for (const auto& row : forecast.rows) {
-    if (row.drained.empty()) continue;
-    (row.in_batches ? in_batches : by_lame_duck).push_back(row.drained);
+    if (!row.drained.empty()) nodes[row.method].push_back(row.drained);
   }
   auto text = fmt::format("drain: at most {1}, including a grace period of up to {0}",
                           base::format_duration(plan.policy.drain.grace),
                           base::format_duration(plan.policy.drain.duration));
-  if (!in_batches.empty())
-    text += fmt::format("; {} drained in batches, as fast as the other servers can accept clients",
-                        base::join(in_batches, ", "));
-  if (!by_lame_duck.empty())
-    text += fmt::format("; {} drained in lame duck mode, one client at a time",
-                        base::join(by_lame_duck, ", "));
+  const auto describe = [&](DrainMethod method, std::string_view how) {
+    if (nodes.contains(method))
+      text += fmt::format("; {} drained {}", base::join(nodes.at(method), ", "), how);
+  };
+  describe(DrainMethod::batches, "in batches, as fast as the other servers can accept clients");
+  describe(DrainMethod::rate, "at a rate that the other servers can authenticate");
+  describe(DrainMethod::lame_duck_mode, "in lame duck mode, one client at a time");
   return text;
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/replication.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
+#include "config/authentication_cost.h"
 #include "config/config_files.h"
 #include "config/read_config.h"
 #include "config/temp_node_config.h"
@@ -20,6 +21,7 @@
 #include "output/overview.h"
 #include "plan/temp_node.h"
 #include "platform/fact_cache.h"
+#include "playbook/large_clusters.h"
 #include "playbook/render.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
@@ -404,6 +406,8 @@ Review review_cluster(const Session& session,
   // It takes a request to each host, and matters only for a node that takes clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
     view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
+  if (playbook::has_many_clients(cluster::total_clients(review.now)))
+    view.has_costly_authentication = config::has_costly_authentication(plan);
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
   review.plan.policy.jetstream.keep_online = session.plan.policy.jetstream.keep_online;

@@ -15,6 +15,7 @@
 #include "output/jetstream_line.h"
 #include "output/line_printer.h"
 #include "playbook/forecast.h"
+#include "playbook/large_clusters.h"
 #include "playbook/table.h"
 #include "run/exit_code.h"
 #include "run/journal.h"
@@ -69,13 +70,17 @@ output::Drains drains_of(const Session& session, const cluster::Snapshot& snapsh
   output::Drains drains;
   const auto& drain = session.plan.policy.drain;
   const bool has_access = session.poller->system() != nullptr;
+  const bool is_large = playbook::has_many_clients(cluster::total_clients(snapshot));
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!sample.varz) continue;
     const auto& version = sample.varz->version;
     const bool can_move = has_access && !sample.varz->connect_urls.empty();
-    const auto duration =
-        playbook::drain_time(drain, can_move, version, cluster::client_count(sample));
-    const bool in_batches = playbook::can_drain_in_batches(drain, can_move, version);
+    // A drain by rate takes about as long as lame duck mode.
+    const bool in_batches = !is_large && playbook::can_drain_in_batches(drain, can_move, version);
+    const auto duration = playbook::drain_time(
+        drain,
+        in_batches ? playbook::DrainMethod::batches : playbook::DrainMethod::lame_duck_mode,
+        cluster::client_count(sample));
     drains[node] = playbook::about(duration) + (in_batches ? " in batches" : "");
   }
   return drains;

@@ -9,11 +9,14 @@
 #include "clients/client_balance.h"
 #include "clients/traffic_pause.h"
 #include "cluster/client_library.h"
+#include "cluster/snapshot_summary.h"
 #include "cluster/temp_node_access.h"
+#include "config/authentication_cost.h"
 #include "gates/unhealthy_assets.h"
 #include "net/nats_connection.h"
 #include "platform/platform.h"
 #include "playbook/forecast.h"
+#include "playbook/large_clusters.h"
 
 #include <algorithm>
 #include <functional>
@@ -39,6 +42,7 @@ constexpr int kHiddenLoginsPerBatch = 4;
 constexpr base::nanoseconds kHiddenLoginTime = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
+constexpr int kGrowthByRate = 8;  // from one batch to the next
 // Larger batches leave no time to wait for single clients.
 constexpr std::size_t kMaxTimedBatch = 50;
 constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
@@ -87,6 +91,10 @@ bool another_is_healthy(const cluster::Snapshot& snapshot, const std::string& no
     return at.first != node && at.second.varz && at.second.healthz &&
            gates::serves_clients(*at.second.healthz) && !cluster::is_access_only(at.second);
   });
+}
+
+base::nanoseconds listing_interval(int total_clients) {
+  return std::max(kPollInterval, playbook::min_listing_interval(total_clients));
 }
 
 bool must_be_moved(const nats::ConnInfo& client) {
@@ -140,7 +148,9 @@ class ClientDrain {
         end_(context.clock.now() + drain_.duration) {}
 
   DrainResult run() {
-    auto done = mode_ == ServerMode::normal ? prepare() : Result<void>();
+    auto done = select_clients();
+    if (done && selected_ && selected_->empty()) return result_;
+    if (done && mode_ == ServerMode::normal) done = prepare();
     if (done) done = close_in_batches();
     if (done && !spared_.empty())
       done =
@@ -150,6 +160,40 @@ class ClientDrain {
   }
 
  private:
+  // A timed disconnect saves messages only for a client that receives many. Once the server is in
+  // lame duck mode, moving the others as well would only add to its own rate.
+  Result<void> select_clients() {
+    if (!mover_.moves_by_rate() || if_not_moved_ == IfNotMoved::retry) return {};
+    if (mode_ == ServerMode::normal &&
+        playbook::choose_drain_method(total_clients_,
+                                      config::has_costly_authentication(context_.plan)) !=
+            playbook::DrainMethod::lame_duck_mode)
+      return {};
+    auto clients = clients::quietest_first(TRY(clients_to_move(context_.poller, node_)));
+    if (std::ssize(clients) <= playbook::kMaxIndividualMoves) return {};
+
+    clients.erase(clients.begin(), clients.end() - playbook::kMaxIndividualMoves);
+    selected_.emplace();
+    for (const auto& client : clients) {
+      if (clients::is_busy(client) && !cluster::is_natsctl_client(client))
+        selected_->insert(client.cid);
+    }
+    return {};
+  }
+
+  bool is_selected(const nats::ConnInfo& client) const {
+    return !spared_.contains(client.cid) && (!selected_ || selected_->contains(client.cid));
+  }
+
+  // In a large cluster, new clients keep arriving for as long as the port is open.
+  bool are_few_newcomers(const std::vector<nats::ConnInfo>& clients,
+                         std::uint64_t newest_notified) const {
+    return mover_.moves_by_rate() && mode_ == ServerMode::normal &&
+           std::ssize(clients) <= result_.clients / 10 &&
+           std::ranges::all_of(clients,
+                               [&](const auto& client) { return client.cid > newest_notified; });
+  }
+
   Result<void> prepare() {
     if (const auto services = clients::find_auth_callouts(context_.poller)) {
       for (const auto& [account, instances] : *services)
@@ -213,6 +257,10 @@ class ClientDrain {
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       auto clients = busiest_first(all);
       if (clients.empty()) return {};
+      if (are_few_newcomers(clients, newest_notified)) {
+        result_.needs_closed_port = can_close_port_;
+        return {};
+      }
       // Those that have come back are first: nats.js tries the same server once before the next.
       std::stable_partition(clients.begin(), clients.end(), [&](const auto& client) {
         return client.cid > newest_notified;
@@ -251,8 +299,7 @@ class ClientDrain {
   std::vector<nats::ConnInfo> busiest_first(const clients::Connections& all) const {
     std::vector<nats::ConnInfo> clients;
     for (const auto& [node, client] : all) {
-      if (node == node_ && must_be_moved(client) && !spared_.contains(client.cid))
-        clients.push_back(client);
+      if (node == node_ && must_be_moved(client) && is_selected(client)) clients.push_back(client);
     }
     clients = clients::quietest_first(std::move(clients));
     std::ranges::reverse(clients);
@@ -290,7 +337,7 @@ class ClientDrain {
     const auto id = TRY(id_of(context_.poller.latest(), node_));
     auto all = TRY(context_.poller.clients(node_));
     TRY(expect_new_clients(context_, node_, all, newest_client_));
-    std::erase_if(all, [&](const auto& client) { return spared_.contains(client.cid); });
+    std::erase_if(all, [&](const auto& client) { return !is_selected(client); });
     for (const auto& client : all)
       TRY(request_for_client(*context_.poller.system(),
                              id,
@@ -316,8 +363,9 @@ class ClientDrain {
       return clients.empty() || now - last_reaction >= kReactionTime;
     };
     const auto grace = std::min<base::nanoseconds>(end_ - last_reaction, drain_.grace);
-    TRY(context_.wait_until({node_ + ": waiting for clients to leave", grace, kPollInterval},
-                            have_stopped_leaving));
+    TRY(context_.wait_until(
+        {node_ + ": waiting for clients to leave", grace, listing_interval(total_clients_)},
+        have_stopped_leaving));
     return {};
   }
 
@@ -328,8 +376,10 @@ class ClientDrain {
   const std::string node_;
   const bool can_close_port_;  // in lame duck mode, only HTTP monitoring lists the clients
   const base::Time end_;
-  std::uint64_t newest_client_ = 0;  // of the recorded ones
-  std::set<std::uint64_t> spared_;   // auth callout services that do not move
+  std::uint64_t newest_client_ = 0;                  // of the recorded ones
+  std::set<std::uint64_t> spared_;                   // auth callout services that do not move
+  std::optional<std::set<std::uint64_t>> selected_;  // by ID; unset if all clients are moved
+  const int total_clients_ = cluster::total_clients(context_.poller.latest());
   BatchMover mover_{context_, mode_};
   DrainResult result_;
 };
@@ -389,15 +439,32 @@ Result<void> disconnect(const Context& context,
   const bool is_timed = clients.size() <= kMaxTimedBatch;
   for (const auto& client : clients) {
     if (is_timed) TRY(wait_for_pause(context, fetch_connz, client));
+    const auto requested = context.clock.now();
     const bool is_awaited = mode == ServerMode::normal && &client == &clients.back();
     TRY(request_for_client(
         *system, id, "KICK", client.cid, is_awaited ? Response::awaited : Response::ignored));
     // A reconnect takes several times as long if many happen at once.
-    TRY(context.pause(is_timed && clients::is_busy_tls_subscriber(client)
-                          ? kTlsKickInterval
-                          : std::min(kKickInterval, kMaxKickSpread / std::ssize(clients))));
+    const auto interval = is_timed && clients::is_busy_tls_subscriber(client)
+                              ? kTlsKickInterval
+                              : std::min(kKickInterval, kMaxKickSpread / std::ssize(clients));
+    TRY(context.pause(interval - std::min(interval, context.clock.now() - requested)));
   }
   return {};
+}
+
+BatchMover::BatchMover(const Context& context, ServerMode mode)
+    : context_(context),
+      mode_(mode),
+      deadline_(context.clock.now() + context.plan.policy.drain.duration),
+      total_clients_(cluster::total_clients(context.poller.latest())),
+      size_(mode == ServerMode::lame_duck ? kFirstBatchInLameDuckMode : 1) {
+  if (!playbook::has_many_clients(total_clients_)) return;
+  rate_mover_.emplace(context);
+  size_ = std::max(size_, clients::ReconnectWindow::min_batch_size(total_clients_));
+}
+
+void BatchMover::skip_slow_start() {
+  if (moves_by_rate()) size_ = total_clients_;
 }
 
 std::vector<nats::ConnInfo> BatchMover::choose(const std::vector<nats::ConnInfo>& candidates,
@@ -406,7 +473,8 @@ std::vector<nats::ConnInfo> BatchMover::choose(const std::vector<nats::ConnInfo>
   std::vector<nats::ConnInfo> eligible;
   int hidden = 0;
   for (const auto& client : candidates) {
-    if (!hides_login(client) || ++hidden <= kHiddenLoginsPerBatch) eligible.push_back(client);
+    if (moves_by_rate() || !hides_login(client) || ++hidden <= kHiddenLoginsPerBatch)
+      eligible.push_back(client);
   }
   return clients::choose_batch(eligible, all, std::min(size_, limit));
 }
@@ -414,11 +482,35 @@ std::vector<nats::ConnInfo> BatchMover::choose(const std::vector<nats::ConnInfo>
 Result<clients::Arrivals> BatchMover::move(const std::string& node,
                                            const std::vector<nats::ConnInfo>& batch,
                                            const clients::Connections& all) {
-  const auto before = context_.poller.latest();
-  TRY(disconnect(context_, node, batch, mode_));
-  TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, hides_login)));
-  clients::Arrivals arrivals{.missing = batch};
+  const auto kick = [&](const auto& some) { return disconnect(context_, node, some, mode_); };
+  const int sent = static_cast<int>(batch.size());
   bool is_slow = false;
+  if (rate_mover_) {
+    auto arrivals = TRY(rate_mover_->move(node, batch, kick, deadline_));
+    // So few clients do not show in the counts.
+    if (sent < clients::ReconnectWindow::min_batch_size(total_clients_) &&
+        context_.clock.now() < deadline_)
+      arrivals = TRY(wait_for_each(node, batch, all, is_slow));
+    if (arrivals.missing.empty() && arrivals.returned == 0)
+      size_ = std::max(size_, sent * kGrowthByRate);
+    return arrivals;
+  }
+
+  const auto before = context_.poller.latest();
+  TRY(kick(batch));
+  TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, hides_login)));
+  auto arrivals = TRY(wait_for_each(node, batch, all, is_slow));
+  const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
+                              clients::are_others_busy(node, before, context_.poller.latest());
+  size_ = must_slow_down ? std::max(1, sent / 2) : std::max(size_, sent * 2);
+  return arrivals;
+}
+
+Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
+                                                    const std::vector<nats::ConnInfo>& batch,
+                                                    const clients::Connections& all,
+                                                    bool& is_slow) const {
+  clients::Arrivals arrivals{.missing = batch};
   auto last_arrival = context_.clock.now();
   const auto has_settled = [&] {
     const auto now = list_connections(context_.poller, cluster::Poller::Subjects::omit);
@@ -436,13 +528,9 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
     }
     return arrivals.missing.empty() || context_.clock.now() - last_arrival >= kArrivalTimeout;
   };
-  TRY(context_.wait_until(
-      {.progress = node + ": waiting for clients to reconnect", .interval = kPollInterval},
-      has_settled));
-  const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
-                              clients::are_others_busy(node, before, context_.poller.latest());
-  const int sent = static_cast<int>(batch.size());
-  size_ = must_slow_down ? std::max(1, sent / 2) : std::max(size_, sent * 2);
+  TRY(context_.wait_until({.progress = node + ": waiting for clients to reconnect",
+                           .interval = listing_interval(total_clients_)},
+                          has_settled));
   return arrivals;
 }
 

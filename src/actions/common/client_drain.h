@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actions/action.h"
+#include "actions/common/rate_mover.h"
 #include "clients/pacing.h"
 
 #include <optional>
@@ -42,16 +43,22 @@ base::Result<void> disconnect(const Context& context,
 // Disconnects clients in batches, paced by how fast they reconnect. The first batch has one client.
 // The batch size doubles while all clients reconnect quickly and the servers are not busy, and
 // halves otherwise.
+//
+// In a large cluster, each batch costs a list of all connections. The first one therefore has 0.2%
+// of the clients, each further one is eight times as large, and RateMover spreads it over time.
 class BatchMover {
  public:
   // In lame duck mode, every batch waits for the clients' reconnect backoff of 2 s, so starting with
   // a single client would use up the server's grace period.
   static constexpr int kFirstBatchInLameDuckMode = 8;
 
-  explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal)
-      : context_(context),
-        mode_(mode),
-        size_(mode == ServerMode::lame_duck ? kFirstBatchInLameDuckMode : 1) {}
+  // Disconnects nothing by rate once the drain duration has elapsed.
+  explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal);
+
+  bool moves_by_rate() const { return rate_mover_.has_value(); }
+
+  // Skips the small batches in a large cluster, for clients that are known to reconnect.
+  void skip_slow_start();
 
   // Selects the next batch of clients to disconnect: at most `limit` of the `candidates`, in order.
   // `all` must contain the current connections and their subscriptions.
@@ -66,8 +73,17 @@ class BatchMover {
                                        const clients::Connections& all);
 
  private:
+  // `is_slow` is set if a server or an authentication was slow.
+  base::Result<clients::Arrivals> wait_for_each(const std::string& node,
+                                                const std::vector<nats::ConnInfo>& batch,
+                                                const clients::Connections& all,
+                                                bool& is_slow) const;
+
   const Context& context_;
   const ServerMode mode_;
+  const base::Time deadline_;
+  const int total_clients_;
+  std::optional<RateMover> rate_mover_;
   int size_;
 };
 
@@ -95,6 +111,9 @@ enum class IfNotMoved {
 // Drains a node. Sends a lame duck notification to all its clients, waits up to the grace period
 // while they leave on their own, then moves the rest in batches. Blocks for at most the drain
 // duration. natsctl's own connections move first.
+//
+// Where lame duck mode follows and does as well (playbook::choose_drain_method()), only the busiest
+// clients are moved.
 //
 // An auth callout service with no instance on another server is moved before the notification. If
 // the service does not reconnect elsewhere, DrainResult::obstacle is set. If the operator has

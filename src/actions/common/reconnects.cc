@@ -9,6 +9,8 @@
 #include "canary/analysis.h"
 #include "canary/locked_out.h"
 #include "cluster/client_library.h"
+#include "cluster/snapshot_summary.h"
+#include "playbook/large_clusters.h"
 #include "playbook/operation_type.h"
 #include "playbook/reload.h"
 
@@ -252,14 +254,26 @@ Result<void> DrainRecorder::wait_for_exit(const base::ProcessId& id,
   });
 }
 
+bool DrainRecorder::needs_client_list() {
+  const auto now = context_.poller.latest();
+  const auto* sample = now.find(node_.name);
+  if (!sample || !sample->varz || !playbook::has_many_clients(cluster::total_clients(now)))
+    return true;
+  const auto accepted = sample->varz->total_connections;
+  return std::exchange(accepted_connections_, accepted) != accepted ||
+         cluster::client_count(*sample) <= playbook::kMaxIndividualMoves;
+}
+
 void DrainRecorder::poll() {
   if (!has_clients_) return;
-  const auto open = context_.poller.clients(node_.name);
-  if (!open) return;
-  has_clients_ = !std::ranges::all_of(*open, cluster::is_leaf_node);
-  const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
-  if (newest_client_ > previous)
-    static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
+  if (needs_client_list()) {
+    const auto open = context_.poller.clients(node_.name);
+    if (!open) return accepted_connections_.reset();
+    has_clients_ = !std::ranges::all_of(*open, cluster::is_leaf_node);
+    const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
+    if (newest_client_ > previous)
+      static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
+  }
   // A shorter list is that of the next server, which the platform starts at once.
   auto closed = context_.poller.closed_clients(node_.name);
   if (closed && closed->size() >= closed_.size()) closed_ = *std::move(closed);
@@ -277,7 +291,9 @@ Result<void> wait_for_reconnects(const Context& context) {
   auto expected = TRY(load_expected_clients(context.run_directory));
   if (!expected.is_waiting()) return {};
   const auto& policy = context.plan.policy;
-  base::Wait wait{.timeout = kReconnectTimeout, .interval = kPollInterval};
+  const auto interval =
+      playbook::min_listing_interval(cluster::total_clients(context.poller.latest()));
+  base::Wait wait{.timeout = kReconnectTimeout, .interval = std::max(kPollInterval, interval)};
   Update update;
   std::string names;
   const auto are_back = [&] {

@@ -77,9 +77,14 @@ class DrainRecorder {
   // have left.
   void poll();
 
+  // In a large cluster, the list is needed only if the server has accepted a connection since the
+  // last call, or is almost empty.
+  bool needs_client_list();
+
   Context& context_;
   const plan::Node& node_;
   std::uint64_t newest_client_ = 0;
+  std::optional<std::int64_t> accepted_connections_;
   bool has_clients_ = true;
   bool have_all_left_ = false;
   std::vector<nats::ConnInfo> closed_;

@@ -45,7 +45,10 @@ constexpr auto kJoinInterval = std::chrono::milliseconds(10);
 // Most users may open only 1,024 descriptors.
 constexpr std::size_t kMaxNodesWithSeveralConnections = 48;
 
-constexpr int kClientsPerPage = 1024;  // nats-server's default page size
+// A server copies and sorts all its connections for each page. With user JWTs, a page has up to 20 MB.
+constexpr std::int64_t kClientsPerPage = 8192;
+// nats-server's default page size. Poller::kPageTimeout allows for this many clients.
+constexpr std::int64_t kClientsPerSmallPage = 1024;
 
 // State of one node. Protected by State::mutex, except that `server` is constant, and `history`
 // belongs to the polling thread while `is_polling`.
@@ -82,7 +85,7 @@ void remove_jetstream(Sample& sample) {
 }
 
 base::Json connz_options() {
-  return base::Json::object({{"auth", true}, {"limit", kClientsPerPage}});
+  return base::Json::object({{"auth", true}});
 }
 
 }  // namespace
@@ -235,6 +238,14 @@ struct Poller::State {
     polled.notify_all();
     if (due(poller) < leader_wakes_at) wake_leader();
   }
+
+  // As of the last poll; 0 if that is unknown.
+  std::int64_t connections_of(const std::string& node) {
+    const std::lock_guard lock(mutex);
+    const auto at = pollers.find(node);
+    if (at == pollers.end() || !at->second->latest || !at->second->latest->varz) return 0;
+    return at->second->latest->varz->connections.value_or(0);
+  }
 };
 
 Poller::Poller(base::Clock& clock, std::optional<SystemSettings> system, plan::Auth auth)
@@ -364,14 +375,20 @@ base::Result<std::vector<nats::ConnInfo>> Poller::clients(const std::string& nod
   auto options = connz_options();
   if (subjects == Subjects::list) options.set("subscriptions", true);
   if (subjects == Subjects::detail) options.set("subscriptions_detail", true);
+  // Subscription details can be many times larger than the connections.
+  const auto page_size = subjects == Subjects::detail ? kClientsPerSmallPage : kClientsPerPage;
+  options.set("limit", page_size);
+  const auto expected = std::min(state_->connections_of(node), page_size - 1);
+  const auto timeout = kPageTimeout * (1 + expected / kClientsPerSmallPage);
+
   std::vector<nats::ConnInfo> all;
   for (;;) {
     options.set("offset", static_cast<std::int64_t>(all.size()));
-    const auto response = TRY(request(node, MonitoringEndpoint::connz, options));
+    const auto response = TRY(request(node, MonitoringEndpoint::connz, options, timeout));
     auto page = TRY(nats::Connz::from_json(response));
     for (auto& client : page.connections)
       all.push_back(std::move(client));
-    if (page.connections.size() < options["limit"].unsigned_integer()) return all;
+    if (std::ssize(page.connections) < page_size) return all;
   }
 }
 

@@ -206,8 +206,8 @@ class Poll {
   Sample run() {
     send_ahead();
     const bool is_responding =
-        read_varz() && store(sample_.clients, clients_.get()) &&
-        store(sample_.routez, routez_.get()) && read_health() && read_auth_results() &&
+        read_varz() && read_clients() && store(sample_.routez, routez_.get()) && read_health() &&
+        read_auth_results() &&
         (!has_gateways(sample_) || store(sample_.gatewayz, gatewayz_.get())) &&
         (!has_leafs(sample_) || store(sample_.leafz, leafz_.get()));
     const auto before_jsz = clock_.now();
@@ -232,7 +232,7 @@ class Poll {
     if (connections_ == Connections::one || outline_.server_id.empty() ||
         history_.round_trip < kMinDistantRoundTrip)
       return;
-    clients_.send_if(true);
+    clients_.send_if(!outline_.reuses_clients);
     routez_.send_if(true);
     healthz_.send_if(true);
     logins_.send_if(outline_.has_new_auth_results);
@@ -245,7 +245,7 @@ class Poll {
     return scope_ == Scope::all && history_.needs_jetstream(outline_.server_id, started_);
   }
 
-  // Stores the result, or the error. This and the next three return whether the server responds.
+  // Stores the result, or the error. This and the next four return whether the server responds.
   template <class Field, class Part>
   bool store(Field& field, Result<Part> response) {
     if (response) {
@@ -267,7 +267,9 @@ class Poll {
     history_.round_trip = std::min(duration, history_.round_trip.value_or(duration));
     const bool is_same_process = sample_.varz->server_id == outline_.server_id;
     if (!is_same_process) discard_responses();
+    sample_.clients = history_.reusable_clients(*sample_.varz, started_);
     outline_ = {.server_id = sample_.varz->server_id,
+                .reuses_clients = sample_.clients.has_value(),
                 .has_new_auth_results = history_.needs_auth_results(*sample_.varz, clock_.now()),
                 .has_gateways = has_gateways(sample_),
                 .has_leafs = has_leafs(sample_),
@@ -276,6 +278,14 @@ class Poll {
     jsz_timeout_ = outline_.jsz_timeout;
     send_ahead();
     return true;
+  }
+
+  bool read_clients() {
+    if (sample_.clients) return true;
+    const bool is_responding = store(sample_.clients, clients_.get());
+    if (sample_.clients && sample_.varz)
+      history_.store_clients(*sample_.clients, *sample_.varz, started_);
+    return is_responding;
   }
 
   bool read_health() {

@@ -149,8 +149,8 @@ TEST_SUITE("playbook: forecast") {
     CHECK(playbook::can_drain_in_batches(drain, true, "2.10.27"));
     CHECK_FALSE(playbook::can_drain_in_batches(drain, true, "2.9.25"));
     CHECK_FALSE(playbook::can_drain_in_batches(drain, true, ""));
-    CHECK(playbook::drain_time(drain, true, "2.10.27", 100) <
-          playbook::drain_time(drain, true, "2.9.25", 100));
+    CHECK(playbook::drain_time(drain, playbook::DrainMethod::batches, 100) <
+          playbook::drain_time(drain, playbook::DrainMethod::lame_duck_mode, 100));
     auto steady = drain;
     steady.adaptive = false;
     CHECK_FALSE(playbook::can_drain_in_batches(steady, true, "2.10.27"));
