@@ -159,6 +159,8 @@ void Scenario::affect_server(Host& host, const Words& words) {
     host.catch_up_time = *base::parse_duration(words.at(2));
   } else if (event == "answers-jsz-in") {
     host.jsz_time = *base::parse_duration(words.at(2));
+  } else if (event == "authenticates-in") {
+    host.auth_time = *base::parse_duration(words.at(2));
   } else if (event == "falls-behind") {
     if (!host.server) return;
     host.server->lag = {world().clock.now(), *base::parse_duration(words.at(2))};

@@ -26,7 +26,7 @@ int routes_between(const Server& one, const Server& other) {
 Json varz_of(const World& world, const Host& host) {
   auto varz = host.server->varz;
   varz.now = world.clock.wall();
-  varz.connections = std::ranges::count(world.clients, host.name, &Client::host);
+  varz.connections = std::ssize(host.server->clients);
   varz.total_connections = *varz.connections + std::ssize(host.server->closed);
   varz.routes = varz.leafnodes = varz.in_msgs = varz.out_msgs = varz.slow_consumers =
       varz.subscriptions = 0;
@@ -80,17 +80,31 @@ Json routez_of(const World& world, const Host& host) {
   return routez;
 }
 
+// An option is a number in a system request, and text in a URL.
+std::int64_t number_option(const Json& options, const char* key, std::int64_t otherwise) {
+  return options[key].is_text() ? std::stol(options[key].text()) : options[key].integer(otherwise);
+}
+
 Json connz_of(const World& world, const Host& host, const Json& options) {
   nats::Connz connz{.server_id = host.server->id, .now = world.clock.wall()};
-  for (const auto& client : world.clients) {
-    if (client.host != host.name || client.connection.kind == "Leafnode") continue;
-    auto& connection = connz.connections.emplace_back(client.connection);
+  const auto offset = number_option(options, "offset", 0);
+  const auto end = offset + number_option(options, "limit", 1024);
+  const auto add = [&](const nats::ConnInfo& listed) {
+    if (const auto index = connz.total++; index < offset || index >= end) return;
+    auto& connection = connz.connections.emplace_back(listed);
     for (const auto& subject : connection.subscriptions_list)
       connection.subscriptions_list_detail.push_back(
           {.subject = subject, .sid = subject, .cid = connection.cid});
+  };
+  if (options.find("state") != nullptr) {
+    std::for_each(host.server->closed.rbegin(), host.server->closed.rend(), add);
+  } else {
+    for (const auto& [cid, client] : host.server->clients) {
+      if (client->connection.kind != "Leafnode") add(client->connection);
+    }
   }
-  if (options.find("state") != nullptr) connz.connections = host.server->closed;
-  connz.total = connz.num_connections = std::ssize(connz.connections);
+  connz.num_connections = std::ssize(connz.connections);
+  world.listed_connections += connz.num_connections;
   return connz.to_json();
 }
 
@@ -170,12 +184,8 @@ nats::Jsz split_accounts(const World& world, nats::Jsz jsz, const Json& options)
     auto& account = accounts.try_emplace(world.account_of(stream.name), global).first->second;
     account.stream_detail.push_back(std::move(stream));
   }
-  const auto number = [&](const char* key, std::int64_t otherwise) {
-    return options[key].is_text() ? std::stol(options[key].text())
-                                  : options[key].integer(otherwise);
-  };
-  auto skipped = number("offset", 0);
-  const auto limit = number("limit", 1024);
+  auto skipped = number_option(options, "offset", 0);
+  const auto limit = number_option(options, "limit", 1024);
   const auto wanted = options["acc"].text(options["account"].text());
   jsz.account_details.clear();
   for (auto& [name, account] : accounts) {

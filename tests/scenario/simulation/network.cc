@@ -148,10 +148,9 @@ class Connection final : public net::NatsConnection {
 
   void kick(const Host& host, std::uint64_t cid) {
     ++world_.changes;
-    for (auto& client : world_.clients) {
-      if (client.host == host.name && client.connection.cid == cid)
-        world_.disconnect(client, "Kicked");
-    }
+    ++world_.kicks[world_.clock.now().time_since_epoch() / 1s];
+    if (const auto client = host.server->clients.find(cid); client != host.server->clients.end())
+      world_.disconnect(*client->second, "Kicked");
   }
 
   World& world_;

@@ -125,7 +125,7 @@ void Scenario::add_client(const Words& words) {
     client.connection.name += std::to_string(world().clients.size());
   if (const auto subject = option(words, "sub"); !subject.empty()) client.subjects = {subject};
   client.password = option(words, "password");
-  if (base::contains(words, "busy")) client.connection.out_msgs = 100;
+  if (base::contains(words, "busy")) client.connection.out_msgs = 1000;
   client.reconnects = !base::contains(words, "never-reconnects");
   client.reconnect_wait = *base::parse_duration(option(words, "reconnect-wait", "200ms"));
   if (base::contains(words, "pinned")) client.only_server = option(words, "on");

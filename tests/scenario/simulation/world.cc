@@ -184,7 +184,7 @@ void World::enter_lame_duck_mode(Host& host) {
   server.is_in_lame_duck_mode = true;
   std::erase(server.process.listens, server.varz.port);
   elect_leaders();
-  const bool has_clients = std::ranges::count(clients, host.name, &Client::host) > 0;
+  const bool has_clients = !server.clients.empty();
   while_running(host, has_clients ? server.config.lame_duck().grace : 100ms, [this, &host] {
     end_process(host);
   });
@@ -200,14 +200,32 @@ void World::end_process(Host& host) {
   if (std::exchange(host.is_restarting, false)) static_cast<void>(start(host));
 }
 
-void World::connect(Client& client, const Host& host) {
+void World::connect(Client& client, Host& host) {
   client.host = host.name;
   client.connection.cid = ++last_cid_;
   client.connection.port = 40'000 + static_cast<int>(last_cid_);
   client.connection.start = client.connection.last_activity = clock.wall();
-  if (std::ranges::count(clients, host.name, &Client::host) > host.server->varz.max_connections)
+  host.server->clients[last_cid_] = &client;
+  if (std::ssize(host.server->clients) > host.server->varz.max_connections)
     return disconnect(client, "Maximum Connections Exceeded");
+  if (host.auth_time > 0s) return queue_authentication(client, host);
   authorize(client);
+}
+
+// A client whose authentication times out stops reconnecting.
+void World::queue_authentication(Client& client, Host& host) {
+  constexpr base::nanoseconds kAuthTimeout = 2s;
+  client.connection.subscriptions = 0;
+  client.connection.subscriptions_list.clear();
+  auto& done = host.server->authenticates_until;
+  done = std::max(done, clock.now()) + host.auth_time;
+  const base::nanoseconds delay = done - clock.now();
+  while_running(host, std::min(delay, kAuthTimeout), [=, this, &client, &host, cid = last_cid_] {
+    if (!host.server->clients.contains(cid)) return;
+    if (delay <= kAuthTimeout) return authorize(client);
+    client.reconnects = false;
+    disconnect(client, "Authentication Timeout");
+  });
 }
 
 void World::authorize(Client& client) {
@@ -226,6 +244,7 @@ void World::authorize(Client& client) {
 
 void World::disconnect(Client& client, const std::string& reason) {
   const auto previous = std::exchange(client.host, {});
+  hosts.at(previous).server->clients.erase(client.connection.cid);
   auto& closed = hosts.at(previous).server->closed.emplace_back(client.connection);
   closed.stop = clock.wall();
   closed.reason = reason;
@@ -235,8 +254,8 @@ void World::disconnect(Client& client, const std::string& reason) {
 // Libraries choose at random. Here the connection ID decides. A leaf node tries its servers in turn.
 void World::reconnect(Client& client, const std::string& previous) {
   clock.after(client.reconnect_wait, [this, &client, previous] {
-    std::vector<const Host*> candidates;
-    for (const auto& [name, host] : hosts) {
+    std::vector<Host*> candidates;
+    for (auto& [name, host] : hosts) {
       if (host.accepts_clients() && (client.only_server.empty() || client.only_server == name) &&
           !base::contains(host.server->varz.tags, cluster::kAccessOnlyTag))
         candidates.push_back(&host);

@@ -39,6 +39,8 @@ struct Period {
   std::uint64_t share_of(std::uint64_t total, base::Time time) const;
 };
 
+struct Client;
+
 struct Server {
   platform::RunningServer process = {};
   std::string id = {};
@@ -47,6 +49,8 @@ struct Server {
   nats::Varz varz = {};  // the fields that change only with the config
   bool is_listening = false;
   bool is_in_lame_duck_mode = false;
+  std::map<std::uint64_t, Client*> clients = {};  // by connection ID
+  base::Time authenticates_until{};               // the clients in its queue
   std::vector<nats::ConnInfo> closed = {};
   Period store_recovery = {};  // only the monitoring port is open
   Period lag = {};             // its replicas are not current
@@ -78,6 +82,7 @@ struct Host {
   base::nanoseconds recovery_time{};  // of its store, at every start
   base::nanoseconds catch_up_time{};  // of its replicas, after every start
   base::nanoseconds jsz_time{};       // of every /jsz response
+  base::nanoseconds auth_time{};      // of each client, one after the other
   base::Time down_since{};
   bool has_crashed = false;  // so it has not told its peers that it is offline
 
@@ -117,6 +122,8 @@ class World {
   std::map<std::string, std::string> accounts;  // by stream, unless that is in the global account
 
   // What natsctl costs.
+  mutable std::int64_t listed_connections = 0;  // in all /connz responses
+  std::map<std::int64_t, int> kicks;            // by second
   mutable std::map<std::string, int> requests;  // by monitoring endpoint
   int opened_connections = 0;
   int open_connections = 0;
@@ -144,7 +151,7 @@ class World {
   void end_process(Host& host);
 
   // The server closes the connection at once if it is full or rejects the login.
-  void connect(Client& client, const Host& host);
+  void connect(Client& client, Host& host);
   void disconnect(Client& client, const std::string& reason);
 
   bool has_jetstream(const std::string& name) const;  // and is up
@@ -169,6 +176,7 @@ class World {
   void reload(Host& host);
   void enter_lame_duck_mode(Host& host);
   void reconnect(Client& client, const std::string& previous);
+  void queue_authentication(Client& client, Host& host);
   void authorize(Client& client);
   void while_running(Host& host, base::nanoseconds delay, std::function<void()> event);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/server_config.h"
 
+#include "config/authentication_cost.h"
 #include "config/read_config.h"
 #include "config/server_args.h"
 #include "config/server_settings.h"
@@ -30,6 +31,19 @@ TEST_SUITE("config: server config") {
     CHECK(other.jetstream().store_dir == "/data");
     CHECK(other.jetstream_accounts()->at("App").file == 7);
     CHECK(other.client_auth()->accounts.at("u") == "App");
+  }
+
+  TEST_CASE("authentication is costly with TLS, bcrypt or an auth callout") {
+    const auto is_costly = [](const std::string& text) {
+      return config::has_costly_authentication(server_config(text));
+    };
+    CHECK_FALSE(is_costly("port: 4222"));
+    CHECK_FALSE(
+        is_costly("authorization { user: u, password: p }, cluster { tls { cert_file: c } }"));
+    CHECK(is_costly("authorization { user: u, password: '$2a$11$hash' }"));
+    CHECK(is_costly("authorization { auth_callout { issuer: A } }"));
+    CHECK(is_costly("tls { cert_file: c }"));
+    CHECK(is_costly("mqtt { port: 1883, tls { cert_file: c } }"));
   }
 
   TEST_CASE("operator mode is recognized by each of its keys") {
