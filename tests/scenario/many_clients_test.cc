@@ -82,8 +82,10 @@ TEST_CASE("the /connz load grows at most linearly from 10,000 to 100,000 clients
 TEST_CASE("system: busy clients in a large cluster are moved before lame duck mode") {
   Devices(2100).play(R"(
 client orders on=A count=4 busy sub=orders
+client idle on=B count=5
+client idle on=C count=5
 at A/activate-release: kill
-$ natsctl upgrade plan.yaml --yes --only A
+$ natsctl upgrade plan.yaml --yes
 expect output '4 clients drained in 2 batches'
 expect A serves 700
 )");
@@ -95,7 +97,7 @@ TEST_CASE("system: a drain by rate slows down to what the other servers can auth
 B authenticates-in 200ms
 C authenticates-in 200ms
 at A/activate-release: kill
-$ natsctl upgrade plan.yaml --yes --only A
+$ natsctl upgrade plan.yaml --yes
 expect output 'moved at a rate that the other servers can authenticate'
 expect A serves 0
 wait 10s

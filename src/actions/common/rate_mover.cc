@@ -84,8 +84,7 @@ base::Result<clients::Arrivals> RateMover::move(const std::string& node,
     // Clients may have moved to a server that natsctl cannot see.
     window.update(
         count, context_.plan.has_unmonitored_servers() ? initial_total : clients::total_of(load));
-    wait.progress = fmt::format(
-        "{}: {} of {} clients moved", node, window.disconnected() - window.offline(), batch.size());
+    wait.progress = fmt::format("{}: moving clients, {} still connected", node, load[node]);
     return window.is_stalled() || (count == left && window.has_settled());
   };
   TRY(context_.wait_until(wait, run_interval));
