@@ -42,9 +42,7 @@ constexpr int kMaxFutileMoves = 2;
 class Rebalance {
  public:
   Rebalance(const Context& context, std::string cluster)
-      : context_(context),
-        cluster_(std::move(cluster)),
-        end_(context.clock.now() + context.plan.policy.drain.duration) {}
+      : context_(context), cluster_(std::move(cluster)) {}
 
   // Repeats rounds while they improve the balance. The error says why the clients are not balanced.
   Result<void> run() {
@@ -119,7 +117,7 @@ class Rebalance {
                         const std::vector<nats::ConnInfo>& closed) {
     int disconnected = 0;
     while (disconnected < count) {
-      if (context_.clock.now() >= end_)
+      if (context_.clock.now() >= mover_.deadline())
         return Error(ErrorCode::timeout, "clients are moving too slowly");
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       // A move by rate does not wait for every client, which must not disqualify the others.
@@ -171,7 +169,6 @@ class Rebalance {
 
   const Context& context_;
   const std::string cluster_;
-  const base::Time end_;
   BatchMover mover_{context_};
   std::optional<clients::ExpectedClients> expected_;
   int futile_moves_ = 0;

@@ -24,7 +24,7 @@ int count_noise(std::int64_t connections) {
 
 bool has_authentication_backlog(const nats::Connz& newest) {
   // The default auth timeout is 2 s, so an older connection is idle rather than waiting.
-  constexpr auto kSlow = std::chrono::milliseconds(500);
+  constexpr auto kSlow = std::chrono::milliseconds(250);
   constexpr auto kTimedOut = std::chrono::seconds(3);
   int recent = 0;
   int waiting = 0;
@@ -39,8 +39,8 @@ bool has_authentication_backlog(const nats::Connz& newest) {
 }
 
 int DisconnectRate::next(bool has_backlog) {
-  // A backlog shows a second or two after its cause, so faster growth would overshoot.
-  constexpr double kGrowth = 1.12;
+  // A backlog shows up to three seconds after its cause, so faster growth would overshoot.
+  constexpr double kGrowth = 1.05;
   const bool is_new_backlog = !std::exchange(had_backlog_, has_backlog) && has_backlog;
   if (is_new_backlog) rate_ = std::max(kSafeRate / 2, rate_ / 2);
   if (has_backlog) return 0;

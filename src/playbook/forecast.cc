@@ -32,7 +32,7 @@ constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the client
 constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to disconnect it
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
-constexpr nanoseconds kRampUp = 15s;    // of a drain by rate; see clients/disconnect_rate.h
+constexpr nanoseconds kRampUp = 30s;    // of a drain by rate; see clients/disconnect_rate.h
 constexpr int kHopsPerMove = 2;         // most clients try a restarted server last
 // Measured by `make bench SUITE=disruption`, with three servers on one host with two cores.
 constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
@@ -200,7 +200,8 @@ class Simulation {
     if (!result_.has_many_clients) return kRebalance;
     const auto rate = max_disconnect_rate(plan_.policy.drain, result_.peak_clients);
     const auto moving = base::milliseconds(std::lround(1000 * kHopsPerMove * moved / rate));
-    return std::min(kRebalance + moving, plan_.policy.drain.duration);
+    return std::min((view_.has_costly_authentication ? kRampUp : kRebalance) + moving,
+                    move_budget(plan_.policy.drain.duration, total_clients_));
   }
 
   void drain(const std::string& node, ForecastRow& row) {

@@ -3,6 +3,7 @@
 
 #include "base/units.h"
 
+#include <algorithm>
 #include <cstdint>
 
 // The limits that apply to a cluster with thousands of clients, shared by the forecast and the steps.
@@ -19,6 +20,14 @@ inline constexpr std::int64_t kMaxIndividualMoves = 100;
 
 constexpr bool has_many_clients(std::int64_t clients) {
   return clients > kManyClients;
+}
+
+// Returns how long natsctl may spend on one drain or rebalance. A move by rate needs up to a minute
+// to reach its full rate, so less than the default lame duck duration would not pay off.
+constexpr base::nanoseconds move_budget(base::nanoseconds lame_duck_duration,
+                                        std::int64_t clients) {
+  return std::max<base::nanoseconds>(lame_duck_duration,
+                                     std::chrono::minutes(has_many_clients(clients) ? 2 : 0));
 }
 
 // Returns how often a wait may list this many connections, so that its cost per second is constant.

@@ -144,8 +144,7 @@ class ClientDrain {
         if_not_moved_(if_not_moved),
         drain_(context.plan.policy.drain),
         node_(node.name),
-        can_close_port_(mode == ServerMode::normal && node.monitor),
-        end_(context.clock.now() + drain_.duration) {}
+        can_close_port_(mode == ServerMode::normal && node.monitor) {}
 
   DrainResult run() {
     auto done = select_clients();
@@ -253,7 +252,7 @@ class ClientDrain {
   Result<void> close_in_batches() {
     const auto newest_notified = newest_client_;
     int returned = 0;  // of the previous batch, if that decides whether the drain stops
-    for (int stalled = 0; context_.clock.now() < end_;) {
+    for (int stalled = 0; context_.clock.now() < mover_.deadline();) {
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       auto clients = busiest_first(all);
       if (clients.empty()) return {};
@@ -292,7 +291,8 @@ class ClientDrain {
       stalled = arrivals.moved == 0 ? stalled + 1 : 0;
     }
     return Error(ErrorCode::timeout,
-                 base::format_duration(drain_.duration) + " elapsed before all clients had moved");
+                 base::format_duration(playbook::move_budget(drain_.duration, total_clients_)) +
+                     " elapsed before all clients had moved");
   }
 
   // The clients that receive the most messages move while batches are small.
@@ -362,7 +362,7 @@ class ClientDrain {
       if (departures.update(clients)) last_reaction = now;
       return clients.empty() || now - last_reaction >= kReactionTime;
     };
-    const auto grace = std::min<base::nanoseconds>(end_ - last_reaction, drain_.grace);
+    const auto grace = std::min<base::nanoseconds>(mover_.deadline() - last_reaction, drain_.grace);
     TRY(context_.wait_until(
         {node_ + ": waiting for clients to leave", grace, listing_interval(total_clients_)},
         have_stopped_leaving));
@@ -374,10 +374,9 @@ class ClientDrain {
   const IfNotMoved if_not_moved_;
   const plan::Policy::Drain& drain_;
   const std::string node_;
-  const bool can_close_port_;  // in lame duck mode, only HTTP monitoring lists the clients
-  const base::Time end_;
-  std::uint64_t newest_client_ = 0;                  // of the recorded ones
-  std::set<std::uint64_t> spared_;                   // auth callout services that do not move
+  const bool can_close_port_;        // in lame duck mode, only HTTP monitoring lists the clients
+  std::uint64_t newest_client_ = 0;  // of the recorded ones
+  std::set<std::uint64_t> spared_;   // auth callout services that do not move
   std::optional<std::set<std::uint64_t>> selected_;  // by ID; unset if all clients are moved
   const int total_clients_ = cluster::total_clients(context_.poller.latest());
   BatchMover mover_{context_, mode_};
@@ -455,8 +454,9 @@ Result<void> disconnect(const Context& context,
 BatchMover::BatchMover(const Context& context, ServerMode mode)
     : context_(context),
       mode_(mode),
-      deadline_(context.clock.now() + context.plan.policy.drain.duration),
       total_clients_(cluster::total_clients(context.poller.latest())),
+      deadline_(context.clock.now() +
+                playbook::move_budget(context.plan.policy.drain.duration, total_clients_)),
       size_(mode == ServerMode::lame_duck ? kFirstBatchInLameDuckMode : 1) {
   if (!playbook::has_many_clients(total_clients_)) return;
   rate_mover_.emplace(context);

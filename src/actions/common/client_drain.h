@@ -52,8 +52,10 @@ class BatchMover {
   // a single client would use up the server's grace period.
   static constexpr int kFirstBatchInLameDuckMode = 8;
 
-  // Disconnects nothing by rate once the drain duration has elapsed.
   explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal);
+
+  // Returns when playbook::move_budget() is used up. A move by rate stops at that time.
+  base::Time deadline() const { return deadline_; }
 
   bool moves_by_rate() const { return rate_mover_.has_value(); }
 
@@ -81,8 +83,8 @@ class BatchMover {
 
   const Context& context_;
   const ServerMode mode_;
-  const base::Time deadline_;
   const int total_clients_;
+  const base::Time deadline_;
   std::optional<RateMover> rate_mover_;
   int size_;
 };
@@ -109,8 +111,8 @@ enum class IfNotMoved {
 };
 
 // Drains a node. Sends a lame duck notification to all its clients, waits up to the grace period
-// while they leave on their own, then moves the rest in batches. Blocks for at most the drain
-// duration. natsctl's own connections move first.
+// while they leave on their own, then moves the rest in batches. Blocks for at most
+// playbook::move_budget(). natsctl's own connections move first.
 //
 // Where lame duck mode follows and does as well (playbook::choose_drain_method()), only the busiest
 // clients are moved.

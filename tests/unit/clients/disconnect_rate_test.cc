@@ -7,7 +7,7 @@ TEST_SUITE("clients: disconnect rate") {
   TEST_CASE("the rate grows to its limit, and a backlog pauses and halves it") {
     clients::DisconnectRate rate(4, 200);
     CHECK(rate.next(false) == 2);
-    for (int i = 0; i < 60; ++i)
+    for (int i = 0; i < 100; ++i)
       CHECK(rate.next(false) <= 100);
     CHECK(rate.next(false) == 100);
     CHECK(rate.next(true) == 0);
