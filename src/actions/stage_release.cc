@@ -5,7 +5,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "base/workers.h"
-#include "config/config_files.h"
+#include "checks/test_config.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/playbook.h"
@@ -56,18 +56,13 @@ base::Result<ActionStatus> probe(Context& context) {
 }
 
 // Keeps the running binary, installs the release, and tests the node's config with it.
-base::Result<void> stage_and_test(Context& context, const plan::Node& node) {
+base::Result<findings::Findings> stage_and_test(Context& context, const plan::Node& node) {
   TRY(adopt(context, node));
   auto* executor = TRY(executor_of(context, node.name));
   const auto& release = context.plan.release_of(node);
   if (auto staged = release::stage(*executor, release, node); !staged)
     return std::move(staged).error().in(node.name);
-  const auto binary = TRY(executor->program(release.version));
-  auto rejection = config::find_rejection(*executor, node, binary);
-  if (!rejection) return std::move(rejection).error().in(node.name + ": cannot test the config");
-  if (rejection->empty()) return {};
-  return base::Error(base::ErrorCode::refused,
-                     node.name + ": " + release.version + " rejects the config: " + *rejection);
+  return checks::test_config(*executor, node, release.version);
 }
 
 // Returns the temporary node if a later step starts it with a binary that is known now.
@@ -93,19 +88,21 @@ base::Result<void> apply(Context& context) {
   const base::Workers beside(temp ? 1 : 0, 1, [&](std::size_t) { stage_ahead(context, *temp); });
   std::mutex mutex;
   std::vector<std::string> errors;
+  findings::Findings risks;
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
     const auto staged = context.stop.stop_requested()
-                            ? base::Result<void>(base::Error(base::ErrorCode::canceled,
-                                                             "stopped before " + node.name))
+                            ? base::Error(base::ErrorCode::canceled, "stopped before " + node.name)
                             : stage_and_test(context, node);
     const std::lock_guard guard(mutex);
     if (staged) {
+      findings::append(risks, *staged);
       base::report_progress(node.name + ": release " + context.plan.release.version + " staged");
     } else {
       errors.push_back(staged.error().what);
     }
   });
-  if (errors.empty()) return {};
+  if (!risks.empty()) context.record_findings(risks);
+  if (errors.empty()) return findings::refusal(risks, context.plan.policy.accept);
   return base::Error(
       context.stop.stop_requested() ? base::ErrorCode::canceled : base::ErrorCode::io,
       base::join(errors, "\n"));

@@ -2,7 +2,9 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "checks/config_checks.h"
+#include "checks/for_each_host.h"
 #include "checks/running_node.h"
+#include "checks/test_config.h"
 #include "cluster/raft_groups.h"
 #include "config/access.h"
 #include "config/config_files.h"
@@ -14,6 +16,7 @@
 
 #include <algorithm>
 #include <map>
+#include <regex>
 #include <set>
 #include <string>
 
@@ -74,10 +77,24 @@ const findings::Kind kConfigRejected(
 
 const findings::Kind kConfigUntested(
     {.id = "config-untested",
+     .severity = findings::Severity::risk,
+     .why = "If the config has an error, the first Pod to be replaced will fail to start.",
+     .explanation =
+         "natsctl tests the config in a trial Pod, which has no init containers, sidecars, "
+         "persistent volumes or labels. Either the trial failed in a way that such a difference "
+         "could explain, or the config uses a file or variable that natsctl cannot read. In the "
+         "latter case, the other checks of the config are skipped too.\n\nIf you accept this risk, "
+         "the run still stops at the first Pod that fails to start, and any error that a trial Pod "
+         "does prove is still refused."});
+
+const findings::Kind kConfigTestBlocked(
+    {.id = "config-test-blocked",
      .severity = findings::Severity::error,
      .why = "natsctl cannot tell whether the server would start on the target version.",
      .explanation = "natsctl could not run `nats-server -t` with the target version, for example "
-                    "because Kubernetes rejected the trial Pod. The config itself may be fine."});
+                    "because the trial Pod exceeds a quota, cannot be scheduled, or cannot pull "
+                    "its image. The config itself may be fine. Try again when the cause is gone; "
+                    "the controller does so automatically."});
 
 const findings::Kind kUsersDiffer(
     {.id = "users-differ",
@@ -164,6 +181,40 @@ plan::fs::path binary_to_test(const RunningNode& running) {
   return running.host.running ? running.host.running->binary : plan::fs::path();
 }
 
+findings::Finding untested(const plan::Node& node, const base::Error& cause) {
+  return kConfigUntested.at(node.name,
+                            fmt::format("The config cannot be tested: {}.", cause.what),
+                            "Review the config yourself.");
+}
+
+// Returns whether reading a config failed because of a missing file or variable, not its syntax.
+bool is_missing_input(const base::Error& error) {
+  static const std::regex kCauses("no such file|cannot be read|is forbidden|can not be found");
+  return error.code != base::ErrorCode::invalid || std::regex_search(error.what, kCauses);
+}
+
+// A Pod may get files and variables that natsctl cannot see, so only a trial proves its config broken.
+findings::Findings check_unreadable_config(const Input& input,
+                                           const plan::Node& node,
+                                           const platform::Facts& host) {
+  const auto& config = input.configs.at(node.name);
+  if (config) return {};
+  const bool is_new = !playbook::file_source_of(input.steps).empty();
+  if (!is_new && host.running && is_missing_input(config.error()) &&
+      platform::traits_of(node.executor).starts_from_template) {
+    const auto rejection =
+        config::find_rejection(*input.executors.at(node.name), node, host.running->binary);
+    if (rejection && rejection->empty())
+      return {untested(node, base::Error(config.error()).in("natsctl cannot read it"))};
+    if (!rejection && rejection.error().code == base::ErrorCode::inconclusive)
+      return {untested(node, rejection.error())};
+  }
+  return {kConfigUnreadable.at(
+      node.name,
+      fmt::format("The {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
+      is_new ? "Correct the new files." : "Restore or correct the file, or its path in the plan.")};
+}
+
 findings::Findings check_release_accepts_config(const RunningNode& running) {
   const auto binary = binary_to_test(running);
   if (binary.empty()) return {};
@@ -171,7 +222,9 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
       config::find_rejection(running.executor, running.node, binary, running.config);
   const auto& version = running.input.plan.release.version;
   if (!rejection) {
-    return {kConfigUntested.at(
+    if (rejection.error().code == base::ErrorCode::inconclusive)
+      return {untested(running.node, rejection.error())};
+    return {kConfigTestBlocked.at(
         running.node.name,
         fmt::format("The config cannot be tested with {}: {}.", version, rejection.error().what))};
   }
@@ -230,20 +283,25 @@ findings::Findings check_edited_config(const RunningNode& running) {
 
 }  // namespace
 
+base::Result<findings::Findings> test_config(platform::Executor& executor,
+                                             const plan::Node& node,
+                                             const std::string& version) {
+  auto rejection = config::find_rejection(executor, node, TRY(executor.program(version)));
+  if (!rejection && rejection.error().code == base::ErrorCode::inconclusive)
+    return findings::Findings{untested(node, rejection.error())};
+  if (!rejection) return std::move(rejection).error().in(node.name + ": cannot test the config");
+  if (rejection->empty()) return findings::Findings();
+  return base::Error(base::ErrorCode::refused,
+                     node.name + ": " + version + " rejects the config: " + *rejection);
+}
+
 findings::Findings check_configs(const Input& input) {
-  const bool is_new = !playbook::file_source_of(input.steps).empty();
-  findings::Findings found;
+  auto found = for_each_host(input, [&](const plan::Node& node, const platform::Facts& host) {
+    return check_unreadable_config(input, node, host);
+  });
   for (const auto* node : input.nodes) {
-    if (const auto& config = input.configs.at(node->name)) {
+    if (const auto& config = input.configs.at(node->name))
       findings::append(found, find_start_errors(node->name, *config));
-    } else if (input.host(node->name)) {
-      found.push_back(kConfigUnreadable.at(
-          node->name,
-          fmt::format(
-              "The {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
-          is_new ? "Correct the new files."
-                 : "Restore or correct the file, or its path in the plan."));
-    }
   }
   return found;
 }

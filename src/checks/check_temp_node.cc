@@ -45,6 +45,20 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
   return found;
 }
 
+// A temporary Pod does not get the certificates that init containers or sidecars provide.
+findings::Findings check_temp_certificates(const Input& input, const std::string& temp_config) {
+  const auto& temp = *input.plan.temp_node;
+  const auto model = input.configs.find(temp.copy_from);
+  if (model == input.configs.end() || !model->second) return {};
+  for (const auto& file : model->second->tls_files()) {
+    if (temp_config.find(file) == std::string::npos) continue;
+    const auto text = input.executors.at(temp.node.name)->read_file(file);
+    if (!text && text.error().code == base::ErrorCode::inconclusive)
+      return {platform::kTempNodeRefused.at(temp.node.name, text.error().what + ".")};
+  }
+  return {};
+}
+
 }  // namespace
 
 findings::Findings check_temp_node(const Input& input) {
@@ -54,7 +68,8 @@ findings::Findings check_temp_node(const Input& input) {
   if (!temp || added == input.steps.list.end()) return {};
   const auto& node = temp->node;
   auto found = check_temp_host(node, *input.executors.at(node.name));
-  // Configs that cannot be read are another finding.
+  const bool is_pod = platform::traits_of(input.plan.nodes.front().executor).starts_from_template;
+  // Configs that cannot be read are another finding, which can be accepted only for Pods.
   const bool has_configs =
       std::ranges::all_of(input.configs, [](const auto& named) { return bool(named.second); });
   findings::Findings of_config;
@@ -73,11 +88,12 @@ findings::Findings check_temp_node(const Input& input) {
         fmt::format(
             "If the temporary node should be allowed to read these files, accept the {} risk.",
             risk.id)));
-  } else if (has_configs) {
+  } else if (has_configs || is_pod) {
     found.push_back(platform::kTempNodeRefused.at(
         node.name,
         fmt::format("The temporary node's config cannot be created: {}.", config.error().what)));
   }
+  if (config && is_pod) findings::append(found, check_temp_certificates(input, *config));
   if (const auto release = release::release_of_temp(input.plan); !release) {
     found.push_back(platform::kWrongRelease.at(
         node.name,

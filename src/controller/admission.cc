@@ -86,7 +86,7 @@ Json review_count(const Json& request, const Workload& workload, const Admission
   std::vector<std::string> leaving;
   std::vector<std::string> warnings;
   auto pods = workload.pods;
-  std::erase_if(pods, [&](const auto& pod) { return platform::ordinal_of(pod.name) < count; });
+  std::erase_if(pods, [&](const auto& pod) { return workload.set.index_of(pod.name) < count; });
   const auto counts = base::map_concurrently(pods, pods.size() + 1, admission.count_streams);
   for (const auto& pod : pods) {
     const auto& streams = counts[leaving.size()];

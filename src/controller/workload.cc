@@ -33,9 +33,8 @@ Workload read_workload(const base::Json& object,
   Workload workload{.set = platform::read_stateful_set(object, container)};
   const auto& set = workload.set;
   workload.status = platform::read_controller_status(set);
-  for (int ordinal = 0; ordinal < set.replicas; ++ordinal) {
-    auto& pod =
-        workload.pods.emplace_back(platform::Pod{.name = fmt::format("{}-{}", set.name, ordinal)});
+  for (int index = 0; index < set.replicas; ++index) {
+    auto& pod = workload.pods.emplace_back(platform::Pod{.name = set.pod_name(index)});
     for (const auto& one : pods.items()) {
       if (one["metadata"]["name"].text() == pod.name && platform::belongs_to(one, set.name))
         pod = platform::read_pod(one, container);

@@ -3,10 +3,10 @@
 
 #include "base/wait.h"
 #include "base/without_repeats.h"
+#include "checks/test_config.h"
 #include "checks/version_facts.h"
 #include "cluster/server_status.h"
 #include "cluster/store_recovery.h"
-#include "config/config_files.h"
 #include "config/read_config.h"
 #include "output/console.h"
 #include "platform/platform.h"
@@ -41,20 +41,14 @@ std::vector<const plan::Node*> find_broken_pods(const Session& session,
   return broken;
 }
 
-base::Result<void> try_template(const Session& session, const plan::Node& node) {
+base::Result<findings::Findings> try_template(const Session& session, const plan::Node& node) {
   auto& executor = *session.executors.at(node.name);
   const auto release = session.plan.release_of(node);
   TRY(executor.stage(release));
-  if (node.config.empty()) return {};
-  const auto program = TRY(executor.program(release.version));
-  const auto rejection = TRY(config::find_rejection(executor, node, program));
-  if (rejection.empty()) return {};
-  return base::Error(base::ErrorCode::refused,
-                     release.version + " rejects the config: " + rejection);
+  return checks::test_config(executor, node, release.version);
 }
 
 base::Result<void> replace_pod(const Session& session, const plan::Node& node) {
-  TRY(try_template(session, node));
   auto& executor = *session.executors.at(node.name);
   if (const auto facts = TRY(executor.facts());
       facts.running && facts.is_outdated && !facts.is_ready) {
@@ -85,6 +79,11 @@ int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bo
     if (const int exit_code =
             yes ? run::kSuccess : output::ask_to_confirm("Replace " + node->name + "?"))
       return exit_code;
+    const auto risks = try_template(session, *node);
+    if (!risks)
+      return output::fail(session.settings.output, run::Reason::not_ready, risks.error().what);
+    if (!findings::blocking(*risks, plan.policy.accept).empty())
+      return print_verdict(session.settings, *risks, plan.policy.accept);
     if (const auto replaced = replace_pod(session, *node); !replaced)
       return output::fail(session.settings.output, run::Reason::not_ready, replaced.error().what);
   }

@@ -84,8 +84,7 @@ base::Result<void> enter_lame_duck_mode(Context& context,
                                .start = platform::start_spec(node),
                                .reboots_host = context.step.action == playbook::kRebootHost})
           : executor->signal(platform::Signal::lame_duck, id);
-  if (sent)
-    base::report_progress(fmt::format("{}: process {} is in lame duck mode", node.name, id.pid));
+  if (sent) base::report_progress(node.name + ": the server is in lame duck mode");
   return sent || sent.error().code != ErrorCode::not_found ? sent : base::Result<void>();
 }
 

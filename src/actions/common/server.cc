@@ -33,6 +33,13 @@ base::nanoseconds growing_interval(base::nanoseconds waited) {
   return std::min<base::nanoseconds>(kPollInterval / 10 + waited, kPollInterval);
 }
 
+// The PID of a server in a container is of no use to the operator.
+std::string name_process(const plan::Node& node, const base::ProcessId& id) {
+  if (!platform::traits_of(node.executor).uses_images) return fmt::format("process {}", id.pid);
+  return node.executor.pod.empty() ? "container " + node.executor.container
+                                   : "Pod " + node.executor.pod;
+}
+
 }  // namespace
 
 Result<const plan::Node*> node_of(const Context& context) {
@@ -98,11 +105,10 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
     if (is_managed) return running;
     return Error(
         ErrorCode::refused,
-        fmt::format(
-            "{}: cannot verify that process {} is this server: monitoring is not responding ({})",
-            node.name,
-            running.id.pid,
-            sample ? sample->error : "not monitored"));
+        fmt::format("{}: cannot verify that {} is this server: monitoring is not responding ({})",
+                    node.name,
+                    name_process(node, running.id),
+                    sample ? sample->error : "not monitored"));
   }
   // During a recovery, a mismatch is ignored: a release that started with a wrong identity must be
   // stopped too.
@@ -113,9 +119,9 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   const bool listens = std::find(ports.begin(), ports.end(), node.client.port) != ports.end();
   if (!listens && !is_managed) {
     return Error(ErrorCode::refused,
-                 fmt::format("{}: process {} is not listening on {}",
+                 fmt::format("{}: {} is not listening on {}",
                              node.name,
-                             running.id.pid,
+                             name_process(node, running.id),
                              node.client.text()));
   }
   const auto before = context.before.find(node.name);
@@ -153,9 +159,9 @@ Result<void> wait_for_exit(Context& context,
   if (!runs) return {};
   const base::nanoseconds waited = context.clock.now() - started;
   return Error(ErrorCode::timeout,
-               fmt::format("{}: process {} is still running after {}; {}",
+               fmt::format("{}: {} is still running after {}; {}",
                            node.name,
-                           id.pid,
+                           name_process(node, id),
                            base::format_duration(std::min(waited, timeout)),
                            connected));
 }
@@ -178,7 +184,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
   const auto id = TRY(executor->start(spec));
   if (node.name == context.step.node) context.started = id;
-  base::report_progress(fmt::format("{}: started (process {})", node.name, id.pid));
+  base::report_progress(fmt::format("{}: started ({})", node.name, name_process(node, id)));
   context.poller.add(node);
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
@@ -221,8 +227,9 @@ Result<void> stop_with_escalation(Context& context,
     auto exited = wait_for_exit(context, node, id, exit_timeout(context, node));
     if (exited || exited.error().code != ErrorCode::timeout) return exited;
   }
-  return Error(ErrorCode::timeout,
-               fmt::format("{}: process {} is still running after SIGKILL", node.name, id.pid));
+  return Error(
+      ErrorCode::timeout,
+      fmt::format("{}: {} is still running after SIGKILL", node.name, name_process(node, id)));
 }
 
 Result<void> restart_at_once(Context& context, const plan::Node& node) {

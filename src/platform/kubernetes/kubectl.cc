@@ -192,10 +192,9 @@ Result<Json> Kubectl::create(const Json& object) {
   return send_json(with_body("POST", as_natsctl(path), object));
 }
 
-Result<void> Kubectl::try_create(const Json& object) {
+Result<Json> Kubectl::try_create(const Json& object) {
   const auto path = TRY(path_of(object["kind"].text()));
-  TRY(send(with_body("POST", as_natsctl(path) + "&dryRun=All", object)));
-  return {};
+  return send_json(with_body("POST", as_natsctl(path) + "&dryRun=All", object));
 }
 
 Result<Json> Kubectl::replace(const Json& object) {

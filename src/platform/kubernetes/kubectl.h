@@ -70,8 +70,8 @@ class Kubectl {
   // "app=nats,tier=core".
   base::Result<base::Json> list(const std::string& kind, const std::string& selector = {});
   base::Result<base::Json> create(const base::Json& object);
-  // Checks whether Kubernetes would admit a new object, using a server-side dry run.
-  base::Result<void> try_create(const base::Json& object);
+  // Returns a new object as Kubernetes would admit it, using a server-side dry run.
+  base::Result<base::Json> try_create(const base::Json& object);
   base::Result<base::Json> replace(const base::Json& object);
   // The patch type: a JSON merge patch, or a strategic merge patch, which merges containers by
   // name.

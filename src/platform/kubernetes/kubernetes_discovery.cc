@@ -51,11 +51,12 @@ Result<std::string> version_in_template(const StatefulSet& set, const plan::Exec
   const auto tried = TrialRunner(kubectl).run(set, {trial});
   const auto version = tried ? parse_version_output(tried->output) : std::string();
   if (!version.empty()) return version;
-  return Error(ErrorCode::refused,
-               fmt::format("StatefulSet {}: image {} failed in a trial Pod: {}; fix the template",
-                           set.name,
-                           set.image,
-                           tried ? first_line_of(*tried) : tried.error().what));
+  return Error(
+      ErrorCode::refused,
+      fmt::format("StatefulSet {}: image {} failed in a trial Pod: {}",
+                  set.name,
+                  set.image,
+                  tried ? first_line_of(*tried) + "; fix the template" : tried.error().what));
 }
 
 // Uses the Pod's name in the headless service, which is stable, unlike its address.
@@ -120,10 +121,11 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
   }
   auto spec = search.kubernetes;
   spec.type = "kubernetes";
+  first.executor.pod = first.name = set.pod_name(0);
   first.executor.container = spec.container = name;
   std::vector<Candidate> candidates;
-  for (int ordinal = 0; ordinal < set.replicas; ++ordinal) {
-    const auto pod_name = fmt::format("{}-{}", set.name, ordinal);
+  for (int index = 0; index < set.replicas; ++index) {
+    const auto pod_name = set.pod_name(index);
     const auto found = get("pod", pod_name);
     if (!found && found.error().code != ErrorCode::not_found) return found.error();
     auto pod = read_pod(found ? *found : object["spec"]["template"], name);

@@ -69,8 +69,8 @@ bool needs_pin(const StatefulSet& set, const std::string& image) {
 // tag that moves changes nothing. Returns the release's own image if there is none.
 std::string with_known_pin(const StatefulSet& set, const plan::Release& release) {
   if (set.image.starts_with(release.image + "@")) return set.image;
-  for (int ordinal = 0; ordinal < set.replicas && needs_pin(set, release.image); ++ordinal) {
-    auto record = read_record(set, fmt::format("{}-{}", set.name, ordinal));
+  for (int index = 0; index < set.replicas && needs_pin(set, release.image); ++index) {
+    auto record = read_record(set, set.pod_name(index));
     if (record && record->releases[release.version].starts_with(release.image + "@"))
       return record->releases[release.version];
   }
@@ -113,7 +113,7 @@ Result<Facts> KubernetesExecutor::facts() {
   facts.active_release = active_release(stateful_set, record);
   facts.next_image = stateful_set.image;
   // An outdated Pod may be unschedulable because of its template, and then has to be replaced.
-  facts.is_restarting = ordinal_of(pod_) < stateful_set.replicas &&
+  facts.is_restarting = stateful_set.has_pod(pod_) &&
                         (!found || found->terminating || is_starting(*found) ||
                          (is_pending(*found) && found->revision == stateful_set.revision));
   for (const auto& [version, image] : record.releases)
@@ -218,7 +218,7 @@ Result<void> KubernetesExecutor::wait_until_ready() {
   const auto is_ready = [&]() -> Result<bool> {
     const auto found = TRY(client_.pod());
     if (found) return found->ready && !found->terminating;
-    return ordinal_of(pod_) >= TRY(client_.set()).replicas;
+    return !TRY(client_.set()).has_pod(pod_);
   };
   const base::Wait wait{fmt::format("{}: waiting for Pod {} to be ready", node_.name, pod_),
                         kReadinessTimeout,
@@ -471,7 +471,7 @@ Result<StatefulSet> KubernetesExecutor::wait_for_controller() {
 // natsctl's annotations. The server must not stay down (I7).
 Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
   const auto stateful_set = TRY(wait_for_controller());
-  if (ordinal_of(pod_) >= stateful_set.replicas) TRY(client_.scale_up());
+  if (!stateful_set.has_pod(pod_)) TRY(client_.scale_up());
   if (const auto found = TRY(client_.pod()); found && !found->terminating) {
     // A server that is running but not ready may be recovering its store.
     const bool is_down_or_crashing = !found->running || (!found->ready && found->restarts > 0);
@@ -563,7 +563,12 @@ Result<void> KubernetesExecutor::stage_image(plan::Release release) {
   std::vector<std::vector<std::string>> arguments = {version_arguments(stateful_set, container_)};
   // The config is tested next.
   if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
-  TRY(verify_image(release, arguments));
+  if (const auto verified = verify_image(release, arguments); !verified) {
+    // The test of the config reports an inconclusive trial as a risk, which cannot waive an image ID.
+    const bool is_risk = verified.error().code == ErrorCode::inconclusive &&
+                         !node_.config.empty() && release.image_id.empty();
+    if (!is_risk) return verified.error();
+  }
   return client_.write_record(
       [&](PodRecord& latest) { latest.stage(release.version, release.image); });
 }
@@ -571,12 +576,7 @@ Result<void> KubernetesExecutor::stage_image(plan::Release release) {
 Result<std::string> KubernetesExecutor::verify_image(
     const plan::Release& release, const std::vector<std::vector<std::string>>& arguments) {
   const auto tried = try_image(release.image, arguments);
-  if (!tried) {
-    return Error(ErrorCode::refused,
-                 fmt::format("{} cannot be run on the Pod's Kubernetes node: {}",
-                             release.image,
-                             tried.error().what));
-  }
+  if (!tried) return Error(tried.error()).in("cannot test image " + release.image);
   const auto version = parse_version_output(tried->output);
   if (!tried->ok()) {
     return Error(ErrorCode::refused,
@@ -635,13 +635,14 @@ Result<base::CommandResult> KubernetesExecutor::try_image(
       TRY(kubectl_.is_allowed({"create", "pods/exec", pod_}))) {
     if (auto result = run_in_server_pod(*server_pod, arguments.front())) return result;
   }
+  // The node of a Pod that is not ready may be down.
   std::vector<Trial> trials;
   for (const auto& args : arguments) {
     trials.push_back({.target_pod = pod_,
                       .container = container_,
                       .image = image,
                       .args = args,
-                      .node_name = server_pod ? server_pod->node_name : "",
+                      .node_name = server_pod && server_pod->ready ? server_pod->node_name : "",
                       .target_uid = server_pod ? server_pod->uid : ""});
   }
   return trials_.run(stateful_set, trials);

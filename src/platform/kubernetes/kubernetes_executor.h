@@ -15,7 +15,7 @@
 // the operator's kubectl (kubectl.h). A release is an image. The container's arguments, the config
 // and the rest of the template are never changed.
 //
-//   stage     runs a trial Pod on the server's Kubernetes node to check that the image can be
+//   stage     runs a trial Pod (trial_run.h) to check that the image can be
 //             pulled, starts, and reports the expected version. If the template pins its image by
 //             digest, the new image is pinned to the digest seen in the trial
 //   activate  sets the template's image and the OnDelete update strategy in a single patch that

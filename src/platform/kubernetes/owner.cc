@@ -93,11 +93,11 @@ std::string image_update_instructions(const StatefulSet& set,
 }
 
 Removal removal_of(const StatefulSet& set, const std::string& pod) {
-  const int ordinal = ordinal_of(pod);
-  Removal removal{.request = fmt::format("scale StatefulSet {} down to {}", set.name, ordinal),
-                  .has_begun = set.replicas <= ordinal};
-  for (int higher = ordinal + 1; higher < set.replicas; ++higher)
-    removal.along.push_back(fmt::format("{}-{}", set.name, higher));
+  const int index = set.index_of(pod);
+  Removal removal{.request = fmt::format("scale StatefulSet {} down to {}", set.name, index),
+                  .has_begun = !set.has_pod(pod)};
+  for (int higher = index + 1; index >= 0 && higher < set.replicas; ++higher)
+    removal.along.push_back(set.pod_name(higher));
   const auto& spec = set.object["spec"];
   std::vector<std::string> claims;
   for (const auto& claim : spec["volumeClaimTemplates"].items())

@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "base/digest.h"
+#include "base/files.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -153,6 +154,18 @@ std::string StatefulSet::selector() const {
   return base::join(labels, ",");
 }
 
+std::string StatefulSet::pod_name(int index) const {
+  return fmt::format("{}-{}", name, object["spec"]["ordinals"]["start"].integer() + index);
+}
+
+int StatefulSet::index_of(const std::string& pod) const {
+  return ordinal_of(pod) - ordinal_of(pod_name(0));
+}
+
+bool StatefulSet::has_pod(const std::string& pod) const {
+  return index_of(pod) >= 0 && index_of(pod) < replicas;
+}
+
 bool belongs_to(const Json& object, const std::string& stateful_set) {
   return std::ranges::any_of(object["metadata"]["ownerReferences"].items(), [&](const Json& owner) {
     return owner["kind"].text() == "StatefulSet" && owner["name"].text() == stateful_set;
@@ -249,6 +262,17 @@ const Json& container_in(const Json& spec, const std::string& name) {
     if (container["name"].text() == name) return container;
   }
   return kNull;
+}
+
+const Json* find_mount(const Json& container, const plan::fs::path& file) {
+  const Json* found = nullptr;
+  for (const auto& mount : container["volumeMounts"].items()) {
+    const plan::fs::path at = mount["mountPath"].text();
+    const bool is_more_specific =
+        found == nullptr || at.string().size() > (*found)["mountPath"].text().size();
+    if ((file == at || base::is_below(file, at)) && is_more_specific) found = &mount;
+  }
+  return found;
 }
 
 std::string server_container(const Json& spec) {

@@ -67,6 +67,11 @@ struct StatefulSet {
   base::Json object = {};
 
   std::string selector() const;  // label selector of its Pods: "app=nats,tier=core"
+
+  // Pods are numbered from spec.ordinals.start, and their index counts from 0.
+  std::string pod_name(int index) const;
+  int index_of(const std::string& pod) const;
+  bool has_pod(const std::string& pod) const;  // whether the Pod is one of the desired replicas
 };
 
 StatefulSet read_stateful_set(const base::Json& object, const std::string& container);
@@ -122,6 +127,9 @@ bool has_lame_duck_prestop(const base::Json& container);
 
 // Returns the named container from a Pod or template spec, or null if it does not exist.
 const base::Json& container_in(const base::Json& spec, const std::string& name);
+
+// Returns the container's most specific volume mount that contains `file`, or nullptr.
+const base::Json* find_mount(const base::Json& container, const plan::fs::path& file);
 
 // Returns the name of the server's container: "nats" if it exists, as in the official chart,
 // otherwise the first container with a NATS image.

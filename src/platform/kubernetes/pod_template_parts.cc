@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/kubernetes/pod_template_parts.h"
 
+#include <algorithm>
+#include <regex>
 #include <vector>
 
 namespace platform {
@@ -13,9 +15,7 @@ using base::Json;
 Json without_claims(const Json& volumes) {
   auto result = Json::array();
   for (const auto& volume : volumes.items()) {
-    const bool is_persistent = !volume["persistentVolumeClaim"].is_null() ||
-                               !volume["ephemeral"].is_null() || !volume["csi"].is_null();
-    result.push(is_persistent
+    result.push(is_persistent_volume(volume)
                     ? Json::object({{"name", volume["name"]}, {"emptyDir", Json::object()}})
                     : volume);
   }
@@ -30,6 +30,37 @@ void copy(Json& to, const Json& from, const std::vector<std::string>& keys) {
 
 }  // namespace
 
+// Read-only CSI volumes provide secrets and certificates.
+bool is_persistent_volume(const Json& volume) {
+  return volume.find("persistentVolumeClaim") || volume.find("ephemeral") ||
+         (volume.find("csi") && !volume["csi"]["readOnly"].boolean());
+}
+
+ServerCommand read_server_command(const Json& container) {
+  auto words = container["command"].texts();
+  if (words.empty()) words.emplace_back();
+  for (auto& argument : container["args"].texts())
+    words.push_back(std::move(argument));
+  const auto program = plan::fs::path(words.front()).filename();
+  if (program == "sh" || program == "bash" || program == "ash") {
+    static const std::regex kAbsolutePath(R"((?:^|\s)(/\S*/nats-server)\s+-)");
+    std::smatch match;
+    const bool has_path = std::regex_search(words.back(), match, kAbsolutePath);
+    return {.wrapper = words.front(), .binary = has_path ? match.str(1) : "nats-server"};
+  }
+  // After a flag, the word is its value, as in `--name nats-server`.
+  auto server = std::ranges::find_if(words, [](const std::string& word) {
+    return word.ends_with("nats-server") || (word.starts_with('-') && word != "--");
+  });
+  const bool is_named = server != words.end() && !server->starts_with('-');
+  if (words.front().empty()) return {.flags = {is_named ? std::next(server) : server, words.end()}};
+  // The arguments of a script may mean anything.
+  if (!is_named) return {.binary = words.front()};
+  return {.wrapper = server == words.begin() ? "" : words.front(),
+          .binary = *server,
+          .flags = {std::next(server), words.end()}};
+}
+
 PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& container) {
   const auto& pods = set.object["spec"]["template"]["spec"];
   const auto& model = container_in(pods, container);
@@ -38,11 +69,15 @@ PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& co
       .spec = Json::object({{"restartPolicy", "Never"}, {"automountServiceAccountToken", false}})};
   copy(parts.container,
        model,
-       {"env", "envFrom", "securityContext", "imagePullPolicy", "volumeMounts", "resources"});
-  // Keep the binary of the template's command, which overrides the entry point of the image.
-  const auto command = model["command"].texts();
-  if (!command.empty())
-    parts.container.set("command", Json(std::vector<std::string>{command.front()}));
+       {"env",
+        "envFrom",
+        "securityContext",
+        "imagePullPolicy",
+        "volumeMounts",
+        "resources",
+        "workingDir"});
+  if (const auto binary = read_server_command(model).binary; !binary.empty())
+    parts.container.set("command", Json(std::vector<std::string>{binary}));
   auto volumes = without_claims(pods["volumes"]);
   for (const auto& claim : set.object["spec"]["volumeClaimTemplates"].items())
     volumes.push(Json::object({{"name", claim["metadata"]["name"]}, {"emptyDir", Json::object()}}));
@@ -55,6 +90,11 @@ PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& co
         "runtimeClassName",
         "hostUsers",
         "resources",
+        "dnsPolicy",
+        "dnsConfig",
+        "hostAliases",
+        "enableServiceLinks",
+        "schedulerName",
         "tolerations",
         "nodeSelector"});
   if (const auto* nodes = pods["affinity"].find("nodeAffinity"))

@@ -326,11 +326,10 @@ Result<void> StatefulSetClient::restore_update_strategy() {
 }
 
 Result<void> StatefulSetClient::scale_up() {
-  const int ordinal = ordinal_of(node_.executor.pod);
   return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
-    if (stateful_set.replicas > ordinal) return Change();
-    if (stateful_set.replicas == ordinal)
-      return Change{.spec = Json::object({{"replicas", ordinal + 1}})};
+    if (stateful_set.has_pod(node_.executor.pod)) return Change();
+    if (stateful_set.replicas == stateful_set.index_of(node_.executor.pod))
+      return Change{.spec = Json::object({{"replicas", stateful_set.replicas + 1}})};
     return Error(ErrorCode::refused,
                  fmt::format("{}: StatefulSet {} was scaled to {} and no longer has Pod {}",
                              node_.name,

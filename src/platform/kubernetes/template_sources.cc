@@ -2,7 +2,6 @@
 #include "platform/kubernetes/template_sources.h"
 
 #include "base/base64.h"
-#include "base/files.h"
 #include "base/units.h"
 
 #include <algorithm>
@@ -54,6 +53,22 @@ std::vector<ConfigSource> variable_sources(const Json& container) {
   return sources;
 }
 
+// Skips a source that is missing or forbidden, because the config may not need its variables.
+std::map<std::string, std::string> read_env_from(Kubectl& kubectl, const Json& container) {
+  std::map<std::string, std::string> variables;
+  for (const auto& from : container["envFrom"].items()) {
+    const bool is_secret = from.find("secretRef") != nullptr;
+    const auto name = from[is_secret ? "secretRef" : "configMapRef"]["name"].text();
+    const auto source = kubectl.get(is_secret ? "secret" : "configmap", name, Age::recent);
+    if (!source) continue;
+    for (const auto& [key, value] : (*source)["data"].fields()) {
+      if (const auto text = is_secret ? base::from_base64(value.text()) : value.text())
+        variables[from["prefix"].text() + key] = *text;
+    }
+  }
+  return variables;
+}
+
 struct FileKey {
   ConfigSource source;
   std::string key;
@@ -64,14 +79,7 @@ std::vector<FileKey> keys_of_file(const StatefulSet& set,
                                   const plan::ExecutorSpec& spec,
                                   const plan::fs::path& file) {
   const auto& pods = set.object["spec"]["template"]["spec"];
-  const Json* mount_point = nullptr;
-  for (const auto& mount : container_in(pods, spec.container)["volumeMounts"].items()) {
-    const plan::fs::path at = mount["mountPath"].text();
-    const bool contains_file = file == at || base::is_below(file, at);
-    const bool is_more_specific =
-        mount_point == nullptr || at.string().size() > (*mount_point)["mountPath"].text().size();
-    if (contains_file && is_more_specific) mount_point = &mount;
-  }
+  const auto* mount_point = find_mount(container_in(pods, spec.container), file);
   if (mount_point == nullptr) return {};
   const plan::fs::path at = (*mount_point)["mountPath"].text();
   plan::fs::path inside = (*mount_point)["subPath"].text();
@@ -177,6 +185,7 @@ Result<ServerContext> read_template_context(Kubectl& kubectl,
   ServerContext context;
   context.directory = container["workingDir"].text();
   auto& result = context.environment;
+  result = read_env_from(kubectl, container);
   for (const auto& variable : container["env"].items()) {
     const auto& from = variable["valueFrom"];
     const auto field = from["fieldRef"]["fieldPath"].text();

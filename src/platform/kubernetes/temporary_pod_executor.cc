@@ -7,6 +7,7 @@
 #include "net/reachability.h"
 #include "platform/audit.h"
 #include "platform/kubernetes/permissions.h"
+#include "platform/kubernetes/pod_differences.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/trial_pod.h"
 #include "platform/last_output.h"
@@ -286,8 +287,17 @@ Result<void> TemporaryPodExecutor::forget() {
   return remove_all();
 }
 
+// Returns ErrorCode::inconclusive for a file that only the Pods of the StatefulSet have.
 Result<std::string> TemporaryPodExecutor::read_file(const plan::fs::path& file) {
-  if (file.parent_path() != temporary_.dir) return model_.read_file(file);
+  if (file.parent_path() != temporary_.dir) {
+    const auto stateful_set = TRY(set());
+    const auto difference =
+        PodDifferences::fetch(
+            kubectl_, stateful_set, temporary_.container, node_.executor.copy_from)
+            .explain_file(file);
+    if (difference.empty()) return model_.read_file(file);
+    return Error(ErrorCode::inconclusive, difference + ", which the temporary Pod does not have");
+  }
   const auto secret = TRY(find("secret"));
   const auto text = secret ? (*secret)["data"][file.filename().string()].text() : std::string();
   if (!text.empty()) return base::from_base64(text);

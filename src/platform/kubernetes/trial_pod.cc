@@ -38,11 +38,19 @@ void shrink_resources(Json& owner) {
 }
 
 // The config then has the same values as in that Pod, and so the same digest.
-Json with_pod_name(const Json& variables, const std::string& pod) {
+Json with_identity(const Json& variables, const StatefulSet& set, const std::string& pod) {
+  auto fields = Json::object(
+      {{"metadata.name", pod},
+       {"metadata.labels['statefulset.kubernetes.io/pod-name']", pod},
+       {"metadata.labels['apps.kubernetes.io/pod-index']", std::to_string(ordinal_of(pod))}});
+  for (const auto* kind : {"labels", "annotations"}) {
+    for (const auto& [key, value] : set.object["spec"]["template"]["metadata"][kind].fields())
+      fields.set(fmt::format("metadata.{}['{}']", kind, key), value);
+  }
   auto result = Json::array();
   for (const auto& variable : variables.items()) {
-    const bool is_name = variable["valueFrom"]["fieldRef"]["fieldPath"].text() == "metadata.name";
-    result.push(is_name ? Json::object({{"name", variable["name"]}, {"value", pod}}) : variable);
+    const auto* value = fields.find(variable["valueFrom"]["fieldRef"]["fieldPath"].text());
+    result.push(value ? Json::object({{"name", variable["name"]}, {"value", *value}}) : variable);
   }
   return result;
 }
@@ -56,7 +64,7 @@ Json trial_pod(const StatefulSet& set, const Trial& trial) {
     shrink_resources(spec);
   }
   if (container.find("env"))
-    container.set("env", with_pod_name(container["env"], trial.target_pod));
+    container.set("env", with_identity(container["env"], set, trial.target_pod));
   container.set("name", kTrialContainer);
   container.set("image", trial.image);
   container.set("args", Json(trial.args));
@@ -77,12 +85,7 @@ Json trial_pod(const StatefulSet& set, const Trial& trial) {
 
 std::vector<std::string> version_arguments(const StatefulSet& set, const std::string& container) {
   const auto& model = container_in(set.object["spec"]["template"]["spec"], container);
-  auto words = model["command"].texts();
-  for (auto& argument : model["args"].texts())
-    words.push_back(std::move(argument));
-  if (!words.empty() && words.front().ends_with("nats-server")) words.erase(words.begin());
-  // The arguments of a script may mean anything.
-  if (!words.empty() && !words.front().starts_with('-')) words.clear();
+  auto words = read_server_command(model).flags;
   words.insert(words.begin(), "-v");
   return words;
 }

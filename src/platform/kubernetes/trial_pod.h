@@ -28,7 +28,7 @@ struct Trial {
   std::string target_uid = {};  // empty if the target Pod does not exist
   // The amount of resources that the trial Pod requests. `small` requests the same resource types
   // as a server Pod, as a quota may require, but in amounts that fit on a busy Kubernetes node.
-  // `member` requests as much as a server Pod, and is used if a LimitRange forbids `small`.
+  // `member` requests as much as a server Pod, and is used if `small` is forbidden or too little.
   enum class Size { small, member };
   Size size = Size::small;
 };

@@ -4,11 +4,14 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "base/workers.h"
+#include "platform/kubernetes/pod_differences.h"
 #include "platform/kubernetes/template_sources.h"
 
+#include <algorithm>
 #include <atomic>
 #include <mutex>
 #include <shared_mutex>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -25,6 +28,8 @@ using base::Result;
 constexpr base::nanoseconds kTrialTimeout = std::chrono::minutes(10);
 // allows for a retry by the kubelet
 constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
+// allows an autoscaler to add a node
+constexpr base::nanoseconds kTrialSchedulingTimeout = std::chrono::minutes(2);
 constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(100);
 // A quota counts a deleted Pod until its controller has noticed the deletion.
 constexpr base::nanoseconds kQuotaTimeout = std::chrono::seconds(15);
@@ -75,78 +80,141 @@ Result<Json> create_trial_within_quota(Kubectl& kubectl, const Json& pod, base::
                                : ""));
 }
 
-// A Pod that the kubelet has rejected, evicted or killed says nothing about the release or the config.
+// An admission webhook may have added other containers.
+Json trial_status(const Json& pod) {
+  for (const auto& status : pod["status"]["containerStatuses"].items()) {
+    if (status["name"].text() == kTrialContainer) return status;
+  }
+  return {};
+}
+
+// Returns whether the kubelet has rejected, evicted or killed the Pod, which says nothing about the
+// release or the config.
+bool is_terminated_by_kubelet(const Json& pod) {
+  return pod["status"]["reason"].is_text() || read_pod(pod, kTrialContainer).reason == "OOMKilled";
+}
+
 Result<base::CommandResult> result_of_trial(Kubectl& kubectl, const Json& object) {
-  const auto& statuses = object["status"]["containerStatuses"].items();
-  const auto status = statuses.empty() ? Json() : statuses.front();
+  const auto status = trial_status(object);
   const auto& terminated = status["state"]["terminated"];
-  const auto message = read_pod(object, kTrialContainer).message;
-  if (terminated.is_null() || terminated["reason"].text() == "OOMKilled" ||
-      object["status"]["reason"].is_text()) {
+  const auto pod = read_pod(object, kTrialContainer);
+  if (is_terminated_by_kubelet(object)) {
     return Error(
         ErrorCode::refused,
-        "Kubernetes terminated the trial Pod: " + object["status"]["message"].text(message));
+        "Kubernetes terminated the trial Pod: " + object["status"]["message"].text(pod.message));
   }
-  const auto logs =
-      kubectl.logs(object["metadata"]["name"].text(), kTrialContainer, kMaxTrialLines);
+  if (terminated.is_null()) {
+    const auto has_failed_or_hangs = [](const Json& init) {
+      return !init["ready"].boolean() &&
+             (!init["state"].find("waiting") || init["restartCount"].integer() > 0);
+    };
+    if (std::ranges::any_of(object["status"]["initContainerStatuses"].items(), has_failed_or_hangs))
+      return Error(ErrorCode::inconclusive,
+                   "the trial Pod is blocked by the injected " + pod.message);
+    return Error(ErrorCode::refused, "the trial Pod did not run: " + pod.message);
+  }
+  const auto logs = kubectl.logs(pod.name, kTrialContainer, kMaxTrialLines);
   base::CommandResult result{.status = static_cast<int>(terminated["exitCode"].integer()),
                              .output = logs ? *logs : ""};
-  if (base::trim(result.output).empty()) result.output = message;
+  if (base::trim(result.output).empty()) result.output = pod.message;
   result.errors = status["imageID"].text();
   return result;
 }
 
-Result<base::CommandResult> wait_for_trial(Kubectl& kubectl, const Json& trial) {
-  const auto name = trial["metadata"]["name"].text();
-  Json object;
-  auto last_without_error = base::current_clock().now();
-  std::string reason;  // the pull error, which is more specific than the backoff that follows
-  const auto has_ended = [&]() -> Result<bool> {
-    object = TRY(kubectl.get("pod", name));
-    const auto phase = object["status"]["phase"].text();
-    if (phase == "Succeeded" || phase == "Failed") return true;
-    const auto trial_state = read_pod(object, kTrialContainer);
-    if (trial_state.reason != "ImagePullBackOff" || reason.empty()) reason = trial_state.message;
-    const auto now = base::current_clock().now();
-    if (!is_image_error(trial_state)) last_without_error = now;
-    const bool is_permanent =
-        trial_state.reason == "RunContainerError" || trial_state.reason == "CreateContainerError" ||
-        trial_state.reason == "CreateContainerConfigError" || trial_state.reason == "OutOfpods";
-    if (is_permanent || now - last_without_error >= kImageErrorTimeout)
-      return Error(ErrorCode::refused, reason);
-    return false;
-  };
-  if (!TRY(base::wait_until(
-          {"waiting for the trial Pod " + name, kTrialTimeout, kTrialPollInterval}, has_ended)))
-    return Error(ErrorCode::refused, reason);
-  return result_of_trial(kubectl, object);
+// Returns how long a trial Pod may stay in this state.
+base::nanoseconds trial_limit_of(const Pod& pod) {
+  const auto phase = pod.object["status"]["phase"].text();
+  // An injected sidecar keeps the Pod running after the trial has exited.
+  if (pod.exited || phase == "Succeeded" || phase == "Failed" ||
+      pod.reason == "RunContainerError" || pod.reason.starts_with("CreateContainer"))
+    return {};
+  if (is_image_error(pod)) return kImageErrorTimeout;
+  return pod.reason == "Unschedulable" ? kTrialSchedulingTimeout : kTrialTimeout;
 }
 
-// The trials of all servers run together. One that is refused is repeated while no other runs, because
-// they may have used up a quota. If it was refused for another reason, it gets the resources of a member.
+// Returns the Pod when the trial has ended or is stuck.
+Result<Json> wait_for_trial(Kubectl& kubectl, const Json& trial) {
+  const auto name = trial["metadata"]["name"].text();
+  auto& clock = base::wait_context().clock ? *base::wait_context().clock : base::current_clock();
+  base::Wait wait{"waiting for the trial Pod " + name, kTrialTimeout, kTrialPollInterval};
+  Pod pod;
+  auto since = clock.now();
+  const auto has_ended = [&]() -> Result<bool> {
+    auto latest = read_pod(TRY(kubectl.get("pod", name)), kTrialContainer);
+    if (trial_limit_of(latest) != trial_limit_of(pod)) since = clock.now();
+    // The pull error is more specific than the backoff that follows.
+    if (latest.reason != "ImagePullBackOff" || !is_image_error(pod)) pod = std::move(latest);
+    if (pod.reason == "Unschedulable")
+      wait.progress = fmt::format("waiting for the trial Pod {}: {}", name, pod.message);
+    return clock.now() - since >= trial_limit_of(pod);
+  };
+  TRY(base::wait_until(wait, has_ended));
+  return pod.object;
+}
+
+// Removes one difference from a server's next Pod: first the fixed node, then the small size.
+// Returns false if neither is left.
+bool make_more_faithful(Trial& trial) {
+  if (!std::exchange(trial.node_name, {}).empty()) return true;
+  return std::exchange(trial.size, Trial::Size::member) == Trial::Size::small;
+}
+
+// Source: kubernetes staging/src/k8s.io/apiserver/pkg/admission/plugin, webhook and policy
+bool is_denied_by_policy(const Error& error) {
+  return error.what.find("denied the request") != std::string::npos ||
+         error.what.find("denied request") != std::string::npos;
+}
+
+// A policy may require labels or probes that only a server Pod has.
+Error explain_rejection(Kubectl& kubectl, const StatefulSet& set, Error error) {
+  if (!is_denied_by_policy(error)) return error;
+  const auto member = preview_member(kubectl, set);
+  if (member || lacks_quota(member.error())) error.code = ErrorCode::inconclusive;
+  return error;
+}
+
+// The trials of all servers run together. One that exceeds a quota is repeated while no other runs.
 Result<base::CommandResult> run_trial(Kubectl& kubectl, const StatefulSet& set, Trial trial) {
   static std::shared_mutex turn;
   static std::atomic<base::Time> last_removal;
-  const auto finish = [&](const Json& pod) -> Result<base::CommandResult> {
-    auto result = wait_for_trial(kubectl, pod);
-    const base::CleanupScope cleanup;
-    TRY(kubectl.remove(pod, std::chrono::seconds(0)));
-    last_removal = base::current_clock().now();
-    return result;
-  };
-  {
-    const std::shared_lock together(turn);
-    const auto created = create_trial(kubectl, trial_pod(set, trial));
-    if (created) return finish(*created);
-    if (!lacks_quota(created.error())) {
-      if (created.error().code != ErrorCode::refused) return created.error();
-      trial.size = Trial::Size::member;
+  for (;;) {
+    std::shared_lock together(turn);
+    std::unique_lock alone(turn, std::defer_lock);
+    auto created = create_trial(kubectl, trial_pod(set, trial));
+    if (!created && lacks_quota(created.error())) {
+      const auto refusal = base::current_clock().now();
+      together.unlock();
+      alone.lock();
+      const auto deadline = std::max(refusal, last_removal.load()) + kQuotaTimeout;
+      created = TRY(create_trial_within_quota(kubectl, trial_pod(set, trial), deadline));
     }
+    if (!created) {
+      if (created.error().code != ErrorCode::refused) return created.error();
+      if (make_more_faithful(trial)) continue;
+      return explain_rejection(kubectl, set, created.error())
+          .in("Kubernetes rejected the trial Pod");
+    }
+    const auto ended = wait_for_trial(kubectl, *created);
+    auto result = ended ? result_of_trial(kubectl, *ended) : ended.error();
+    const base::CleanupScope cleanup;
+    TRY(kubectl.remove(*created, std::chrono::seconds(0)));
+    last_removal = base::current_clock().now();
+    // The server's node may be full or draining, or may no longer match the template.
+    const bool is_displaced =
+        ended ? is_terminated_by_kubelet(*ended) : ended.error().code == ErrorCode::not_found;
+    if (!is_displaced || !make_more_faithful(trial)) return result;
   }
-  const auto refusal = base::current_clock().now();
-  const std::lock_guard alone(turn);
-  const auto deadline = std::max(refusal, last_removal.load()) + kQuotaTimeout;
-  return finish(TRY(create_trial_within_quota(kubectl, trial_pod(set, trial), deadline)));
+}
+
+Result<base::CommandResult> run_and_evaluate(Kubectl& kubectl,
+                                             const StatefulSet& set,
+                                             const Trial& trial) {
+  auto result = TRY(run_trial(kubectl, set, trial));
+  if (result.ok()) return result;
+  const auto difference = PodDifferences::fetch(kubectl, set, trial.container, trial.target_pod)
+                              .explain_failure(result.output);
+  if (difference.empty()) return result;
+  return Error(ErrorCode::inconclusive, difference + ", which a trial Pod does not have");
 }
 
 }  // namespace
@@ -166,13 +234,15 @@ Result<base::CommandResult> TrialRunner::run(const StatefulSet& set,
       key += " " + source["metadata"]["resourceVersion"].text();
     return key;
   };
-  if (const auto known = passed_.find(key_of(trials.front())); known != passed_.end())
+  if (const auto known = results_.find(key_of(trials.front())); known != results_.end())
     return known->second;
   TRY(remove_finished_trials(kubectl_, trials.front().target_pod));
-  const auto results = base::map_concurrently(
-      trials, trials.size(), [&](const Trial& trial) { return run_trial(kubectl_, set, trial); });
+  const auto results = base::map_concurrently(trials, trials.size(), [&](const Trial& trial) {
+    return run_and_evaluate(kubectl_, set, trial);
+  });
   for (std::size_t i = 0; i < trials.size() && sources; ++i) {
-    if (results[i] && results[i]->ok()) passed_[key_of(trials[i])] = *results[i];
+    if (results[i] ? results[i]->ok() : results[i].error().code == ErrorCode::inconclusive)
+      results_.insert_or_assign(key_of(trials[i]), results[i]);
   }
   return results.front();
 }

@@ -53,7 +53,7 @@ TEST_SUITE("checks: configs") {
     CheckFixture before;
     before.host("B").fail["run"] = "exceeded quota";
     const auto found = before.findings(checks::check_release_accepts_configs);
-    CHECK(support::finds(found, "config-untested", "B"));
+    CHECK(support::finds(found, "config-test-blocked", "B"));
     CHECK(found.size() == 1);
   }
 

@@ -293,6 +293,17 @@ TEST_SUITE("controller: admission") {
     CHECK(*count == 0);
   }
 
+  TEST_CASE_FIXTURE(Namespace, "a lower count removes Pods counted from spec.ordinals.start") {
+    auto object = workload().set.object;
+    auto spec = object["spec"];
+    spec.set("ordinals", Json::object({{"start", 5}}));
+    object.set("spec", spec);
+    workload() = controller::read_workload(object, {}, "natsctl@controller", now);
+    streams = {{"nats-5", 2}, {"nats-6", 2}, {"nats-7", 0}};
+    CHECK(scale_to(2)["allowed"].boolean());
+    CHECK_FALSE(scale_to(1)["allowed"].boolean());
+  }
+
   TEST_CASE_FIXTURE(Namespace, "a lower count is refused while it would remove streams") {
     for (const int count : {0, 2, 3, 5})
       CHECK(scale_to(count)["allowed"].boolean());

@@ -3,6 +3,8 @@
 #include "base/files.h"
 #include "base/json.h"
 #include "base/wait.h"
+#include "checks/config_checks.h"
+#include "checks/test_config.h"
 #include "platform/discovery.h"
 #include "platform/kubernetes/kubectl.h"
 #include "platform/platform.h"
@@ -159,6 +161,53 @@ struct Pods : support::TestHost {
   plan::Release with_wrong_digest(plan::Release release) const override {
     release.image_id.assign(64, '0');
     return release;
+  }
+};
+
+// A running server whose template or config is about to change.
+struct PendingChange : Pods {
+  PendingChange() {
+    node.config = dir / "nats.conf";
+    again();
+    start_foreign();
+  }
+
+  void change_pod(const std::string& fields) const {
+    change(R"({"template":{"spec":{)" + fields + "}}}");
+  }
+
+  std::string mounts() const {
+    return R"("volumeMounts":[{"name":"auth","mountPath":")" + (dir / "auth").string() + "\"}]";
+  }
+
+  // Returns the findings for a config that natsctl itself fails to read with `error`.
+  support::Ids check_unreadable(const std::string& text, const std::string& error) {
+    REQUIRE(base::write_file(node.config, text));
+    platform::Executors executors;
+    executors[node.name] = platform::make_executor(node);
+    return support::problem_ids(checks::check_configs(
+        {.occasion = checks::Occasion::before_run,
+         .plan = {},
+         .steps = {},
+         .release_change = playbook::ReleaseChange::none,
+         .nodes = {&node},
+         .now = {},
+         .before = {},
+         .configs = {{node.name, base::Error(base::ErrorCode::invalid, error)}},
+         .hosts = {{node.name, facts()}},
+         .executors = executors,
+         .poller = nullptr}));
+  }
+
+  // Returns "passed", "refused", or the ID of the risk.
+  std::string try_config(const std::string& text) {
+    REQUIRE(base::write_file(node.config, text));
+    again();
+    if (!executor->stage(to_stage(new_server()))) return "refused";
+    const auto risks = checks::test_config(*executor, node, new_server().version);
+    if (!risks) return "refused";
+    CHECK(findings::refusal(*risks, {{"config-untested"}}));
+    return risks->empty() ? "passed" : risks->front().id;
   }
 };
 
@@ -481,7 +530,7 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(template_image(host.set()) == image_of(old_server()) + "@sha256:5f0c");
 
     host.configure("trial-status", R"({"phase":"Succeeded","containerStatuses":[
-        {"imageID":"nats@sha256:moved","state":{"terminated":{"exitCode":0}}}]})");
+        {"name":"trial","imageID":"nats@sha256:moved","state":{"terminated":{"exitCode":0}}}]})");
     auto other = host.node;
     other.executor.pod = "nats-1";
     const auto peer = platform::make_executor(other);
@@ -523,6 +572,11 @@ TEST_SUITE("platform: kubernetes executor") {
                      R"({"phase":"Failed","reason":"OutOfcpu","message":"no cpu"})");
       cause = "no cpu";
     }
+    SUBCASE("no node") {
+      host.configure("trial-status", R"({"phase":"Pending","conditions":[
+          {"type":"PodScheduled","status":"False","message":"0/2 nodes are available"}]})");
+      cause = "Unschedulable: 0/2 nodes are available";
+    }
     SUBCASE("too little memory") {
       host.configure("trial-status", R"({"phase":"Failed","containerStatuses":[
           {"name":"trial","state":{"terminated":{"reason":"OOMKilled","exitCode":137}}}]})");
@@ -532,7 +586,122 @@ TEST_SUITE("platform: kubernetes executor") {
     const base::WaitScope scope({.clock = &clock});
     const auto tried = host.executor->run({{"image:" + image_of(new_server()), "-v"}});
     REQUIRE_FALSE(tried);
+    CHECK(tried.error().code == base::ErrorCode::refused);
     CHECK_MESSAGE(tried.error().what.find(cause) != std::string::npos, tried.error().what);
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "a trial follows the template to a new node pool") {
+    change_pod(R"("nodeSelector":{"pool":"new"})");
+    CHECK(try_config("port: 4222") == "passed");
+    CHECK(try_config("prot: 4222") == "refused");
+    CHECK(api().list("pod")->items().size() == 1);
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "a file that only a trial Pod may be missing is a risk") {
+    SUBCASE("an init container or a sidecar") {
+      change_container(mounts());
+      change_pod(R"("volumes":[{"name":"auth","emptyDir":{}}])");
+      CHECK(try_config("include auth/users.conf") == "refused");
+      change_pod(R"("initContainers":[{"name":"render",)" + mounts() + "}]");
+    }
+    SUBCASE("a persistent volume") {
+      change_container(mounts());
+      change(R"({"volumeClaimTemplates":[{"metadata":{"name":"auth"}}]})");
+    }
+    SUBCASE("an injected volume") {
+      configure("injection", R"({"spec":{"containers":[{"name":"nats",)" + mounts() + "}]}}");
+    }
+    CHECK(try_config("include auth/users.conf") == "config-untested");
+    CHECK(try_config("include other/users.conf") == "refused");
+    CHECK(try_config("prot: 4222") == "refused");
+    CHECK(try_config("port: 4222") == "passed");
+
+    auto temporary = node;
+    temporary.executor.copy_from = std::exchange(temporary.executor.pod, "natsctl-c");
+    const auto file = platform::make_executor(temporary)->read_file(dir / "auth" / "tls.crt");
+    CHECK((!file && file.error().code == base::ErrorCode::inconclusive));
+  }
+
+  TEST_CASE_FIXTURE(PendingChange,
+                    "an unreadable config is an error only if it is known to be broken") {
+    change_container(mounts());
+    const support::Ids risk = {"config-untested"};
+    const support::Ids error = {"config-unreadable"};
+    CHECK(check_unreadable("include auth/users.conf", "no such file") == risk);
+    CHECK(check_unreadable("port: 4222", "cannot be read") == risk);
+    CHECK(check_unreadable("include other/users.conf", "no such file") == error);
+    CHECK(check_unreadable("include auth/users.conf\n]", "Parse error on line 2") == error);
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "a trial proves that a file is missing from a shared Secret") {
+    change_container(mounts());
+    change_pod(R"("volumes":[{"name":"auth","secret":{"secretName":"auth"}}],
+                  "containers":[{"name":"reloader",)" +
+               mounts() + "}]");
+    CHECK(try_config("include auth/users.conf") == "refused");
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "a variable that only a trial Pod may be missing is a risk") {
+    CHECK(try_config("server_name: $ZONE") == "refused");
+    SUBCASE("an admission webhook") {
+      configure("injection",
+                R"({"spec":{"containers":[{"name":"nats","env":[{"name":"ZONE"}]}]}})");
+    }
+    SUBCASE("a shell") {
+      change_container(R"("command":["/bin/sh","-c"],"args":[". /env; exec nats-server -js"])");
+    }
+    SUBCASE("a launcher") {
+      change_container(R"("command":["with-env","--","nats-server"])");
+    }
+    CHECK(try_config("server_name: $ZONE") == "config-untested");
+    CHECK(try_config("prot: 4222") == "refused");
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "a trial has the variables that come from the Pod's labels") {
+    change_container(
+        R"("env":[{"name":"APP","valueFrom":{"fieldRef":{"fieldPath":"metadata.labels['app']"}}}])");
+    CHECK(try_config("server_name: $APP") == "passed");
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "a policy that denies only the trial Pod is a risk") {
+    configure("required-label", "app");
+    CHECK(try_config("port: 4222") == "config-untested");
+    configure("required-label", "team");
+    CHECK(try_config("port: 4222") == "refused");
+  }
+
+  TEST_CASE_FIXTURE(PendingChange, "an injected container does not decide a trial") {
+    configure("trial-status", R"({"phase":"Running","containerStatuses":[
+        {"name":"proxy","state":{"running":{}}},{"name":"trial","state":{"terminated":{"exitCode":0}}}]})");
+    CHECK(try_config("port: 4222") == "passed");
+    configure("trial-status", R"({"phase":"Failed","initContainerStatuses":[
+        {"name":"agent","state":{"terminated":{"reason":"Error","exitCode":1}}}]})");
+    CHECK(try_config("port: 4222") == "config-untested");
+  }
+
+  TEST_CASE("the server's environment includes envFrom") {
+    const Pods host;
+    REQUIRE(host.api().create(
+        *Json::parse(R"({"kind":"Secret","metadata":{"name":"users"},"data":{"USER":"YXBw"}})")));
+    host.change_container(R"("envFrom":[{"prefix":"NATS_","secretRef":{"name":"users"}},
+                                        {"configMapRef":{"name":"absent","optional":true}}])");
+    CHECK(host.executor->context()->environment.at("NATS_USER") == "app");
+  }
+
+  TEST_CASE("Pods are numbered from spec.ordinals.start") {
+    Pods host;
+    host.node.name = host.node.executor.pod = "nats-5";
+    host.again();
+    host.change(R"({"ordinals":{"start":5}})");
+    REQUIRE(host.executor->start({}));
+    CHECK(host.set()["spec"]["replicas"].integer() == 1);
+    host.restart();
+    const auto found =
+        platform::find_candidates({.stateful_set = "nats", .kubernetes = host.node.executor});
+    CHECK(found->at(0).name == "Pod nats-5");
+    const auto removal = **host.executor->removal_by_owner();
+    CHECK(removal.request == "scale StatefulSet nats down to 0");
+    CHECK_FALSE(removal.has_begun);
   }
 
   TEST_CASE("all missing permissions are one finding") {

@@ -111,7 +111,14 @@ ApiResponse respond(FakeCluster& cluster, const ApiRequest& request) {
   const auto path = target.substr(0, target.find('?'));
   const auto parts = base::split(path.substr(path.find("namespaces/")), '/');
   const auto& kind = parts.at(2);
-  if (parameter(target, "dryRun") == "All") return with_object(body);
+  if (const auto label = cluster.setting("required-label"); method == "POST" && kind == "pods" &&
+                                                            !label.empty() &&
+                                                            !body["metadata"]["labels"].find(label))
+    return failure(400, "admission webhook \"policy\" denied the request: missing label " + label);
+  if (parameter(target, "dryRun") == "All") {
+    const auto injection = Json::parse(cluster.setting("injection"));
+    return with_object(injection ? merged(body, *injection) : body);
+  }
   if (method == "POST") return create(cluster, kind, body);
   if (parts.size() == 3) return list(cluster, kind, parameter(target, "labelSelector"));
   const auto& name = parts[3];

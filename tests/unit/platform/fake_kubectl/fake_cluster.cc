@@ -97,8 +97,10 @@ Json merged(const Json& object, const Json& change) {
       const auto same = std::find_if(items.begin(), items.end(), [&](const Json& item) {
         return item["name"] == one["name"];
       });
-      if (same == items.end()) items.push_back(one);
-      if (same != items.end()) *same = merged(*same, one);
+      if (same == items.end())
+        items.push_back(one);
+      else
+        *same = merged(*same, one);
     }
     return Json(items);
   }
@@ -176,7 +178,8 @@ void FakeCluster::work_on(const Json& seen) {
   if (!(set == seen)) set = write("statefulsets", set);
   const auto name = set["metadata"]["name"].text();
   for (int ordinal = 0;; ++ordinal) {
-    const auto own = fmt::format("{}-{}", name, ordinal);
+    const auto own =
+        fmt::format("{}-{}", name, set["spec"]["ordinals"]["start"].integer() + ordinal);
     const auto pod = find("pods", own);
     const bool expected = ordinal < set["spec"]["replicas"].integer();
     if (!expected && !pod) return;
@@ -262,6 +265,8 @@ void FakeCluster::run(Json pod) {
             Json::object({{"phase", output->ok() ? "Succeeded" : "Failed"},
                           {"containerStatuses", status(pod, ended, 0, "x")}}));
     if (const auto other = Json::parse(setting("trial-status"))) pod.set("status", *other);
+    if (pod["spec"].find("nodeName") && pod["spec"].find("nodeSelector"))
+      pod.set("status", Json::object({{"phase", "Failed"}, {"reason", "NodeAffinity"}}));
   } else {
     const auto pid =
         base::start_detached({.argv = argv, .log = log, .directory = dir_, .environment = {}});

@@ -25,7 +25,8 @@ class FakeCluster {
   // Returns the content of DIRECTORY/NAME: "version" has the response to /version, "denied" has lines
   // such as "get secrets nats-users" or "delete pods", and any text in "outage" stops the API server.
   // For trial Pods, "max-pods" is a quota, "only-memory" the one limit that is admitted, and
-  // "trial-status" replaces their status.
+  // "trial-status" replaces their status. "required-label" is an admission policy for all Pods, and
+  // "injection" is merged into a dry run. The node of the server Pods matches no nodeSelector.
   std::string setting(const std::string& name) const;
   bool allows(const std::string& verb, const std::string& resource) const;
 
