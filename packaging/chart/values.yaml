@@ -3,6 +3,8 @@ image:
   repository: ""
   # Defaults to the chart's appVersion.
   tag: ""
+  # Pins the image, for example sha256:4f5c... Takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -11,6 +13,20 @@ fullnameOverride: ""
 
 # All replicas serve the webhook. The elected leader runs rollouts and drains.
 replicaCount: 2
+
+# Additional arguments for `natsctl controller` and its runs, for example [--log-level, debug].
+extraArgs: []
+
+serviceAccount:
+  # Set to false to use an existing ServiceAccount.
+  create: true
+  # Defaults to the release's full name.
+  name: ""
+  annotations: {}
+
+rbac:
+  # Set to false if you grant the permissions in templates/rbac.yaml yourself.
+  create: true
 
 # Limits the Role's write access to these StatefulSets and their temporary nodes' Secrets and Services. An empty list allows all.
 statefulSets: []

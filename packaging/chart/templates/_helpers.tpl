@@ -8,6 +8,11 @@
 {{ .Values.fullnameOverride | default (contains $name .Release.Name | ternary .Release.Name (print .Release.Name "-" $name)) | trunc 46 | trimSuffix "-" }}
 {{- end }}
 
+{{- /* Never falls back to the default ServiceAccount, which would give other Pods the controller's Role. */}}
+{{- define "natsctl.serviceAccountName" -}}
+{{ .Values.serviceAccount.name | default (include "natsctl.fullname" .) }}
+{{- end }}
+
 {{- define "natsctl.selectorLabels" -}}
 app.kubernetes.io/name: {{ include "natsctl.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

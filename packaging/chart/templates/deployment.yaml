@@ -12,7 +12,7 @@ spec:
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       hostname: natsctl-controller   # lets a new leader take over the previous leader's run immediately
-      serviceAccountName: {{ include "natsctl.fullname" . }}
+      serviceAccountName: {{ include "natsctl.serviceAccountName" . }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 10
       securityContext: {{ toJson .Values.podSecurityContext }}
@@ -40,11 +40,13 @@ spec:
       containers:
       - name: natsctl
         image: {{ required "Set image.repository, such as registry.example.com/natsctl." .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+          {{- with .Values.image.digest }}@{{ . }}{{ end }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         args: [controller, --listen, $(POD_IP), --leader-elect, {{ include "natsctl.fullname" . }}
           {{- if .Values.webhook.enabled }},
           --webhook-cert, /webhook/tls.crt, --webhook-key, /webhook/tls.key, --eviction-timeout, {{ .Values.webhook.evictionTimeout }}
-          {{- end }}]
+          {{- end }}
+          {{- range .Values.extraArgs }}, {{ quote . }}{{ end }}]
         env:
         - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
         - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

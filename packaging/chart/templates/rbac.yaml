@@ -1,7 +1,4 @@
-apiVersion: v1
-kind: ServiceAccount
-{{ include "natsctl.metadata" . }}
----
+{{- if .Values.rbac.create }}
 # Anyone who can create Pods can use every Secret and ServiceAccount in the namespace, so this Role is equivalent to namespace admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -31,7 +28,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 {{ include "natsctl.metadata" . }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "natsctl.fullname" . }} }
-subjects: [{ kind: ServiceAccount, name: {{ include "natsctl.fullname" . }}, namespace: {{ quote .Release.Namespace }} }]
+subjects: [{ kind: ServiceAccount, name: {{ include "natsctl.serviceAccountName" . }}, namespace: {{ quote .Release.Namespace }} }]
 {{- if .Values.webhook.enabled }}
 ---
 # A cordon or a taint shows that an eviction is part of a real drain.
@@ -44,5 +41,6 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 {{ include "natsctl.clusterMetadata" . }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ include "natsctl.fullname" . }}.{{ .Release.Namespace }} }
-subjects: [{ kind: ServiceAccount, name: {{ include "natsctl.fullname" . }}, namespace: {{ quote .Release.Namespace }} }]
+subjects: [{ kind: ServiceAccount, name: {{ include "natsctl.serviceAccountName" . }}, namespace: {{ quote .Release.Namespace }} }]
+{{- end }}
 {{- end }}
