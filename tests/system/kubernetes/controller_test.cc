@@ -267,6 +267,7 @@ class Served : public kubernetes::HelmRelease {
          support::in_project("packaging/chart"),
          "--wait",
          "--timeout=2m",
+         "--set=serviceAccount.name=natsctl-controller",
          "--set=env[0].name=NATSCTL_NOTIFY,env[0].value=" + listen_for_notifications(),
          eviction_timeout == "10m" ? "--set=statefulSets=null" : "--set=statefulSets={nats}",
          "--set=image.repository=localhost/natsctl,webhook.evictionTimeout=" + eviction_timeout});
@@ -383,6 +384,67 @@ TEST_SUITE("kubernetes: controller") {
                   [&] { return served.has_notified("shop/nats: Failed."); });
     served.change(with_tag(release.version));
     CHECK(count_replaced(before, served) == 1);
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("with the hook, helm upgrade fails for a bad config and waits for a good one") {
+    Served served;
+    const auto before = served.uids();
+    const auto hook = *base::read_file(support::in_project("examples/controller/wait-hook.yml"));
+    const auto upgrade = [&](const std::string& key) {
+      return served.helm({"upgrade",
+                          "--reuse-values",
+                          "--rollback-on-failure",
+                          "--timeout=7m",
+                          "--set=config.merge." + key + "=77777"},
+                         base::replace_all(hook, "REGISTRY", "localhost"));
+    };
+    const auto bad = upgrade("max_conections");
+    CHECK(bad.exit_code != 0);
+    CHECK_MESSAGE(bad.has("rolled back"), bad.text);
+    const auto log = served.lab.exec({"kubectl", "logs", "job/nats-wait"});
+    REQUIRE_MESSAGE(log.has("max_conections"), log.text);
+    CHECK(served.uids() == before);
+
+    const auto good = upgrade("max_connections");
+    REQUIRE_MESSAGE(good.exit_code == 0, good.text);
+    CHECK(served.annotation("state") == "Current");
+    CHECK(count_replaced(before, served) == 3);
+    CHECK(served.lab.kubectl({"get", "jobs", "-o=name"}).empty());
+    served.check_nothing_lost_or_left();
+  }
+
+  TEST_CASE("uninstalling during a rollout leaves nothing behind, and Helm still works") {
+    Served served;
+    const auto& lab = served.lab;
+    const auto require_success = [](const CommandOutput& result) {
+      REQUIRE_MESSAGE(result.exit_code == 0, result.text);
+    };
+    const auto before = served.uids();
+    require_success(served.helm_upgrade("container: { env: { GOMEMLIMIT: 1GiB } }"));
+    Served::until("a Pod is replaced", [&] { return count_replaced(before, served) > 0; });
+    require_success(lab.exec({"helm", "uninstall", "natsctl"}));
+    REQUIRE(served.has_temp_node());
+    const auto midway = served.uids();
+    const int outdated = 3 - count_replaced(before, served);
+
+    lab.install(support::in_project("examples/controller/clean-up"));
+    require_success(lab.on_laptop({"clean-up", "nats", "-n", "shop", "--yes"}));
+    CHECK(count_replaced(midway, served) == outdated);
+    const auto after = served.uids();
+    auto values = *base::Json::parse(lab.exec({"helm", "get", "values", "nats", "-o=json"}).text);
+    values.set("statefulSet", base::Json::object());
+    require_success(served.helm({"upgrade"}, values.dump()));
+    lab.kubectl({"rollout", "status", "statefulset/nats"});
+    const auto left = lab.exec(
+        {"kubectl",
+         "get",
+         "all,secrets,leases,serviceaccounts,roles,clusterroles,validatingwebhookconfigurations",
+         "-o=custom-columns=:.metadata.name,:.metadata.labels,:.metadata.annotations"});
+    require_success(left);
+    CHECK_MESSAGE(!left.has("natsctl"), left.text);
+    require_success(lab.exec({"helm", "rollback", "nats"}));
+    CHECK(served.uids() == after);
     served.check_nothing_lost_or_left();
   }
 

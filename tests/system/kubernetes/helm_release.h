@@ -26,6 +26,8 @@ class HelmRelease {
 
   explicit HelmRelease(Options options);
 
+  // Runs a Helm command, such as {"upgrade", "--wait"}, with the release, its chart and these values.
+  CommandOutput helm(Words words, const std::string& values) const;
   // Runs `helm upgrade` with these values in addition to the present ones.
   CommandOutput helm_upgrade(const std::string& values) const;
   CommandOutput helm_upgrade_to(const support::Release& release) const;
@@ -48,8 +50,6 @@ class HelmRelease {
   KubeLab lab;
 
  private:
-  CommandOutput helm(Words words, const std::string& values) const;
-
   Options options_;
 };
 

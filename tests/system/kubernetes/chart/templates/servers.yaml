@@ -93,3 +93,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: nats }
 spec: { maxUnavailable: 1, selector: { matchLabels: { app.kubernetes.io/name: nats } } }
+{{- range .Values.extraResources }}
+---
+{{ toYaml . }}
+{{- end }}
