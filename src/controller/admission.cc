@@ -4,7 +4,9 @@
 #include "base/first_few.h"
 #include "base/text.h"
 #include "base/workers.h"
+#include "controller/decision.h"
 #include "net/http_client.h"
+#include "playbook/maintenance.h"
 
 #include <algorithm>
 
@@ -40,8 +42,10 @@ Json review_eviction(const std::string& name,
   // A starting Pod may already hold the only replica of a stream. Any other unready Pod is safe to
   // evict.
   const auto& status = workload.status;
-  const bool is_rejoining =
-      !pod->terminating && pod->running && status.state == platform::ControllerState::evicting;
+  const bool is_evicting = status.state == platform::ControllerState::evicting ||
+                           (has_rollout_stopped(workload) && workload.record &&
+                            workload.record->playbook == playbook::kEviction);
+  const bool is_rejoining = !pod->terminating && pod->running && is_evicting;
   if (!pod->is_serving() && !is_rejoining) return admitted();
   const bool is_prepared =
       status.prepared == pod->uid && std::ranges::all_of(workload.pods, &platform::Pod::is_serving);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/decision.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
+#include "base/printable.h"
+#include "base/text.h"
 #include "playbook/maintenance.h"
 #include "upgrade/acceptance.h"
 
@@ -24,15 +27,14 @@ std::optional<Decision> find_unready_pod(const Workload& workload) {
   };
   const auto pod = std::ranges::find_if_not(workload.pods, &platform::Pod::is_serving);
   if (pod == workload.pods.end() || std::ranges::any_of(workload.pods, is_broken)) return {};
-  if (pod->message.empty() || pod->terminating || platform::is_starting(*pod))
-    return Decision{waiting, pod->name + " is not ready."};
-  if ((pod->exited || platform::is_image_error(*pod)) && !workload.outdated_pods().empty())
+  if (pod->exited && !pod->terminating && !workload.outdated_pods().empty())
     return Decision{
         refused,
         fmt::format("Revert the change to the Pod template, because {} fails to start: {}.",
                     pod->name,
                     pod->message)};
-  return Decision{waiting, fmt::format("{} is not ready: {}.", pod->name, pod->message)};
+  const auto cause = describe_blocked_pod(workload);
+  return Decision{waiting, cause.empty() ? pod->name + " is not ready." : cause};
 }
 
 std::string find_unknown_id(const std::vector<std::string>& entries) {
@@ -44,12 +46,15 @@ std::string find_unknown_id(const std::vector<std::string>& entries) {
   return {};
 }
 
+// Returns whether a failure in the run record could be the fault of the current template.
+bool needs_operator(const Workload& workload) {
+  return workload.record && workload.record->playbook != playbook::kEviction &&
+         workload.status.run_revision == workload.set.revision;
+}
+
 Decision roll_out(const Workload& workload, Job job) {
-  // An operator is only needed if the current template is the one that failed.
-  const auto& record = workload.record;
-  if (record && (record->playbook == playbook::kEviction ||
-                 workload.status.run_revision != workload.set.revision))
-    job.accept.push_back("unfinished-run:" + record->run);
+  if (workload.record && !needs_operator(workload))
+    job.accept.push_back("unfinished-run:" + workload.record->run);
   const auto outdated = workload.outdated_pods();
   if (outdated.empty()) return {waiting, "Finishing the previous run.", std::move(job)};
   return {rolling_out,
@@ -59,14 +64,53 @@ Decision roll_out(const Workload& workload, Job job) {
           std::move(job)};
 }
 
+bool must_evict_first(const Workload& workload, const EvictionRequest& eviction) {
+  if (eviction.pod.empty() || !std::ranges::all_of(workload.pods, &platform::Pod::is_serving))
+    return false;
+  if (eviction.is_urgent) return true;
+  // An outdated Pod would restart with the stopped template, so the operator gets time to revert it.
+  const auto outdated = workload.outdated_pods();
+  if (has_rollout_stopped(workload)) return !base::contains(outdated, eviction.pod);
+  return outdated.empty() && (!workload.record || workload.record->playbook == playbook::kEviction);
+}
+
+// The eviction takes over the temporary node and the additional replicas of an unfinished run.
+Decision evict(const Workload& workload, const std::string& pod, Job job) {
+  const auto& record = workload.record;
+  job.evicted = pod;
+  if (record) job.accept.push_back("unfinished-run:" + record->run);
+  // That erases the run record, so from then on only the state remembers a failure.
+  if (record && !record->failed_step.empty() && needs_operator(workload))
+    return {failed, workload.status.reason, std::move(job)};
+  if (has_rollout_stopped(workload))
+    return {workload.status.state, workload.status.reason, std::move(job)};
+  return {evicting, pod + " is being drained for eviction.", std::move(job)};
+}
+
 }  // namespace
+
+std::string describe_blocked_pod(const Workload& workload) {
+  constexpr std::size_t kMaxMessageBytes = 600;
+  for (const auto& pod : workload.pods) {
+    if (pod.message.empty() || pod.terminating || platform::is_starting(pod)) continue;
+    return fmt::format("{} is not ready: {}{}",
+                       pod.name,
+                       base::shortened(pod.message, kMaxMessageBytes),
+                       pod.message.ends_with('.') ? "" : ".");
+  }
+  return {};
+}
+
+bool has_rollout_stopped(const Workload& workload) {
+  return is_still_in_state(failed, workload) || is_still_in_state(refused, workload);
+}
 
 bool is_still_in_state(platform::ControllerState state, const Workload& workload) {
   return workload.status.state == state &&
          workload.status.desired == platform::desired_state_of(workload.set);
 }
 
-Decision decide(const Workload& workload, const std::string& evicted) {
+Decision decide(const Workload& workload, const EvictionRequest& eviction) {
   if (auto reason = workload.unmanaged_reason(); !reason.empty())
     return {waiting, std::move(reason)};
   Job job{.accept = platform::accepted_risks(workload.set)};
@@ -76,22 +120,15 @@ Decision decide(const Workload& workload, const std::string& evicted) {
         fmt::format("Unknown risk ID '{0}'. Correct it in the annotation {1} or {1}-for-VERSION.",
                     id,
                     platform::kAcceptAnnotation)};
-  const Decision as_before{workload.status.state, workload.status.reason};
-  const bool has_failed = is_still_in_state(failed, workload);
+
+  Decision unchanged{workload.status.state, workload.status.reason};
   if (auto unready = find_unready_pod(workload))
-    return has_failed || is_still_in_state(refused, workload) ? as_before : *std::move(unready);
-  // The next eviction takes over the temporary node and the additional replicas of the last one.
-  const bool continues_drain =
-      !evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
-  if (continues_drain) job.accept.push_back("unfinished-run:" + workload.record->run);
-  if ((workload.record && !continues_drain) || !workload.outdated_pods().empty())
-    return has_failed ? as_before : roll_out(workload, std::move(job));
-  if (evicted.empty())
-    return has_failed ? as_before
-                      : Decision{current,
-                                 fmt::format("All Pods are up to date ({}).", workload.set.image)};
-  job.evicted = evicted;
-  return {evicting, evicted + " is being drained for eviction.", std::move(job)};
+    return has_rollout_stopped(workload) ? unchanged : *std::move(unready);
+  if (must_evict_first(workload, eviction)) return evict(workload, eviction.pod, std::move(job));
+  if (is_still_in_state(failed, workload)) return unchanged;
+  if (workload.record || !workload.outdated_pods().empty())
+    return roll_out(workload, std::move(job));
+  return {current, fmt::format("All Pods are up to date ({}).", workload.set.image)};
 }
 
 }  // namespace controller

@@ -24,9 +24,21 @@ struct Decision {
   std::optional<Job> job = {};
 };
 
-// Returns the next state and the job to start, if any. `evicted` is the name of a Pod with a
-// pending eviction request, or empty.
-Decision decide(const Workload& workload, const std::string& evicted);
+// A pending eviction request.
+struct EvictionRequest {
+  std::string pod = {};    // empty if there is none
+  bool is_urgent = false;  // half of the eviction timeout has passed
+};
+
+// Returns the next state and the job to start, if any. A rollout comes before an eviction, unless the
+// eviction is urgent, or the rollout has stopped and the Pod already has the current template.
+Decision decide(const Workload& workload, const EvictionRequest& eviction);
+
+// Returns a sentence with Kubernetes' reason why a Pod cannot start, or an empty string.
+std::string describe_blocked_pod(const Workload& workload);
+
+// Returns whether the current template was refused or has failed. An eviction does not change that.
+bool has_rollout_stopped(const Workload& workload);
 
 // Returns whether the workload is in `state`, and neither the Pod template nor the accepted risks
 // have changed since that state was recorded.

@@ -27,7 +27,8 @@ using State = platform::ControllerState;
 // Kubernetes does not show changes in the servers' internal state, so runs are also retried with
 // backoff.
 constexpr auto kFirstDelay = std::chrono::seconds(10);
-constexpr int kMaxDoublings = 7;  // 21 minutes
+constexpr int kMaxDoublings = 5;       // about five minutes, like the kubelet's backoff
+constexpr int kMaxUrgentAttempts = 7;  // after that, even an urgent eviction backs off
 constexpr auto kNotifyTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxCauseBytes = 600;  // an Event message is limited to 1,024 bytes
 constexpr const char* kEvictionsAnnotation = "natsctl/evictions";
@@ -53,9 +54,14 @@ std::string how_to_accept(const std::vector<std::string>& risks) {
                      platform::kAcceptAnnotation);
 }
 
-// Returns whether the run stopped for a reason unrelated to the template or the cluster.
-bool is_transient(run::Reason reason) {
+// Returns whether the run stopped without evidence against the template, so that it can be retried.
+bool is_transient(const RunOutput& output, const Workload& workload) {
   using enum run::Reason;
+  const auto reason = output.reason;
+  // The run record names a failed step only if the next run could not detect the problem itself.
+  if (reason == step_failed)
+    return workload.record && workload.record->failed_step.empty() && output.risks.empty() &&
+           !output.has_recovered_server;
   return run::exit_code_of(reason) == run::kPaused || reason == locked || reason == drift ||
          reason == superseded || reason == lease_lost || reason == internal_error;
 }
@@ -71,8 +77,10 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
   for (const auto& workload : workloads)
     share_evictions(workload);
   if (role == Role::standby) return workloads;
-  for (const auto& workload : workloads)
+  for (auto& workload : workloads) {
     review_evictions(workload);
+    unblock_members(workload);
+  }
   if (active_) {
     const auto own = std::ranges::find_if(
         workloads, [&](const auto& one) { return one.set.name == active_->stateful_set; });
@@ -145,6 +153,15 @@ const platform::Pod* Reconciler::next_eviction(const Workload& workload) const {
     queue.emplace(std::tuple(!eviction->is_drain, is_dormant, eviction->first), &pod);
   }
   return queue.empty() ? nullptr : queue.begin()->second;
+}
+
+// A run does the same for the Pod that it is replacing, but a paused run also has a temporary Pod.
+void Reconciler::unblock_members(Workload& workload) {
+  if (!workload.unmanaged_reason().empty()) return;
+  for (auto& pod : workload.pods) {
+    const auto rejection = blocked_[pod.name].update(kubectl_, workload.set, pod);
+    if (pod.uid.empty()) pod.message = rejection;
+  }
 }
 
 // The members are part of the status, so that a departure is noticed even if no controller was running.
@@ -223,7 +240,8 @@ void Reconciler::reconcile(Workload& workload) {
   const auto now = base::current_clock().now();
   const auto* evicted = next_eviction(workload);
   const auto eviction = evicted ? evictions_.pending(evicted->uid, base::wall_now()) : std::nullopt;
-  auto [state, reason, job] = decide(workload, eviction ? evicted->name : "");
+  const bool is_urgent = eviction && base::wall_now() - eviction->first >= evictions_.limit() / 2;
+  auto [state, reason, job] = decide(workload, {eviction ? evicted->name : "", is_urgent});
   if (!job) {
     attempts_[workload.set.name] = {};
     return set_status(workload, status_with(workload, state, reason));
@@ -237,17 +255,17 @@ void Reconciler::reconcile(Workload& workload) {
       job->evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
   if (attempts.input != input) attempts = {input, 0, ends_drain ? now + kFirstDelay : now};
   // The eviction will happen anyway, so draining despite the risks is better than not draining.
-  const bool takes_risks = eviction && !job->evicted.empty() &&
-                           base::wall_now() - eviction->first >= evictions_.limit() / 2 &&
-                           !attempts.risks.empty();
-  if (attempts.count == 0 && !is_still_in_state(State::refused, workload))
+  const bool takes_risks = is_urgent && !job->evicted.empty() && !attempts.risks.empty();
+  if (state == State::failed) set_status(workload, status_with(workload, state, reason));
+  if (attempts.count == 0 && !has_rollout_stopped(workload))
     set_status(
         workload,
         active_ ? status_with(workload,
                               State::waiting,
                               "StatefulSet " + active_->stateful_set + " is being processed first.")
                 : status_with(workload, state, reason));
-  if (active_ || (now < attempts.due && !(takes_risks && attempts.count < kMaxDoublings))) return;
+  if (active_ || (now < attempts.due && !(takes_risks && attempts.count < kMaxUrgentAttempts)))
+    return;
   if (takes_risks) {
     job->accept.insert(job->accept.end(), attempts.risks.begin(), attempts.risks.end());
     announce(workload,
@@ -298,9 +316,19 @@ base::Result<void> Reconciler::start(const Workload& workload,
 // A refusal stands until a retry reaches its first server.
 void Reconciler::follow(Workload& workload) {
   const auto& output = active_->child->output();
+  const bool is_eviction = !active_->job.evicted.empty();
+  if (is_eviction && has_rollout_stopped(workload)) return;
+
   auto status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
-  if (base::contains(workload.outdated_pods(), output.member)) {
+  const bool is_updating =
+      base::contains(workload.outdated_pods(), output.member) ||
+      (status.state == State::rolling_out &&
+       std::ranges::count(workload.pods, output.member, &platform::Pod::name) > 0);
+  if (const auto cause = describe_blocked_pod(workload);
+      !cause.empty() && !has_rollout_stopped(workload)) {
+    status.reason = cause;
+  } else if (!is_eviction && is_updating) {
     status.state = State::rolling_out;
     status.reason = fmt::format(
         "{} is being updated to the latest Pod template ({}).", output.member, workload.set.image);
@@ -340,18 +368,17 @@ void Reconciler::finish(Workload& workload) {
               {{"labels", Json::object({{"controller-revision-hash", workload.set.revision}})}}));
     return set_status(workload, status);
   }
-  // The replacement of an evicted Pod may wait long for a new node. decide() says so, and cleans up afterwards.
-  if (!active_->job.evicted.empty() &&
-      std::ranges::count(workload.pods, "Unschedulable", &platform::Pod::reason) > 0)
-    return;
   status.desired = active_->desired;
   status.state = State::waiting;
   status.reason = base::shortened(output.text, kMaxCauseBytes);
   if (!status.reason.ends_with('.') && !status.reason.ends_with(']')) status.reason += ".";
   const bool is_refusal = run::exit_code_of(output.reason) <= run::kRefused;
-  if (is_transient(output.reason) || !active_->job.evicted.empty()) {
-    if (!is_refusal && !is_transient(output.reason))
-      announce(workload, "EvictionFailed", status.reason, true);
+  const bool is_retried = is_transient(output, workload);
+  if (!active_->job.evicted.empty()) {
+    if (!is_refusal && !is_retried) announce(workload, "EvictionFailed", status.reason, true);
+    if (has_rollout_stopped(workload)) return;
+  } else if (is_retried) {
+    status.reason += " The controller will retry.";
   } else if (!is_refusal) {
     status.state = State::failed;
     auto risks = output.risks;

@@ -4,6 +4,7 @@
 #include "controller/child_run.h"
 #include "controller/decision.h"
 #include "controller/evictions.h"
+#include "platform/kubernetes/blocked_member.h"
 
 #include <map>
 #include <memory>
@@ -62,6 +63,7 @@ class Reconciler {
   void share_evictions(const Workload& workload);
   void review_evictions(const Workload& workload);
   const platform::Pod* next_eviction(const Workload& workload) const;
+  void unblock_members(Workload& workload);
   void track_members(Workload& workload);
   void patch_reloadable_pods(Workload& workload, const base::Json& metadata);
   void release_unlabeled(const std::vector<Workload>& workloads);
@@ -82,7 +84,8 @@ class Reconciler {
   Evictions& evictions_;
   const Settings settings_;
   std::optional<Active> active_;
-  std::map<std::string, Attempts> attempts_;  // by StatefulSet name
+  std::map<std::string, Attempts> attempts_;                     // by StatefulSet name
+  std::map<std::string, platform::BlockedMemberWatch> blocked_;  // by Pod
   std::map<std::string, int> unprepared_;
   std::map<std::string, base::WallTime> timed_out_;  // by Pod: start of the last reported eviction
 };

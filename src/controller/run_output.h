@@ -15,6 +15,7 @@ struct RunOutput {
   std::string member = {};  // the server currently being processed
   bool is_ready_for_eviction = false;
   bool awaits_next_eviction = false;                 // the restart is done; cleanup is pending
+  bool has_recovered_server = false;                 // a server failed, and the run restarted it
   run::Reason reason = run::Reason::internal_error;  // default until the run reports a result
   std::string text =
       "natsctl exited without reporting a result; see the controller log for the cause.";

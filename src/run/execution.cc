@@ -301,6 +301,10 @@ Result<void> Execution::run_with_retries(const Step& step,
       auto add = *lost;
       if (is_restarting) add.gate.reset();
       done = steps.execute(add, stop);
+      // A temporary Pod may have given way to a member. That is not a failure of `step`.
+      if (!done && done.error().code == ErrorCode::refused && done.error().risks.empty() &&
+          platform::traits_of(context.plan.nodes.front().executor).starts_from_template)
+        done = Error(ErrorCode::inconclusive, done.error().what);
     }
     observe_canary(step);
     if (done) done = end_stalls(step, stop);

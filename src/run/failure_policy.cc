@@ -1,11 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/failure_policy.h"
 
-#include <array>
-
 #include <fmt/core.h>
 
 namespace run {
+
+namespace {
+
+const char* log_name(Evidence value) {
+  switch (value) {
+    case Evidence::none:
+      return "none";
+    case Evidence::recovering:
+      return "recovering";
+    case Evidence::exited:
+      return "exited";
+    case Evidence::change_rejected:
+      return "change-rejected";
+    case Evidence::failed_health_check:
+      return "failed-health-check";
+    case Evidence::cannot_rejoin:
+      return "cannot-rejoin";
+    case Evidence::inconclusive:
+      return "inconclusive";
+    case Evidence::regression:
+      return "regression";
+  }
+  return "";
+}
+
+const char* log_name(StoreState value) {
+  switch (value) {
+    case StoreState::ready:
+      return "ready";
+    case StoreState::recovering:
+      return "recovering";
+    case StoreState::unknown:
+      return "unknown";
+  }
+  return "";
+}
+
+const char* log_name(Response value) {
+  switch (value) {
+    case Response::wait:
+      return "wait";
+    case Response::pause:
+      return "pause";
+    case Response::revert:
+      return "revert";
+    case Response::roll_back:
+      return "roll-back";
+  }
+  return "";
+}
+
+}  // namespace
 
 Response response_to(const Incident& incident) {
   const auto unless_rollback_requested = [&](Response response) {
@@ -35,20 +85,10 @@ Response response_to(const Incident& incident) {
 }
 
 std::string describe_decision(const Incident& incident) {
-  constexpr std::array kEvidence = {"none",
-                                    "recovering",
-                                    "exited",
-                                    "change-rejected",
-                                    "failed-health-check",
-                                    "cannot-rejoin",
-                                    "inconclusive",
-                                    "regression"};
-  constexpr std::array kStoreStates = {"ready", "recovering", "unknown"};
-  constexpr std::array kResponses = {"wait", "pause", "revert", "roll-back"};
   return fmt::format("response={} evidence={} store={} rollback_requested={} rollback_safe={}",
-                     kResponses.at(static_cast<std::size_t>(response_to(incident))),
-                     kEvidence.at(static_cast<std::size_t>(incident.evidence)),
-                     kStoreStates.at(static_cast<std::size_t>(incident.store)),
+                     log_name(response_to(incident)),
+                     log_name(incident.evidence),
+                     log_name(incident.store),
                      incident.is_rollback_requested,
                      incident.is_rollback_safe);
 }

@@ -7,6 +7,7 @@
 #include "canary/analysis.h"
 #include "cluster/store_recovery.h"
 #include "gates/unhealthy_assets.h"
+#include "platform/platform.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -49,15 +50,31 @@ std::string find_starting_server(const RunState& state) {
   return phase == NodePhase::restarting || is_returning(phase) ? node : "";
 }
 
+bool is_silent(const std::string& node, const cluster::Snapshot& now) {
+  const auto* sample = now.find(node);
+  return !node.empty() && (sample == nullptr || !sample->healthz);
+}
+
+// Kubernetes replaces a lost Pod by itself, so a timeout in its absence says nothing about the change.
+bool is_waiting_for_pod(const Execution& run) {
+  const auto& plan = run.context.plan;
+  if (!platform::traits_of(plan.nodes.front().executor).starts_from_template) return false;
+  if (plan.temp_node && run.state().has_temp_node() &&
+      is_silent(plan.temp_node->node.name, run.context.poller.latest()))
+    return true;
+  return std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
+    const auto facts = run.context.executors.at(node.name)->facts();
+    return facts && !facts->is_ready;
+  });
+}
+
 StoreState find_store_state(const RunState& state, const cluster::Snapshot& now) {
   if (std::ranges::any_of(
           now.nodes, [](const auto& node) { return cluster::is_recovering_store(node.second); }))
     return StoreState::recovering;
   const auto node = find_starting_server(state);
-  const auto* sample = now.find(node);
   const bool has_store = state.before.contains(node) && state.before.at(node).has_jetstream;
-  return has_store && sample != nullptr && !sample->healthz ? StoreState::unknown
-                                                            : StoreState::ready;
+  return has_store && is_silent(node, now) ? StoreState::unknown : StoreState::ready;
 }
 
 bool is_any_catching_up(const plan::Plan& plan, const cluster::Snapshot& now) {
@@ -98,11 +115,10 @@ Reason reason_to_pause(const Execution& run, const base::Error& failure) {
   const bool is_slow =
       failure.code == base::ErrorCode::timeout || failure.code == base::ErrorCode::inconclusive;
   const auto now = run.context.poller.latest();
-  const auto node = find_starting_server(run.state());
-  const auto* sample = now.find(node);
-  const bool is_starting = (!node.empty() && (sample == nullptr || !sample->healthz)) ||
+  const bool is_starting = is_silent(find_starting_server(run.state()), now) ||
                            find_store_state(run.state(), now) == StoreState::recovering;
-  return is_slow && is_starting ? Reason::no_progress : Reason::step_failed;
+  return is_slow && (is_starting || is_waiting_for_pod(run)) ? Reason::no_progress
+                                                             : Reason::step_failed;
 }
 
 }  // namespace run

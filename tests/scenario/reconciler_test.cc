@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/user_name.h"
 #include "controller/leader_election.h"
+#include "platform/kubernetes/kubernetes_executor.h"
 #include "tests/scenario/simulation/simulation.h"
 
 #include <doctest/doctest.h>
@@ -43,6 +44,11 @@ struct ManagedSet {
   ManagedSet() {
     simulation.kubernetes = [this](const net::HttpRequest& request) {
       if (is_api_down) return net::HttpResponse{.status = 403, .body = "{}"};
+      if (!rejection.empty() && request.path.ends_with("dryRun=All"))
+        return net::HttpResponse{.status = 403,
+                                 .body = Json::object({{"message", rejection}}).dump()};
+      if (!rejection.empty() && request.path.ends_with("/pods/nats-2"))
+        return net::HttpResponse{.status = 404, .body = "{}"};
       return net::HttpResponse{.status = 200, .body = respond(request).dump()};
     };
     step();
@@ -60,22 +66,79 @@ struct ManagedSet {
 
   Json pod(std::size_t ordinal) const {
     const bool is_slow = uids.at(ordinal) == recovering_uid;
-    return *Json::parse(fmt::format(
+    const bool is_pending = ordinal == 2 && !pending_status.empty();
+    auto object = *Json::parse(fmt::format(
         R"({{"metadata":{{"name":"nats-{0}","uid":"{2}","labels":{{"controller-revision-hash":"{1}"}},
                          "ownerReferences":[{{"kind":"StatefulSet","name":"nats"}}]}},
              "status":{{"conditions":[{{"type":"Ready","status":"{3}"}}],
                         "containerStatuses":[{{"name":"nats","state":{{"running":{{}}}}}}]}}}})",
         ordinal,
-        is_slow ? revision : revision_of_pods,
+        is_slow || is_pending ? revision : revision_of_pods,
         uids.at(ordinal),
         is_slow ? "False" : "True"));
+    if (is_pending) object.set("status", *Json::parse(pending_status));
+    return object;
+  }
+
+  Json::Array list_pods(const std::string& query) const {
+    if (query.ends_with("temporary"))
+      return {
+          *Json::parse(
+              R"({"metadata":{"name":"temp","ownerReferences":[{"kind":"StatefulSet","name":"nats"}]}})"),
+          *Json::parse(
+              R"({"metadata":{"name":"other","ownerReferences":[{"kind":"StatefulSet","name":"hub"}]}})")};
+    if (query.ends_with("trial"))
+      return {*Json::parse(R"({"metadata":{"name":"trial","labels":{"natsctl/trial":"nats-0"}}})")};
+    return rejection.empty() ? Json::Array{pod(0), pod(1), pod(2)} : Json::Array{pod(0), pod(1)};
+  }
+
+  void make_unschedulable(const std::string& message) {
+    pending_status = fmt::format(
+        R"({{"conditions":[{{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"{}"}}]}})",
+        message);
+  }
+
+  // Keeps nats-2 from starting, in one subcase per transient cause. Returns Kubernetes' reason.
+  std::string block_last_pod() {
+    std::string cause;
+    const auto wait_with = [&](const char* reason) {
+      pending_status = fmt::format(
+          R"({{"containerStatuses":[{{"name":"nats","state":{{"waiting":{{"reason":"{}"}}}}}}]}})",
+          cause = reason);
+    };
+    SUBCASE("scheduling") {
+      make_unschedulable(cause = "0/3 nodes are available");
+    }
+    SUBCASE("image pull") {
+      wait_with("ImagePullBackOff");
+    }
+    SUBCASE("missing Secret") {
+      wait_with("CreateContainerConfigError");
+    }
+    SUBCASE("quota") {
+      rejection = cause = "exceeded quota: memory";
+    }
+    return cause;
+  }
+
+  void leave_record(const std::string& failed_step) {
+    const run::RunRecord record{.run = "run-1",
+                                .user = base::user_at_host(),
+                                .playbook = "restart",
+                                .failed_step = failed_step};
+    annotations.set("natsctl/run", Json::object({{"record", to_json(record)}}).dump());
+  }
+
+  bool reports(const std::string& text) const {
+    return annotations["natsctl/reason"].text().find(text) != std::string::npos;
   }
 
   Json respond(const net::HttpRequest& request) {
     const auto path = request.path.substr(0, request.path.find('?'));
     const auto body = request.body.empty() ? Json() : *Json::parse(request.body);
-    if (path.ends_with("/pods"))
-      return Json::object({{"items", Json::Array{pod(0), pod(1), pod(2)}}});
+    if (request.method == "DELETE") deleted.insert(path.substr(path.rfind('/') + 1));
+    if (path.ends_with("/pods")) return Json::object({{"items", list_pods(request.path)}});
+    if (path.ends_with("/pods/nats-2")) return pod(2);
     if (path.ends_with("/statefulsets"))
       return Json::object({{"items", Json::Array(has_label ? 1 : 0, stateful_set())}});
     if (path.starts_with("/api/v1/nodes"))
@@ -118,6 +181,9 @@ struct ManagedSet {
   bool is_cordoned = false;
   std::vector<std::string> uids = {"uid-0", "uid-1", "uid-2"};
   std::string recovering_uid;  // of an updated Pod that is running but not ready
+  std::string pending_status;  // of nats-2, as JSON
+  std::string rejection;       // why nats-2 cannot be created
+  std::set<std::string> deleted;
   Json lease = Json::object({{"metadata", Json::object({{"name", "natsctl"}})}});
   bool is_api_down = false;
   Json annotations = Json::object();
@@ -190,6 +256,120 @@ TEST_SUITE("reconciler") {
     recovering_uid.clear();
     step();
     CHECK(runs.back().has("--accept=unfinished-run:run-1"));
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: a transient cause is reported, and the rollout continues once it is gone") {
+    change_template();
+    const auto cause = block_last_pod();
+    step();
+    step(5s);
+    CHECK(reports(cause));
+
+    leave_record({});
+    end_run(run::Reason::no_progress);
+    step(2h);
+    CHECK(state() == "Waiting");
+    CHECK(reports(cause));
+    CHECK_FALSE(evict("uid-0"));
+    step();
+    CHECK(runs.size() == 1);
+
+    pending_status = rejection = "";
+    step();
+    CHECK(runs.at(1).has("--outdated"));
+    CHECK(std::ranges::count(events, "Failed") + std::ranges::count(events, "Refused") == 0);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "a transient cause makes the start of a Pod inconclusive, not a failure") {
+    const auto cause = block_last_pod();
+    plan::Node node;
+    node.name = node.executor.pod = "nats-2";
+    node.executor.container = "nats";
+    const auto started = platform::KubernetesExecutor(node).start({});
+    REQUIRE_FALSE(started);
+    CHECK(started.error().code == base::ErrorCode::inconclusive);
+    CHECK_MESSAGE(started.error().what.find(cause) != std::string::npos, started.error().what);
+    CHECK(deleted.contains("temp") == !rejection.empty());
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a run that ends during an API outage is retried") {
+    change_template();
+    is_api_down = true;
+    runs.back().output.reason = run::Reason::connection_lost;
+    runs.back().has_ended = true;
+    CHECK_FALSE(reconciler.step());
+    is_api_down = false;
+    step(1h);
+    CHECK(state() == "Waiting");
+    step(10s);
+    CHECK(runs.size() == 2);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a step that failed before its server was touched is retried") {
+    change_template();
+    leave_record({});
+    end_run(run::Reason::step_failed);
+    CHECK(state() == "Waiting");
+    step(10s);
+    CHECK(runs.size() == 2);
+    end_run(run::Reason::step_failed, {"canary-regression"});
+    CHECK(state() == "Failed");
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet, "reconciler: natsctl's Pods are deleted only if a member needs their resources") {
+    std::set<std::string> expected = {"temp", "trial"};
+    SUBCASE("quota") {
+      rejection = "exceeded quota: memory";
+    }
+    SUBCASE("capacity") {
+      make_unschedulable("1 Insufficient memory");
+    }
+    SUBCASE("cordon") {
+      make_unschedulable("1 node(s) were unschedulable");
+      expected.clear();
+    }
+    SUBCASE("policy") {
+      rejection = "violates PodSecurity";
+      expected.clear();
+    }
+    step();
+    CHECK(deleted.empty());
+    step(5s);
+    CHECK(deleted == expected);
+  }
+
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: an eviction is prepared after a failed rollout, which stays failed") {
+    change_template();
+    leave_record("nats-2/wait");
+    end_run(run::Reason::step_failed);
+    evict("uid-1");
+    SUBCASE("at once for an updated Pod") {
+      revision_of_pods = revision;
+      step();
+    }
+    SUBCASE("after half of the timeout for an outdated Pod") {
+      step(4min);
+      CHECK(runs.size() == 1);
+      step(1min);
+    }
+    CHECK((runs.at(1).has("nats-1") && runs.at(1).has("--accept=unfinished-run:run-1")));
+    runs.back().output = {.member = "nats-1", .is_ready_for_eviction = true};
+    step();
+    CHECK(evict("uid-1"));
+
+    uids[1] = "next";
+    annotations.set("natsctl/run", Json());
+    end_run(run::Reason::succeeded);
+    step(1h);
+    CHECK(state() == "Failed");
+    CHECK(runs.size() == 2);
   }
 
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: a run that has died is repeated") {

@@ -40,6 +40,22 @@ std::string name_process(const plan::Node& node, const base::ProcessId& id) {
                                    : "Pod " + node.executor.pod;
 }
 
+// Kubernetes keeps trying to start a member, for example until an autoscaler has added a node. That
+// may take as long as a health gate.
+Result<base::ProcessId> start_server(const Context& context,
+                                     const plan::Node& node,
+                                     platform::Executor& executor,
+                                     const platform::StartSpec& spec) {
+  const bool is_retried =
+      context.plan.is_member(node.name) && platform::traits_of(node.executor).starts_from_template;
+  const auto deadline = context.clock.now() + context.plan.policy.gates.timeout;
+  auto id = executor.start(spec);
+  while (is_retried && !id && id.error().code == ErrorCode::inconclusive &&
+         context.clock.now() < deadline)
+    id = executor.start(spec);
+  return id;
+}
+
 }  // namespace
 
 Result<const plan::Node*> node_of(const Context& context) {
@@ -182,7 +198,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   auto spec = platform::start_spec(node);
   const auto& temp = context.plan.temp_node;
   if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
-  const auto id = TRY(executor->start(spec));
+  const auto id = TRY(start_server(context, node, *executor, spec));
   if (node.name == context.step.node) context.started = id;
   base::report_progress(fmt::format("{}: started ({})", node.name, name_process(node, id)));
   context.poller.add(node);

@@ -12,6 +12,7 @@
 #include "net/reachability.h"
 #include "plan/image_reference.h"
 #include "platform/audit.h"
+#include "platform/kubernetes/blocked_member.h"
 #include "platform/kubernetes/controller_status.h"
 #include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/owner.h"
@@ -484,6 +485,7 @@ Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
 
 Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
   PodStartTimeout timeout;
+  BlockedMemberWatch blocked;
   base::Wait wait{.interval = kPodPollInterval};
   std::optional<Pod> found;
   const auto is_running = [&]() -> Result<bool> {
@@ -491,13 +493,15 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
     const bool is_next = found && !found->terminating;
     if (is_next && found->running) return true;
     const auto* awaited = is_next ? "start" : found ? "be deleted" : "be created";
-    const auto state = fmt::format(
-        "waiting for Pod {} to {}{}", pod_, awaited, is_next ? ": " + found->message : "");
+    const auto rejection =
+        blocked.update(kubectl_, TRY(client_.set(Age::recent)), found.value_or(Pod{.name = pod_}));
+    const auto& cause = is_next ? found->message : rejection;
+    const auto state =
+        fmt::format("waiting for Pod {} to {}{}", pod_, awaited, cause.empty() ? "" : ": " + cause);
     wait.progress = node_.name + ": " + state;
     if (!timeout.has_expired(found.value_or(Pod()))) return false;
     if (is_next && !is_pending(*found)) return start_error(*found);
-    return Error(ErrorCode::inconclusive,
-                 fmt::format("no progress for {}: {}", timeout.limit(), state));
+    return Error(ErrorCode::inconclusive, "timed out " + state);
   };
   TRY(base::wait_until(wait, is_running));
   return process_of(*found);

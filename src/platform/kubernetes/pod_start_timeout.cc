@@ -22,7 +22,8 @@ base::nanoseconds start_limit_of(const Pod& pod) {
 
 bool is_pending(const Pod& pod) {
   return is_starting(pod) || pod.reason == "Unschedulable" || pod.reason == "SchedulingGated" ||
-         pod.reason == "SchedulerError";
+         pod.reason == "SchedulerError" || pod.reason == "CreateContainerConfigError" ||
+         (is_image_error(pod) && pod.reason != "InvalidImageName");
 }
 
 bool PodStartTimeout::has_expired(const Pod& pod) {

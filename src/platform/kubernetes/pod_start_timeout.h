@@ -9,7 +9,8 @@
 
 namespace platform {
 
-// Returns whether the Pod is waiting to be scheduled or started, and nothing has failed so far.
+// Returns whether the Pod is waiting for something that Kubernetes keeps retrying, such as a node, an
+// image, a volume or a Secret. That is no evidence against its template, unlike a container that exits.
 bool is_pending(const Pod& pod);
 
 // Decides how long to wait for the server in a new Pod to start. Time counts from the last progress,

@@ -9,12 +9,11 @@ namespace {
 
 using base::Json;
 
-constexpr const char* kLabel = "natsctl/temporary";
 constexpr const char* kDirectoryVolume = "natsctl-folder";  // names of the volumes
 constexpr const char* kFilesVolume = "natsctl-files";
 
 Json labels_of(const TemporaryPod& temporary) {
-  return Json::object({{kLabel, temporary.name}});
+  return Json::object({{kTemporaryLabel, temporary.name}});
 }
 
 Json meta_of(const StatefulSet& set, const TemporaryPod& temporary) {
@@ -54,6 +53,8 @@ Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
   if (auto resources = container["resources"];
       temporary.uses_minimal_requests && !resources.is_null()) {
     resources.set("requests", Json::object({{"cpu", "10m"}, {"memory", "32Mi"}}));
+    if (temporary.uses_minimal_limits)
+      resources.set("limits", Json::object({{"cpu", "200m"}, {"memory", "192Mi"}}));
     container.set("resources", resources);
   }
   const auto drain = Json::object({{"command", Json::Array{"nats-server", "--signal", "ldm=1"}}});

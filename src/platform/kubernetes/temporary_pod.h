@@ -16,6 +16,8 @@
 // the StatefulSet, so they are deleted with it.
 namespace platform {
 
+constexpr const char* kTemporaryLabel = "natsctl/temporary";
+
 struct TemporaryPod {
   std::string name;       // name of the Pod, Service and Secret, such as "natsctl-c"
   std::string container;  // name of the container in the template and in the Pod
@@ -29,6 +31,8 @@ struct TemporaryPod {
   // that it can be scheduled even if no Kubernetes node has room for another full-size server. Set
   // to false if a LimitRange forbids such small requests.
   bool uses_minimal_requests = true;
+  // If true, the limits are small as well, so that the Pod fits into what the members leave of a quota.
+  bool uses_minimal_limits = false;
 };
 
 base::Json secret_of(const StatefulSet& set, const TemporaryPod& temporary);

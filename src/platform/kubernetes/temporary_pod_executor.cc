@@ -6,6 +6,7 @@
 #include "base/wait.h"
 #include "net/reachability.h"
 #include "platform/audit.h"
+#include "platform/kubernetes/blocked_member.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_differences.h"
 #include "platform/kubernetes/pod_start_timeout.h"
@@ -30,7 +31,8 @@ constexpr base::nanoseconds kMinTemporaryPodLifetime = std::chrono::hours(12);
 constexpr int kMaxSecretUpdateAttempts = 10;  // conflicts with other changes of the Secret
 constexpr int kMaxTemporaryPodErrorLines = 15;
 
-// Returns the Pod with the smallest requests that Kubernetes admits.
+// Returns the Pod with the smallest requests that Kubernetes admits. A node that a run already depends
+// on, as its Secret shows, may also get lower limits: the members may have grown since it started.
 Result<Json> admitted_pod(Kubectl& kubectl, const StatefulSet& set, TemporaryPod temporary) {
   const auto small = pod_of(set, temporary);
   const auto admitted = kubectl.try_create(small);
@@ -38,6 +40,9 @@ Result<Json> admitted_pod(Kubectl& kubectl, const StatefulSet& set, TemporaryPod
   temporary.uses_minimal_requests = false;
   const auto large = pod_of(set, temporary);
   if (kubectl.try_create(large)) return large;
+  temporary.uses_minimal_requests = temporary.uses_minimal_limits = true;
+  const auto limited = pod_of(set, temporary);
+  if (!temporary.secret_uid.empty() && kubectl.try_create(limited)) return limited;
   return admitted.error();
 }
 
@@ -135,6 +140,8 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
   const auto stateful_set = TRY(set());
   auto model = temporary_;
   model.image = stateful_set.image;
+  if (const auto secret = TRY(find("secret")))
+    model.secret_uid = (*secret)["metadata"]["uid"].text();
   model.lifetime = std::chrono::ceil<std::chrono::seconds>(kMinTemporaryPodLifetime);
   const auto pod = admitted_pod(kubectl_, stateful_set, model);
   if (pod) return findings::Findings();
@@ -210,6 +217,14 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   TRY(base::wait_until({.progress = node_.name + ": waiting for the previous Pod to be deleted",
                         .interval = kTemporaryPodPollInterval},
                        is_deleted));
+  const base::Wait members{
+      node_.name + ": waiting for the StatefulSet's Pods to be scheduled first",
+      std::chrono::minutes(1),
+      std::chrono::seconds(1)};
+  if (!TRY(base::wait_until(members, [&]() -> Result<bool> {
+        return !TRY(has_blocked_member(kubectl_, stateful_set));
+      })))
+    return pod_error("not created, because a Pod of the StatefulSet is waiting for resources");
   // A Service that exists may lead elsewhere, and members would send their route password there.
   if (const auto service = TRY(find("service"))) TRY(kubectl_.remove(*service));
   const auto pod = TRY(admitted_pod(kubectl_, stateful_set, server_pod));

@@ -56,7 +56,7 @@ struct Namespace {
   }
 
   controller::Decision decide(const std::string& evicted = {}) {
-    return controller::decide(workload(), evicted);
+    return controller::decide(workload(), {evicted});
   }
 
   Json review(const std::string& fields) {
@@ -123,8 +123,11 @@ TEST_SUITE("controller: decisions") {
                           .revision = "new",
                           .message = "no image",
                           .reason = "ErrImagePull"};
+    CHECK(decide().state == State::waiting);
+    workload().pods[1].exited = true;
     CHECK(decide().state == State::refused);
     CHECK_FALSE(decide().job);
+    workload().pods[1].exited = false;
     workload().pods[1].reason = "Unschedulable";
     CHECK(decide().state == State::waiting);
     workload().pods[1].revision = "bad";

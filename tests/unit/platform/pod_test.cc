@@ -148,9 +148,9 @@ TEST_SUITE("platform: pods") {
     CHECK(timeout.has_expired({.name = "nats-0", .reason = "Error"}));
   }
 
-  TEST_CASE("an unschedulable Pod is pending, unlike one that has exited or has no image") {
+  TEST_CASE("a Pod without a node or an image is pending, unlike one that has exited") {
     CHECK(platform::is_pending(platform::read_pod(recorded("pod-nowhere"), "nowhere")));
-    CHECK_FALSE(platform::is_pending(platform::read_pod(recorded("pod-missing"), "missing")));
+    CHECK(platform::is_pending(platform::read_pod(recorded("pod-missing"), "missing")));
     CHECK_FALSE(platform::is_pending(platform::read_pod(recorded("pod-wrong"), "wrong")));
   }
 
