@@ -60,8 +60,11 @@ void call_api(support::Wire& client, const std::string& subject, const std::stri
   support::eventually(subject + " succeeds", [&] {
     client.send(fmt::format("PUB {} reply {}\r\n{}", subject, body.size(), body));
     try {
-      client.line_with("MSG reply");
-      return client.line().find("\"error\"") == std::string::npos;
+      // A request is dropped if it overtakes the subscription of a new stream.
+      auto line = client.next(std::chrono::milliseconds(500));
+      while (line && !line->starts_with("MSG reply"))
+        line = client.next(std::chrono::milliseconds(500));
+      return line && client.line().find("\"error\"") == std::string::npos;
     } catch (const support::WireError&) {
       return false;
     }
@@ -92,7 +95,8 @@ e2e::Trial trial_for(const Shape& shape, e2e::Procedure procedure) {
   e2e::Trial trial{.procedure = procedure,
                    .from = version_from("FROM", "2.10"),
                    .to = version_from("TO", "newest"),
-                   .temp_node = "never",
+                   // natsctl reaches the tenants' streams through the temporary node.
+                   .temp_node = shape.tenants() > 0 ? "auto" : "never",
                    .jetstream = true};
   if (procedure == e2e::Procedure::natsctl)
     trial.stable_for = std::chrono::seconds(3);  // its default
