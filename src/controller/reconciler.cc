@@ -54,14 +54,24 @@ std::string how_to_accept(const std::vector<std::string>& risks) {
                      platform::kAcceptAnnotation);
 }
 
+// The run record names a failed step only if the next run could not detect the problem itself.
+bool has_failed_harmlessly(const RunOutput& output, const Workload& workload) {
+  return output.reason == run::Reason::step_failed && workload.record &&
+         workload.record->failed_step.empty() && !output.has_recovered_server;
+}
+
+// A run that has taken over another reports a failed trial as a failed step.
+bool has_refused(const RunOutput& output, const Workload& workload) {
+  return run::exit_code_of(output.reason) <= run::kRefused ||
+         (has_failed_harmlessly(output, workload) && output.member.empty());
+}
+
 // Returns whether the run stopped without evidence against the template, so that it can be retried.
 bool is_transient(const RunOutput& output, const Workload& workload) {
   using enum run::Reason;
   const auto reason = output.reason;
-  // The run record names a failed step only if the next run could not detect the problem itself.
-  if (reason == step_failed)
-    return workload.record && workload.record->failed_step.empty() && output.risks.empty() &&
-           !output.has_recovered_server;
+  if (has_failed_harmlessly(output, workload))
+    return !output.member.empty() && output.risks.empty();
   return run::exit_code_of(reason) == run::kPaused || reason == locked || reason == drift ||
          reason == superseded || reason == lease_lost || reason == internal_error;
 }
@@ -372,7 +382,7 @@ void Reconciler::finish(Workload& workload) {
   status.state = State::waiting;
   status.reason = base::shortened(output.text, kMaxCauseBytes);
   if (!status.reason.ends_with('.') && !status.reason.ends_with(']')) status.reason += ".";
-  const bool is_refusal = run::exit_code_of(output.reason) <= run::kRefused;
+  const bool is_refusal = has_refused(output, workload);
   const bool is_retried = is_transient(output, workload);
   if (!active_->job.evicted.empty()) {
     if (!is_refusal && !is_retried) announce(workload, "EvictionFailed", status.reason, true);

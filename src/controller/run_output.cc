@@ -53,9 +53,9 @@ std::string RunOutput::add(const std::string& line) {
     auto sentences = ending->impact;
     // A refusal has much the same line for each Pod.
     const bool is_refusal = exit_code_of(reason) == run::kRefused;
-    sentences.insert(
-        sentences.begin(),
-        event->text.substr(0, is_refusal ? event->text.find('\n') : std::string::npos) + ".");
+    const auto cause =
+        event->text.substr(0, is_refusal ? event->text.find('\n') : std::string::npos);
+    sentences.insert(sentences.begin(), cause.ends_with('.') ? cause : cause + ".");
     text = one_line(base::join(sentences, " "));
     return text;
   }

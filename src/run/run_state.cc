@@ -371,10 +371,10 @@ RunRecord record_of(const RunState& state) {
   }
   if (record.node_in_progress.empty() && state.has_steps_left(earlier.node_in_progress))
     record.node_in_progress = earlier.node_in_progress;
-  // A new run detects on its own what blocks a pending or temporary node, and reruns maintenance commands.
+  // A new run detects on its own what blocks a pending or temporary node, and repeats staging and maintenance commands.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
   if (failed != nullptr && failed->action != playbook::kMaintainHost &&
-      !failed->type().adds_temp_node() &&
+      !failed->type().adds_temp_node() && failed->action != "stage-release" &&
       (!failed->is_of_member() || failed->node == record.node_in_progress))
     record.failed_step = failed->id;
   return record;

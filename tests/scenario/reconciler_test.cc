@@ -162,8 +162,10 @@ struct ManagedSet {
   }
 
   void end_run(run::Reason reason, const std::vector<std::string>& risks = {}) {
-    runs.back().output = {
-        .run = reason == run::Reason::findings ? "" : "run-1", .reason = reason, .risks = risks};
+    runs.back().output = {.run = reason == run::Reason::findings ? "" : "run-1",
+                          .member = last_member,
+                          .reason = reason,
+                          .risks = risks};
     runs.back().has_ended = true;
     step();
   }
@@ -184,6 +186,7 @@ struct ManagedSet {
   std::string pending_status;  // of nats-2, as JSON
   std::string rejection;       // why nats-2 cannot be created
   std::set<std::string> deleted;
+  std::string last_member = "nats-2";  // of a run that ends; empty for a cluster-wide step
   Json lease = Json::object({{"metadata", Json::object({{"name", "natsctl"}})}});
   bool is_api_down = false;
   Json annotations = Json::object();
@@ -370,6 +373,18 @@ TEST_SUITE("reconciler") {
     step(1h);
     CHECK(state() == "Failed");
     CHECK(runs.size() == 2);
+  }
+
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a failed trial after a takeover is a refusal") {
+    change_template();
+    leave_record({});
+    last_member.clear();
+    end_run(run::Reason::step_failed);
+    step(10s);
+    end_run(run::Reason::step_failed);
+    CHECK(state() == "Refused");
+    step(20s);
+    CHECK(runs.size() == 3);
   }
 
   TEST_CASE_FIXTURE(ManagedSet, "reconciler: a run that has died is repeated") {

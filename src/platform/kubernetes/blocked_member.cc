@@ -5,6 +5,7 @@
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/temporary_pod.h"
 #include "platform/kubernetes/trial_pod.h"
+#include "src/platform/kubernetes/pod_differences.h"
 
 #include <algorithm>
 
@@ -31,20 +32,7 @@ bool needs_capacity(const StatefulSet& set, const Pod& pod) {
 // Repeats the request of the StatefulSet controller as a dry run. Its FailedCreate Events have the
 // same text, but they outlast their cause, and reading them takes another permission.
 std::string find_creation_error(Kubectl& kubectl, const StatefulSet& set, const std::string& name) {
-  auto metadata = set.object["spec"]["template"]["metadata"];
-  metadata.set("name", name);
-  auto spec = set.object["spec"]["template"]["spec"];
-  auto volumes = spec["volumes"];
-  for (const auto& claim : set.object["spec"]["volumeClaimTemplates"].items()) {
-    const auto volume = claim["metadata"]["name"].text();
-    volumes.push(Json::object(
-        {{"name", volume},
-         {"persistentVolumeClaim", Json::object({{"claimName", volume + "-" + name}})}}));
-  }
-  spec.set("volumes", volumes);
-
-  const auto admitted = kubectl.try_create(Json::object(
-      {{"apiVersion", "v1"}, {"kind", "Pod"}, {"metadata", metadata}, {"spec", spec}}));
+  const auto admitted = preview_member(kubectl, set, name);
   const bool has_appeared = !admitted && admitted.error().code == base::ErrorCode::protocol;
   return admitted || has_appeared ? "" : "FailedCreate: " + admitted.error().what;
 }

@@ -35,9 +35,11 @@ std::string find_writer(const Json& spec, const std::string& volume, const std::
 
 }  // namespace
 
-base::Result<Json> preview_member(Kubectl& kubectl, const StatefulSet& set) {
+base::Result<Json> preview_member(Kubectl& kubectl,
+                                  const StatefulSet& set,
+                                  const std::string& pod) {
   auto metadata = set.object["spec"]["template"]["metadata"];
-  metadata.set("name", set.name + "-preview");
+  metadata.set("name", pod.empty() ? set.name + "-preview" : pod);
   auto spec = set.object["spec"]["template"]["spec"];
   auto volumes = spec["volumes"];
   for (const auto& claim : set.object["spec"]["volumeClaimTemplates"].items()) {

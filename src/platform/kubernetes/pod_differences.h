@@ -12,8 +12,11 @@
 namespace platform {
 
 // Returns a Pod with the complete template as admission webhooks would modify it, or the reason why
-// Kubernetes would reject it. Uses a dry run, so nothing is created.
-base::Result<base::Json> preview_member(Kubectl& kubectl, const StatefulSet& set);
+// Kubernetes would reject it. Uses a dry run, so nothing is created. `pod` is its name, which must
+// not be in use.
+base::Result<base::Json> preview_member(Kubectl& kubectl,
+                                        const StatefulSet& set,
+                                        const std::string& pod = {});
 
 class PodDifferences {
  public:
