@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // analyze-canary: sends real traffic to the canaries (the servers that are already updated), and
-// settles the suspicions that this raises (canary/analysis.h).
+// confirms or rules out suspected regressions (canary/analysis.h).
 //
-// A playbook runs this step twice per node. After the restart, it makes the server the leader of a
-// few active streams. Before the restart, it observes the clients and leaders that have just moved
-// away. For the last node, all of those are on canaries while one old server is still running.
+// A playbook runs this step twice per node. Before the restart, it observes the clients and leaders
+// that have just moved away. After the restart, it makes the server the leader of a few active
+// streams. Just before the last restart, all traffic is on canaries while one old server is still
+// available for comparison.
 #include "actions/action_factories.h"
 #include "actions/common/client_drain.h"
 #include "actions/common/meta_leader.h"
@@ -36,8 +37,9 @@ using canary::Suspicion;
 using canary::Verdict;
 using SuspicionState = canary::Comparison::State;
 
-// How long a run without a suspicion may wait for frequent traffic: before the last old server is
-// changed, and in all other steps together. Reconnects count toward the latter.
+// How long to wait for frequent traffic if no regression is suspected. kMaxLastWait applies before
+// the last old server is changed. kMaxEarlyWait is the total for all other steps, including
+// reconnects.
 constexpr base::nanoseconds kMaxLastWait = std::chrono::milliseconds(2500);
 constexpr base::nanoseconds kMaxEarlyWait = std::chrono::milliseconds(1500);
 constexpr base::nanoseconds kMaxWaitForRetry = std::chrono::seconds(5);
@@ -65,7 +67,7 @@ class CanaryStep {
       TRY(reconnect_leaf_nodes());
       TRY(reconnect_applications());
     }
-    // A reload has no such step before each change, but only after it.
+    // A reload runs this step only after each change, so the last chance comes one server earlier.
     const bool is_last_chance =
         restarts_servers() ? is_before_last_restart : old_servers.size() == 1;
     TRY(wait_for_traffic(is_last_chance));
@@ -83,7 +85,7 @@ class CanaryStep {
       const bool needs_jetstream = !analysis_.untested_streams().empty() ||
                                    !analysis_.quiet_streams().empty() ||
                                    !analysis_.suspicions().empty();
-      // At the pace of a very large cluster, a minute would be too short for a comparison.
+      // Cap the /jsz age, or a very large cluster would yield too few samples for a comparison.
       const auto max_age = std::min(
           cluster::Freshness::paced(context_.poller.latest()).max_jetstream_age, kMaxLastWait);
       context_.poller.fetch(needs_jetstream ? cluster::Freshness{max_age}
@@ -111,12 +113,13 @@ class CanaryStep {
     return {};
   }
 
-  // Some pairs of releases need the leader of a work queue on one side; see lead_work_queues.cc.
+  // Some upgrade paths require a work queue's leader to be upgraded; see lead_work_queues.cc.
   bool is_movable(const cluster::RaftGroupView& group, const cluster::Snapshot& now) const {
     return group.leader() && !cluster::needs_upgraded_leader(context_.plan, group, now);
   }
 
-  // Returns a server with a replica of the group on that side; empty if there is none.
+  // Returns a canary (or an old server, if not `on_canary`) that hosts a replica; empty if none
+  // does.
   std::string find_replica(const cluster::RaftGroupView& group, bool on_canary) const {
     const auto at = std::ranges::find_if(group.replicas, [&](const auto& replica) {
       return analysis_.is_canary(replica.node) == on_canary;
@@ -124,8 +127,9 @@ class CanaryStep {
     return at == group.replicas.end() ? "" : at->node;
   }
 
-  // A canary does not restart again, so each of these moves replaces a later one. Before 2.11 a request cannot name the
-  // next leader, which is certain to be a canary only when the last old server steps down.
+  // Moves the leaders of untested streams to canaries. A canary does not restart again, so each
+  // move saves a later one. Before 2.11, a request cannot name the next leader, so a canary is
+  // certain to win only when the last old server steps down.
   Result<void> lead_streams(bool is_last_chance) {
     const auto now = context_.poller.latest();
     const auto groups = cluster::raft_groups(now);
@@ -135,7 +139,7 @@ class CanaryStep {
       if (group == groups.end() || !is_movable(group->second, now)) continue;
       const bool can_choose = cluster::supports_placement(now, group->second.leader()->node);
       const auto canary = find_replica(group->second, true);
-      // step-down has just asked the others, and the sample may not show that yet.
+      // Skip leaders that the step-down action has just moved; the sample may not show that yet.
       const bool is_due = is_last_chance ? !can_choose
                                          : can_choose && analysis_.is_canary(context_.step.node) &&
                                                moves.size() < kMaxEarlyMoves;
@@ -154,7 +158,8 @@ class CanaryStep {
     return {};
   }
 
-  // A drain leaves leaf nodes to the restart, after which they could not return to an old server.
+  // Disconnects untested leaf nodes so that they try a canary. Otherwise they would move only at
+  // the restart, when there is no old server left to fall back to.
   Result<void> reconnect_leaf_nodes() {
     const auto& node = context_.step.node;
     const auto now = context_.poller.latest();
@@ -179,7 +184,8 @@ class CanaryStep {
     return {};
   }
 
-  // Clients that choose their next server at random would move only in lame duck mode. Most of these disconnects replace that one.
+  // Disconnects untested clients that pick their next server at random, which would otherwise move
+  // only in lame duck mode. Most of them are still disconnected only once.
   Result<void> reconnect_applications() {
     const auto& node = *context_.plan.find(context_.step.node);
     const auto all = list_connections(context_.poller, cluster::Poller::Subjects::list);
@@ -220,7 +226,8 @@ class CanaryStep {
   }
 
   Result<void> wait_for_traffic(bool is_last_chance) {
-    // A resumed run has forgotten the traffic for which it had stopped, and that traffic may be infrequent.
+    // A resumed run has no samples of the traffic that paused it. That traffic may be infrequent,
+    // so wait longer for the error to recur.
     const bool has_failed_before = std::ranges::any_of(*context_.found, [&](const auto& finding) {
       return (finding.id == canary::kRegression.id || finding.id == canary::kInconclusive.id) &&
              findings::blocks(finding, context_.plan.policy.accept);
@@ -234,7 +241,7 @@ class CanaryStep {
     }
     const auto budget = is_last_chance ? kMaxLastWait : kMaxEarlyWait - observer_.time_waited;
     const auto started = context_.clock.now();
-    // A stream that has passed may since have begun to reject publishes. Telling takes two counts.
+    // A stream that passed earlier may now reject publishes. Detecting that takes two samples.
     const auto needs_second_count = [&] {
       return !analysis_.quiet_streams().empty() &&
              context_.clock.now() - started <= canary::Observer::kCountInterval;
@@ -259,7 +266,7 @@ class CanaryStep {
     return std::ranges::count(suspicions, state, &Suspicion::state) > 0;
   }
 
-  // Omits what the operator has accepted, and what an earlier step has already given its time.
+  // Returns the suspicions that are neither accepted nor already investigated by an earlier step.
   std::vector<Suspicion> open_suspicions() const {
     const auto& accepted = context_.plan.policy.accept;
     auto suspicions = analysis_.suspicions();
@@ -278,7 +285,7 @@ class CanaryStep {
     return suspicions;
   }
 
-  // Moves the leaders that handle the suspected traffic, where they have a replica on that side.
+  // Moves the leaders that handle the suspected traffic to `side`, if they have a replica there.
   Result<void> move_traffic(const std::vector<Suspicion>& suspicions, Side side) {
     if (suspicions.empty()) return {};
     const auto attempt = [&]() -> Result<Failures> {
@@ -301,7 +308,7 @@ class CanaryStep {
         TRY(move_meta_leader_to(context_, analysis_.servers_on(side)));
       return failures;
     };
-    // The elections are only a means to an end, so their notes would bury the result.
+    // Send notes about elections to the log, so that they do not obscure the result.
     const auto add_note = std::exchange(
         context_.add_note, [](const std::string& note) { base::log::info("canary: {}", note); });
     auto moved =
@@ -310,8 +317,8 @@ class CanaryStep {
     return moved;
   }
 
-  // Sends the suspected traffic wherever its comparison needs it next, until all suspicions are
-  // settled. A single error can wait until the last old server is about to be changed.
+  // Moves the suspected traffic between canaries and old servers until every suspicion is resolved.
+  // A one-off error is not investigated until the last old server is about to be changed.
   Result<void> investigate(bool is_last_chance) {
     const auto first = open_suspicions();
     if (is_last_chance ? first.empty() : !any_in(SuspicionState::failing, first)) return {};
@@ -339,7 +346,7 @@ class CanaryStep {
           side == Side::canary ? "testing on a canary:" : "testing on an old server:";
       for (const auto& suspicion : suspicions)
         move += " " + suspicion.finding.subject + ": " + suspicion.finding.what;
-      // An election can fail, or move a leader again.
+      // Repeat the move periodically, because an election can fail or move a leader back.
       const bool is_due = std::exchange(last_move, move) != move ||
                           context_.clock.now() - moved_at >= kMoveRetryInterval;
       if (!has_old_server || !is_due) return false;
@@ -352,8 +359,8 @@ class CanaryStep {
     return {};
   }
 
-  // Without an old server, there is nothing left to protect. The run then continues, and its result
-  // reports the recorded findings.
+  // Records the findings, and fails if they block the run. If no old server remains, stopping would
+  // protect nothing, so the run continues and reports the findings in its result.
   Result<void> conclude() {
     findings::Findings found;
     auto suspicions = open_suspicions();
@@ -372,7 +379,7 @@ class CanaryStep {
       base::log::info("canary: verdict: {}", base::redacted_output(findings::to_line(finding)));
     context_.record_findings(found);
     if (analysis_.servers_on(Side::old_server).empty()) return {};
-    // Traffic that has returned to an old server must not skip its test on a canary.
+    // If the run continues, test the traffic on canaries again. Otherwise, move it to old servers.
     auto refusal = findings::refusal(found, context_.plan.policy.accept);
     TRY(refusal ? move_traffic(investigated_, Side::canary)
                 : move_traffic(suspicions, Side::old_server));

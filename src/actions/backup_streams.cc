@@ -32,7 +32,7 @@ using base::Result;
 
 constexpr std::size_t kMaxNamedStreams = 5;
 
-// The decompressed content of a file.
+// Reads and decompresses an S2 file.
 class ArchiveReader {
  public:
   explicit ArchiveReader(const base::fs::path& file) : file_(file, std::ios::binary) {}

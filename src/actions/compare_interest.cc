@@ -36,8 +36,8 @@ constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(500);
 constexpr base::nanoseconds kElectionTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kSubscribeTimeout = std::chrono::seconds(2);  // by a new leader
 
-// Makes the leaders of the streams step down, and waits for other ones. Returns the names of the
-// streams whose leaders have stepped down. The others are in accounts in which natsctl has no user.
+// Asks the stream leaders to step down and waits for new leaders. Returns the names of the streams
+// whose leader stepped down. Skips streams in accounts that natsctl cannot access.
 Result<std::set<std::string>> change_leaders(const Context& context, const Groups& streams) {
   cluster::StreamAccess access(context.plan, context.poller);
   std::mutex mutex;
@@ -84,7 +84,7 @@ Result<void> wait_for_leaders(Context& context,
   return {};
 }
 
-// Like find_missing_subscriptions(), until all members have responded.
+// Retries find_missing_subscriptions() until all members have responded.
 Result<std::pair<Missing, Subscriptions>> compare_all_members(
     const Context& context, const std::vector<const plan::Node*>& servers) {
   base::Wait wait{.timeout = context.plan.policy.gates.timeout, .interval = kPollInterval};

@@ -13,8 +13,8 @@
 
 #include <fmt/core.h>
 
-// add-replicas and restore-replicas: streams and consumers with one or two replicas have three
-// while the servers restart. cluster/replication.h selects them.
+// add-replicas and restore-replicas: scale R1 and R2 streams and consumers to R3 while the servers
+// restart. cluster/replication.h selects them.
 namespace actions {
 
 namespace {
@@ -39,8 +39,8 @@ Result<void> try_restore_replicas(Context& context) {
 
 // ---- add-replicas
 
-// Decides for one candidate after the other whether it is kept online. The checks can see neither the
-// limits of a tier nor the access through the temporary node.
+// Decides, one candidate at a time, which groups can be kept online. Covers what the preflight
+// checks cannot see: account tier limits and access through the temporary node.
 class CandidateFilter {
  public:
   explicit CandidateFilter(const Context& context) : access_(context.plan, context.poller) {}
@@ -53,8 +53,8 @@ class CandidateFilter {
   }
 
  private:
-  // An account with tiers has limits for each replica count, which monitoring does not report.
-  // Beyond them it would reject messages.
+  // A tiered account has separate limits for each replica count, which monitoring does not report.
+  // Exceeding the R3 limits would make publishes fail.
   Result<bool> fits_tier(const cluster::RaftGroupView& stream) {
     const auto account = stream.domain + " " + stream.account;
     if (!tiers_.contains(account)) {
@@ -77,8 +77,8 @@ class CandidateFilter {
   std::map<std::string, std::uint64_t> added_;  // bytes of the earlier candidates
 };
 
-// Adds the candidates that are kept online to context.scaled. Returns the obstacles that the checks
-// could not know.
+// Adds the candidates that can be kept online to context.scaled. Returns only the failures that the
+// preflight checks could not predict.
 Result<Failures> record_candidates(Context& context,
                                    const std::vector<cluster::ReplicationCandidate>& candidates) {
   CandidateFilter filter(context);
@@ -104,8 +104,8 @@ Result<Failures> record_candidates(Context& context,
   return failures;
 }
 
-// A new replica can begin with the latest message, and still count as current (seen with 2.10.29 and
-// 2.11.17). It must be found before it can lead.
+// Finds incomplete replicas before they can become leaders. A new replica can start at the latest
+// message and still count as current (seen with 2.10.29 and 2.11.17).
 Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& streams) {
   Failures failures;
   if (streams.empty()) return failures;
@@ -143,8 +143,8 @@ Result<Failures> scale_up(Context& context) {
   return failures;
 }
 
-// The new replicas may never become current. The server that had all data before is complete as long
-// as it leads the stream and its consumers.
+// Scales failed groups back down without waiting for the new replicas, which may never become
+// current. This is safe as long as the original server leads the stream and its consumers.
 Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
   GroupKeys keys;
   for (const auto& [key, original] : context.scaled) {
@@ -196,7 +196,7 @@ Result<void> try_add_replicas(Context& context) {
        .risk = risk});
 }
 
-// ---- by hand
+// ---- runbook commands
 
 Lines commands_that_add_replicas(const Manual& manual, const playbook::Step&) {
   const auto count = std::to_string(kOnlineReplicas);
@@ -216,8 +216,9 @@ Lines commands_that_add_replicas(const Manual& manual, const playbook::Step&) {
   return lines;
 }
 
-// A group keeps the replica of its leader. Consumers go with their stream. Those of a work queue or an
-// interest stream may never have fewer replicas than it.
+// Scaling down keeps the leader's replica, so stream and consumer leaders move back first.
+// Consumers of work queue and interest streams are scaled last, because they cannot have fewer
+// replicas than their stream.
 Lines commands_that_restore_replicas(const Manual& manual, const playbook::Step&) {
   Lines leaders;
   Lines first;

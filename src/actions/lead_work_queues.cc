@@ -11,10 +11,11 @@
 
 #include <fmt/core.h>
 
-// lead-work-queues: makes an upgraded member the leader of work queues and interest streams. Before
-// 2.11 each replica removes an acknowledged message by itself. Since then it waits for a leader's
-// order, which an older leader does not send, so it keeps these messages. It orders their removal if it
-// leads the stream while the leader of a consumer changes.
+// lead-work-queues: makes an upgraded member the leader of work queue and interest streams.
+//
+// Before 2.11, each replica removes acked messages independently. Newer replicas wait for the
+// leader to propose the removal, which an older leader never does, so they keep the messages. An
+// upgraded stream leader proposes the outstanding removals when a consumer's leader changes.
 // Source: nats-server server/stream.go, ackMsg; seen with 2.10.27 and 2.15.1.
 namespace actions {
 
@@ -42,7 +43,7 @@ std::string next_leader(const Context& context,
 // Returns the streams that need an upgraded leader and can get one. Includes those that the step's
 // node does not report yet.
 base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
-  constexpr auto kElectionTime = std::chrono::seconds(10);  // a stream without a leader is silent
+  constexpr auto kElectionTime = std::chrono::seconds(10);  // leaderless streams do not respond
   const auto now = context.poller.fetch();
   GroupKeys keys;
   for (const auto& [key, group] : cluster::raft_groups(now)) {

@@ -38,7 +38,7 @@ using base::Result;
 
 constexpr base::nanoseconds kMaintenanceTimeout = std::chrono::hours(1);
 
-// Kubernetes reports the name of its node, so the names are quoted.
+// Substitutes {host} and {node}. Names are shell-quoted, since they may come from Kubernetes.
 std::string with_names(std::string command, const playbook::Step& step) {
   for (const auto& [variable, name] :
        {std::pair("{host}", step.argument(playbook::kHost)), std::pair("{node}", step.node)}) {
@@ -66,7 +66,8 @@ Result<void> check_status(const std::string& command,
                                output.size() - std::min(output.size(), kMaxOutput))))));
 }
 
-// `kubectl drain` refuses a Pod that no controller would replace. The run starts it again afterwards.
+// Removes the temporary node from the host, because `kubectl drain` refuses to evict a Pod without
+// a controller. The run starts the temporary node again afterwards.
 Result<void> clear_machine_of_temp_node(Context& context) {
   if (!context.temp_node_expected || !context.plan.temp_node) return {};
   const auto facts = TRY(facts_of(context, context.plan.temp_node->node));
@@ -121,7 +122,7 @@ base::fs::path boot_file(const Context& context) {
 Result<platform::Boot> wait_for_host(Context& context,
                                      const plan::Node& node,
                                      const std::string& former) {
-  // The firmware of a large machine takes minutes.
+  // A large machine can spend minutes in firmware initialization.
   const auto timeout = 3 * context.plan.policy.gates.timeout;
   const auto host = node.executor.host_name();
   Result<platform::Boot> boot = platform::Boot();
@@ -148,7 +149,7 @@ Result<platform::Boot> wait_for_host(Context& context,
                                 : "the host is unreachable over ssh; check its console"));
 }
 
-// The other members of the host have had their turn, and may have leaders and clients again.
+// Drains the host's other members, which may have regained leaders and clients since their steps.
 Result<void> relieve_neighbors(Context& context, const plan::Node& node) {
   for (const auto& other : context.plan.nodes) {
     if (other.name == node.name || other.executor.host_name() != node.executor.host_name())
@@ -179,7 +180,7 @@ Result<void> request_reboot(Context& context, const plan::Node& node, const std:
   };
   auto stopped = stop_by_lame_duck_mode(context, node, *server);
   context.wait_until_safe_to_stop = [] { return Result<void>(); };
-  // The host may be gone before natsctl has seen the exit of the server.
+  // The host may go down before natsctl sees the server exit.
   const bool is_gone = !stopped && is_confirmed && stopped.error().code != ErrorCode::canceled;
   return is_gone ? Result<void>() : stopped;
 }

@@ -18,7 +18,7 @@ namespace {
 
 using base::Result;
 
-// Returns the ordered consumers of nats.go at which a client waits, by cluster::stable_consumer_key().
+// Returns the nats.go ordered consumers with a pending pull, by cluster::stable_consumer_key().
 std::map<std::string, const cluster::RaftGroupView*> ordered_consumers(
     const cluster::RaftGroups& groups) {
   std::map<std::string, const cluster::RaftGroupView*> found;
@@ -29,7 +29,7 @@ std::map<std::string, const cluster::RaftGroupView*> ordered_consumers(
   return found;
 }
 
-// Other streams remove the messages for which no consumer waits, so that a successor would miss some.
+// Requires limits retention. Other streams may remove messages before the consumer is recreated.
 bool must_move(const cluster::RaftGroupView& consumer,
                const cluster::RaftGroups& groups,
                const std::string& node) {
@@ -37,7 +37,7 @@ bool must_move(const cluster::RaftGroupView& consumer,
          consumer.replicas.front().stream->config.retention == "limits";
 }
 
-// Returns a snapshot with their successors, as far as these have come within a second.
+// Waits up to a second for clients to recreate the consumers, and returns the latest snapshot.
 Result<cluster::Snapshot> wait_for_successors(const Context& context, const Groups& restarted) {
   const base::Wait wait{
       "waiting for ordered consumers", std::chrono::seconds(1), std::chrono::milliseconds(50)};
@@ -54,8 +54,9 @@ Result<cluster::Snapshot> wait_for_successors(const Context& context, const Grou
   return now;
 }
 
-// An ordered consumer is lost when its server stops, and the client takes 10 to 30 s to notice. Its
-// replacement is placed at random. Moving it by scaling does not work (seen with 2.12.15).
+// Deletes the node's ordered consumers so that clients recreate them immediately. Otherwise they
+// are lost when the server stops, and clients take 10 to 30 s to notice. Placement is random, so
+// this can take several rounds. Moving them by scaling does not work (seen with 2.12.15).
 Result<Failures> move_ordered_consumers(Context& context) {
   constexpr int kMaxRounds = 8;
   cluster::StreamAccess access(context.plan, context.poller);
@@ -67,7 +68,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
     const auto groups = cluster::raft_groups(now);
     Groups moved;
     for (const auto& [key, group] : ordered_consumers(groups)) {
-      // A client that has got no message yet would begin elsewhere in the stream.
+      // A client that has not received a message yet would restart at a different position.
       const bool has_cursor = round > 0
                                   ? tried_readers.contains(key)
                                   : group->replicas.front().consumer->delivered.consumer_seq > 0;
@@ -83,7 +84,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
                        moved,
                        Concurrency::requests,
                        [&](const auto& group) -> Result<void> {
-                         // Its client may have been faster.
+                         // Ignore errors: the client may have deleted the consumer already.
                          static_cast<void>(TRY(access.api(group))->request(group, "DELETE"));
                          return {};
                        }));

@@ -109,8 +109,7 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context,
   return results;
 }
 
-// A sample may be late or inconsistent on a busy host, so conditions have the time of a gate to be
-// met.
+// Retries for up to the gate timeout, since samples from a busy host may be late or inconsistent.
 Result<void> wait_until_verified(Context& context) {
   context.poller.ignore_jetstream(false);
   const base::Wait wait{.timeout = context.plan.policy.gates.timeout,

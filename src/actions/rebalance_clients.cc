@@ -32,7 +32,7 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr int kMaxRounds = 30;
-// Consecutive rounds without an improvement: one per server that a client may visit, within limits.
+// Bounds on the number of consecutive rounds without improvement. One round per server is allowed.
 constexpr std::size_t kMinStalledRounds = 3;
 constexpr std::size_t kMaxStalledRounds = 8;
 // How many more clients may reconnect to the same server than move to another one.
@@ -76,7 +76,8 @@ class Rebalance {
     return Error(ErrorCode::not_found, "natsctl has no access to the system account");
   }
 
-  // First empties a temporary node that is about to leave. Each round may send it some clients again.
+  // Counts the members' clients. First drains the temporary node, which is about to be removed and
+  // may receive clients in every round.
   Result<clients::Load> count_on_members() const {
     const auto& temp = context_.plan.temp_node;
     if (temp && context_.temp_node_expected &&
@@ -108,9 +109,9 @@ class Rebalance {
                  "the remaining clients are short-lived or the only subscribers of a subject");
   }
 
-  // Libraries try their servers in turn, a restarted one last. So if the node `has_arrivals` from the
-  // previous round, these are the clients that need the fewest further moves. Returns how many
-  // clients were disconnected.
+  // Disconnects up to `count` clients and returns how many it disconnected. Libraries try servers
+  // in order, with a restarted one last. If the node gained clients in the previous round
+  // (`has_arrivals`), those go first, because they need the fewest further moves.
   Result<int> move_from(const std::string& node,
                         int count,
                         bool has_arrivals,
@@ -120,10 +121,11 @@ class Rebalance {
       if (context_.clock.now() >= mover_.deadline())
         return Error(ErrorCode::timeout, "clients are moving too slowly");
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
-      // A move by rate does not wait for every client, which must not disqualify the others.
+      // Keep the initial list when moving by rate. Otherwise, clients that are still reconnecting
+      // would make the rest of their application look unsafe to move.
       if (!expected_ || !mover_.moves_by_rate())
         expected_ = TRY(load_expected_clients(context_.run_directory));
-      // The oldest are first.
+      // Candidates are ordered oldest first.
       auto candidates =
           clients::find_safe_to_disconnect(node, all, closed, *expected_, context_.clock.wall());
       if (has_arrivals) std::ranges::reverse(candidates);

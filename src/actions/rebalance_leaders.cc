@@ -7,10 +7,9 @@
 
 #include <fmt/core.h>
 
-// rebalance-leaders: distributes the leaders evenly, since after a rolling upgrade the member that was
-// restarted last leads nothing. The streams of each cluster are balanced, and so are its consumers.
-// Best effort: leaders that cannot be moved stay and are not an error. Those with a single replica
-// count as the load of their server.
+// rebalance-leaders: distributes leaders evenly, since the member that was restarted last leads
+// nothing after a rolling upgrade. Streams and consumers are balanced separately in each cluster.
+// R1 groups cannot move, but count toward their server's load. This is a best-effort step.
 namespace actions {
 
 namespace {

@@ -21,11 +21,12 @@
 
 #include <fmt/core.h>
 
-// The steps of `natsctl reload`. A reload is atomic: if one changed key requires a restart, the server logs
-// an error and keeps its previous config. Source: nats-server server/reload.go
+// The steps of `natsctl reload`. A reload is atomic: if one changed key requires a restart, the
+// server logs an error and keeps its previous config. Source: nats-server server/reload.go
 //
-// A new route password is reloaded on all servers at once. natsctl may die between two signals. So each host
-// is first instructed to reload its server when that loses a route, which the first reload causes (I27).
+// A new route password must be reloaded on all servers at once, but natsctl could crash between two
+// signals. Each host is therefore first told to reload its server as soon as a route closes. The
+// first reload then triggers all the others (I27).
 namespace actions {
 
 namespace {
@@ -89,7 +90,8 @@ Result<void> change_files(Context& context,
       });
 }
 
-// A server that exits during the change can then be started again as it was, and its user stays known.
+// Adopts the servers and saves their config files, so that a server that exits during the change
+// can be restarted with its previous config and OS user.
 Result<void> record_servers_and_files(Context& context) {
   TRY(on_each_host(context, members_of_step(context), [&](const auto& node, auto&) {
     auto own = context_for(context, context.step);
@@ -104,7 +106,7 @@ Result<void> install_files(Context& context) {
 
 // ---- verification
 
-// With the old certificate, a server remains healthy until that expires.
+// Checks that the new certificate is served. Health checks pass with the old one until it expires.
 Result<void> verify_certificate(Context& context,
                                 const plan::Node& node,
                                 const config::ServerConfig& config,
@@ -112,7 +114,7 @@ Result<void> verify_certificate(Context& context,
   const auto tls = config.tls(config::Listener::clients);
   if (!tls || tls->certificates.empty()) return {};
   const auto& file = tls->certificates.front();
-  // A server that verifies its clients logs this handshake as an error.
+  // Avoid an unnecessary handshake: a server that verifies client certificates logs it as an error.
   if (tls->verifies && !may_have_new_certificate) return {};
   auto expected = net::certificate_in(TRY(context.executors.at(node.name)->read_file(file)));
   if (!expected) return std::move(expected).error().in(file);
@@ -153,7 +155,7 @@ bool has_pending_tls_file(const config::ServerOnHost& server, const config::Serv
 
 // ---- reloads
 
-// As the servers see them, and as the plan has them.
+// Returns the route ports from both the server configs and the plan, which may differ.
 std::set<int> route_ports(const Members& members) {
   std::set<int> ports;
   for (const auto& [name, config] : config::read_server_configs(members)) {
@@ -178,7 +180,7 @@ Result<void> signal_together(Context& context, const std::vector<ReloadObserver>
     });
   };
   if (members.size() > 1) TRY(follow(route_ports(members)));
-  // After a failure, the hosts that have got no signal still follow.
+  // If this fails partway, the remaining hosts still reload when their routes close.
   TRY(on_each_host(context, members, [&](const auto& node, auto& executor) {
     return executor.signal(platform::Signal::reload, servers.at(node.name));
   }));

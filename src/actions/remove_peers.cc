@@ -48,9 +48,10 @@ Result<void> remove_peer(Context& context, const cluster::MetaPeer& gone) {
   return {};
 }
 
-// When a stream loses a peer, each of its durable consumers gets all peers of the stream, whatever its own
-// count is. An empty replica may then win the election, and deliver everything again (observed on 2.10.27).
-// So this scales up the consumers that `is_affected` selects, which restore-replicas undoes.
+// Scales the consumers selected by `is_affected` to their stream's replica count; restore-replicas
+// undoes this. When a stream loses a peer, its durable consumers are assigned all of the stream's
+// peers, regardless of their own replica count. An empty replica could then win the election and
+// redeliver every message (observed on 2.10.27).
 template <class Predicate>
 Result<void> scale_consumers_up(Context& context, const Predicate& is_affected) {
   const auto now = TRY(poll_all_streams(context));
@@ -67,12 +68,12 @@ Result<void> scale_consumers_up(Context& context, const Predicate& is_affected) 
   }
   if (keys.empty()) return {};
   TRY(context.record_scaled(context.scaled));
-  // The replica on the peer that is gone never becomes current.
+  // Ignore per-group failures, because the replica on the lost peer never becomes current.
   TRY(scale_groups(context, keys, kTimeToCopyConsumers));
   return {};
 }
 
-// The consumers that only the removed peer had appear one after the other, with too many replicas.
+// Consumers that existed only on the removed peer reappear gradually, with too many replicas.
 Result<void> wait_for_new_replicas(Context& context) {
   return retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
     TRY(scale_consumers_up(context, [](const auto&, const cluster::RaftGroupView& consumer) {
@@ -97,7 +98,7 @@ Result<void> remove_named_peers(Context& context) {
     if (auto removed = remove_peer(context, gone); !removed)
       return std::move(removed).error().in("cannot remove " + gone.label());
   }
-  TRY(context.pause(kTimeToCopyConsumers));  // nothing announces the groups that are yet to appear
+  TRY(context.pause(kTimeToCopyConsumers));  // give reassigned groups time to appear
   return wait_for_new_replicas(context);
 }
 

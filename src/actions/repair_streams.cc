@@ -81,7 +81,8 @@ class StreamRebuilder {
     return {};
   }
 
-  // Returns the state to which the group returns. An unfinished upgrade may have scaled it already.
+  // Returns the group's scaling record. Keeps the original count from an unfinished upgrade, if
+  // any.
   ScaledGroup intent_for(const cluster::RaftGroupView& group, int replicas) const {
     const auto earlier = context_.scaled.find(group.key());
     auto intent = earlier == context_.scaled.end() ? original_state_of(group) : earlier->second;
@@ -90,8 +91,8 @@ class StreamRebuilder {
     return intent;
   }
 
-  // A consumer without a replica on the good server would lose its position with the stream's replica.
-  // Scaling it up and down moves it there. An ephemeral one cannot be moved, and would be left broken.
+  // Moves consumers to the good server by scaling them up and down. Otherwise they would lose their
+  // position when the stream is scaled down. Ephemeral consumers cannot be moved and are deleted.
   Result<void> bring_consumers() {
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
@@ -135,7 +136,7 @@ class StreamRebuilder {
     for (const auto* consumer : cluster::consumers_of(groups, stream_)) {
       if (consumer->may_be_recreated()) continue;
       all.insert(consumer->key());
-      // The others follow their stream.
+      // Only consumers with an explicit replica count need scaling; the rest follow their stream.
       if (!consumer->is_ephemeral() && consumer->replicas.front().consumer->config.num_replicas > 1)
         scaled.insert(consumer->key());
     }
@@ -173,13 +174,13 @@ Result<std::string> establish_good_replica(Context& context,
                            base::shell_word(stream.path() + "=SERVER")));
 }
 
-// Fails unless the operator has accepted the loss of all that only other replicas have.
+// Fails unless the operator has accepted losing the messages that the named replica is missing.
 Result<void> check_named_replica(Context& context,
                                  const cluster::RaftGroupView& stream,
                                  const std::string& named,
                                  const cluster::Damage& damage) {
   auto dropped = find_dropped(TRY(read_replicas(context, stream, named, damage.truncated)));
-  // The readings do not show what follows the end of a replica.
+  // The readings do not cover messages missing from the end of a replica.
   if (damage.lacking.contains(named))
     dropped.count = std::max(dropped.count, damage.lacking.at(named));
   const auto path = stream.path();
@@ -196,7 +197,7 @@ Result<std::map<std::string, std::string>> choose_good_replicas(
     Context& context, bool (*is_selected)(const cluster::RaftGroupView&)) {
   const auto options = playbook::repair_options_of(
       context.steps ? *context.steps : playbook::Steps{.list = {context.step}});
-  TRY(poll_all_streams(context));  // without the response of a server, its damage would not show
+  TRY(poll_all_streams(context));  // an unresponsive server could hide damage
   const auto damages = cluster::compare_streams(context.poller).damages;
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);
@@ -219,7 +220,7 @@ Result<std::map<std::string, std::string>> choose_good_replicas(
 }
 
 Result<void> repair_damaged_streams(Context& context) {
-  // A stream that an earlier attempt has left with one replica is good, and only needs the others back.
+  // If an earlier attempt left a stream at R1, that replica is the good one. Just scale it back up.
   if (has_shrunk(context.scaled)) TRY(require_success(restore_groups(context)));
   const auto good_by_key = TRY(choose_good_replicas(context, [](const auto&) { return true; }));
   const auto now = TRY(poll_all_streams(context));
@@ -248,7 +249,7 @@ Result<void> elect_good_replicas(Context& context) {
 Action repair_streams() {
   return {.name = "repair-streams",
           .apply = repair_damaged_streams,
-          // Which replica is a good one cannot be told by hand.
+          // There is no manual procedure for identifying the good replica.
           .manual_commands = [](const Manual& manual, const playbook::Step&) {
             return Lines{manual.natsctl({"repair"})};
           }};

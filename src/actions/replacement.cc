@@ -20,12 +20,13 @@
 
 #include <fmt/core.h>
 
-// move-streams and retire-server are the steps of `natsctl replace`. cancel-moves and reinstate-server undo them.
+// move-streams and retire-server are the steps of `natsctl replace`. cancel-moves and
+// reinstate-server undo them.
 //
-// A peer that is removed takes its replicas with it. Streams that only it had come back empty, and /healthz
-// does not show that. So each stream is moved first: JetStream adds a replica, lets it catch up, and drops
-// the old one. It completes a move without natsctl. The server is stopped only while it holds nothing. Until
-// then it may get new streams, since natsctl does not edit its tags.
+// Removing a peer discards its replicas. Its R1 streams are recreated empty, which /healthz does
+// not report. Each stream is therefore moved first: JetStream adds a replica, lets it catch up, and
+// drops the old one, even if natsctl exits. The server is stopped only when it has no replicas.
+// Until then, JetStream may place new streams on it, since natsctl does not edit its tags.
 // Source: nats-server server/jetstream_api.go, jsLeaderServerStreamMoveRequest.
 namespace actions {
 
@@ -68,12 +69,13 @@ class Evacuation {
   }
 
  private:
-  // More at a time would only delay each other, and the elections of the meta group.
+  // More concurrent moves would only slow each other down and delay meta group elections.
   static constexpr std::size_t kMaxMoves = 16;
   // A request may be lost in an election.
   static constexpr auto kRepeatAfter = std::chrono::seconds(5);
 
-  // A new replica is a copy of the leader, and the old one is dropped for it.
+  // Checks that the leaders have all messages, since a move replaces a replica with a leader's
+  // copy.
   Result<void> check_sources() {
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
@@ -84,7 +86,7 @@ class Evacuation {
     return require_success(find_differing_streams(context_, leaders, kRepeatAfter));
   }
 
-  // Requests the moves that are due. Returns whether the server holds nothing.
+  // Requests the moves that are due. Returns true once the server has no streams left.
   Result<bool> advance(std::string& progress) {
     const auto now = TRY(poll_all_streams(context_));
     const auto groups = cluster::raft_groups(now);
@@ -107,7 +109,7 @@ class Evacuation {
     return false;
   }
 
-  // The newest replica has the fewest bytes. Until there is one, the whole stream is left.
+  // Estimates the bytes left to copy, assuming that the smallest replica is the new one.
   std::uint64_t bytes_left(const cluster::RaftGroupView& stream) {
     const auto bytes = [](const cluster::GroupReplica& one) { return one.stream->state.bytes; };
     const auto [least, most] = std::ranges::minmax(stream.replicas, {}, bytes);
@@ -145,7 +147,7 @@ class Evacuation {
     if (!moved) refusal_ = stream.path() + ": " + moved.error().what;
   }
 
-  // Fails after the time of a gate without progress, and soon if the servers refuse all that is left.
+  // Fails after the gate timeout without progress, or sooner if all remaining moves are refused.
   Result<void> check_progress(const std::vector<const cluster::RaftGroupView*>& streams,
                               std::uint64_t left,
                               const std::string& progress) {
@@ -168,7 +170,7 @@ class Evacuation {
 
   Context& context_;
   const std::string server_;
-  std::map<std::string, base::Time> requested_;                    // the last time, by stream
+  std::map<std::string, base::Time> requested_;                    // last request, by stream
   std::map<std::string, std::uint64_t> bytes_;                     // by stream
   std::pair<std::size_t, std::uint64_t> least_left_{SIZE_MAX, 0};  // streams and bytes
   base::Time progress_at_;
@@ -176,8 +178,8 @@ class Evacuation {
   std::optional<base::Time> refused_since_;
 };
 
-// A removed server turns its JetStream off. Its probes restart it, and it rejoins after five minutes. So this
-// may be needed again.
+// May be needed more than once: a removed server disables JetStream, fails its probes, is
+// restarted, and rejoins after five minutes.
 Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
   const auto now = context.poller.fetch();
   const auto* sample = now.find(name);
@@ -189,7 +191,7 @@ Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
   std::optional<cluster::MetaPeer> peer;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
     TRY(step_down().apply(node_context));
-    TRY(Evacuation(context, name).run());  // it may have got a new stream
+    TRY(Evacuation(context, name).run());  // a new stream may have been placed on it
     peer = cluster::find_follower(context.poller.latest(), name);
     return peer ? Result<void>() : Error(ErrorCode::timeout, "waiting for a new meta leader");
   }));
@@ -240,7 +242,7 @@ Result<void> cancel_all_moves(Context& context) {
 
 // ---- retire-server
 
-// Returns the server that leaves as a peer of its meta group, once it does not respond.
+// Returns the meta group peer with this name, provided that its server no longer responds.
 std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::string& name) {
   for (auto& peer : cluster::peers_outside_of(context.poller.fetch())) {
     if (peer.is_named(name)) return std::move(peer);
@@ -248,8 +250,8 @@ std::optional<cluster::MetaPeer> find_stopped_peer(Context& context, const std::
   return std::nullopt;
 }
 
-// Returns the JetStream domain of the server's cluster, once that has a meta leader; nothing if it has no
-// meta group.
+// Waits for a meta leader in the server's cluster and returns its JetStream domain. Returns nullopt
+// if the cluster has no meta group.
 Result<std::optional<std::string>> wait_for_meta_group(Context& context, const std::string& name) {
   std::optional<std::string> domain;
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
@@ -270,8 +272,9 @@ Result<std::optional<platform::Removal>> removal_by_owner(const Context& context
   return executor->removal_by_owner();
 }
 
-// The server stays in the meta group for as long as it runs. Once removed, it would fail its probes, be
-// restarted, and rejoin after five minutes. So it may get new streams, which are moved as well.
+// Waits for the platform's owner to remove the server, and moves any new streams off it meanwhile.
+// The server stays in the meta group while it runs. If it were removed earlier, it would fail its
+// probes, be restarted, and rejoin after five minutes.
 Result<void> wait_for_removal(Context& context,
                               Context& node_context,
                               const plan::Node& node,
@@ -353,7 +356,7 @@ Result<void> retire(Context& context) {
 
 // ---- reinstate-server
 
-// A server that was removed must not return.
+// Brings the retiring server back, unless it has already been removed from the meta group.
 Result<void> reinstate(Context& context) {
   const auto* node = context.plan.find(playbook::replacement_of(context.step).leaving);
   if (node == nullptr || TRY(removal_by_owner(context, *node))) return {};

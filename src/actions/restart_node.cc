@@ -10,9 +10,9 @@
 #include <optional>
 #include <utility>
 
-// restart-node: brings the node to a new process of its active release, from any state. natsctl hands
-// the stop and the start to the platform as one request, and then only watches (I27).
-// await-eviction leaves that request to someone else.
+// restart-node: gets the node running a new process of its active release, from any state. natsctl
+// sends the stop and start to the platform as one request, and then only observes (I27).
+// await-eviction waits for an external eviction instead.
 namespace actions {
 
 namespace {
@@ -33,7 +33,7 @@ Result<ActionStatus> probe_restart(Context& context) {
   return is_restarted(context, state) ? ActionStatus::yes : ActionStatus::no;
 }
 
-// The platform's owner may have replaced the release. The gate would then wait in vain.
+// Fails early if the release was changed outside natsctl, since the gate could then never pass.
 Result<void> check_started_release(Context& context, const plan::Node& node) {
   if (context.step.is_undo()) return {};
   auto* executor = TRY(executor_of(context, node.name));
@@ -52,7 +52,7 @@ Result<void> restart_gracefully(Context& context, const plan::Node& node) {
 Result<void> replace_server(Context& context, const plan::Node& node) {
   if (TRY(facts_of(context, node)).is_restarting) {
     auto started = start_and_wait(context, node);
-    // An undo may have come too late for that restart.
+    // During a rollback, the restart in progress may still have started the new version.
     if (!context.step.is_undo() || TRY(probe_restart(context)) == ActionStatus::yes) return started;
   }
   TRY(adopt(context, node));
@@ -77,11 +77,11 @@ Result<void> wait_for_eviction(Context& context) {
   if (TRY(is_evicted())) return {};
   const auto server = TRY(verified_server(context, *node));
   TRY(DrainRecorder(context, *node).confirm_stop());
-  // The controller ends the run if the eviction does not come.
+  // No timeout is needed: the controller stops the run if the Pod is never evicted.
   std::optional<bool> was_safe;
   TRY(context.wait_until({"waiting for the eviction"}, [&]() -> Result<bool> {
     if (TRY(is_evicted())) return true;
-    // The evictor may be slow, and another replica may fall behind before it retries.
+    // Keep checking the quorum, since a replica may fall behind before the eviction is retried.
     const auto now = context.poller.fetch({context.plan.policy.gates.max_sample_age});
     const auto obstacle = gates::main_cause(
         gates::evaluate({gates::kQuorumConditions.begin(), gates::kQuorumConditions.end()},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Runs the checks of checks/check_table.h within a run. `upgrade` has run them before it asked for
-// confirmation, so it skips this step unless the answer took long or the run is resumed.
+// Runs the checks in checks/check_table.h as a step. `upgrade` already runs them before the
+// confirmation prompt, so it skips this step unless confirmation was slow or the run is resumed.
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
 #include "checks/check_table.h"

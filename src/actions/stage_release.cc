@@ -29,7 +29,7 @@ std::vector<const plan::Node*> nodes_of(const plan::Plan& plan, const playbook::
 }
 
 base::Result<bool> is_staged(Context& context, const plan::Node& node) {
-  // An earlier run may have tried another image of this version, or another template.
+  // Always restage images: an earlier run may have used a different image or template.
   if (platform::traits_of(node.executor).uses_images) return false;
   auto* executor = TRY(executor_of(context, node.name));
   const auto facts = TRY(executor->facts());

@@ -11,14 +11,14 @@
 
 #include <fmt/core.h>
 
-// step-down: transfers JetStream leaders of a node before it stops. Lame duck mode transfers leaders
-// too, but all at once, to any server, and after the clients have moved. cluster/leader_moves.h chooses
-// those for which a request is gentler. Lame duck mode takes care of every leader that remains, and
-// the gate before the stop waits for the elections.
+// step-down: transfers a node's JetStream leaders before it stops. Lame duck mode also transfers
+// leaders, but all at once, to any server, and after the clients have moved. cluster/leader_moves.h
+// selects the leaders for which an explicit step-down is less disruptive. Lame duck mode handles
+// the rest, and the gate before the stop waits for the elections.
 //
-// Moves the leaders of every account if the temporary node gives access to them, otherwise those of
-// natsctl's own account (`auth`). The meta group is last and uses the system account (meta_leader.h).
-// Only leaders change, not servers, so a failure requires no recovery.
+// Covers all accounts if the temporary node provides access to them, and otherwise only natsctl's
+// own account (`auth`). The meta leader moves last, using the system account (meta_leader.h). No
+// server is changed, so a failure requires no recovery.
 namespace actions {
 
 namespace {
@@ -34,8 +34,8 @@ const findings::Kind kNotKeptOnline(
                     "for a stream or consumer that appears later, unless stored messages would be "
                     "lost."});
 
-// Returns the members that restart after the node of the step. A rollback has a different order than the
-// steps of the run, so that they are unknown.
+// Returns the members that restart after the step's node. Returns none during a rollback, which
+// does not follow the order of the run's steps.
 std::vector<std::string> later_members(const Context& context) {
   if (!context.steps || !base::contains(context.steps->list, context.step)) return {};
   auto members = playbook::members_of(*context.steps);
@@ -44,7 +44,8 @@ std::vector<std::string> later_members(const Context& context) {
   return members;
 }
 
-// Before the first replica of a group of old voters is upgraded, its last one becomes the leader.
+// Some old versions cannot vote for an upgraded server. Before the first replica of such a group is
+// upgraded, moves leadership to the replica that will be upgraded last.
 Result<Failures> move_old_voters(Context& context, const std::vector<std::string>& later) {
   const auto now = context.poller.latest();
   cluster::StreamAccess access(context.plan, context.poller);
@@ -71,7 +72,8 @@ Result<Failures> move_leaders(Context& context) {
   return failures;
 }
 
-// The gates have let these pass, because applications created or scaled them during the run.
+// Notes the groups that will be offline. The gates allow this because applications created or
+// scaled them during the run.
 void note_unprotected_streams(const Context& context, const std::string& node) {
   findings::Findings notes;
   const auto now = context.poller.latest();

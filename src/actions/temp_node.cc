@@ -83,7 +83,7 @@ Result<void> stage_replacing_other(platform::Executor& executor,
   return release::stage(executor, release, node);
 }
 
-// Without a binary of its own, the temporary node gets that of its neighbor. Returns the version.
+// Stages the temporary node's binary, falling back to its neighbor's. Returns the version.
 Result<std::string> stage_temp_release(Context& context, const plan::Node& node) {
   const auto release = TRY(release::release_of_temp(context.plan));
   const auto now = context.poller.fetch(cluster::Freshness::health());
@@ -114,7 +114,7 @@ Result<platform::ServerContext> model_context(const Context& context) {
                    model->name);
 }
 
-// The config contains every user's password.
+// Writes the files as secrets, because the config contains every user's password.
 Result<void> write_files(platform::Executor& executor,
                          const plan::TempNode& temp,
                          const playbook::Step& step,
@@ -125,8 +125,9 @@ Result<void> write_files(platform::Executor& executor,
   return executor.write_file(cluster::access_certificate_file(temp), certificate, true);
 }
 
-// The preflight checks assumed this access. A run needs it only if a work queue needs a new leader.
-// Other steps that use it come before the first restart and fail on their own.
+// Verifies the system account access that the preflight checks assumed. Missing access stops the
+// run here only if a work queue needs a new leader. Other steps that need it report their own
+// errors before the first restart.
 Result<void> verify_access(Context& context) {
   constexpr auto kAccessTimeout = std::chrono::seconds(10);
   auto access = retry(context, kAccessTimeout, [&]() -> Result<void> {
@@ -149,7 +150,7 @@ Result<void> verify_access(Context& context) {
   return findings::refusal(found, context.plan.policy.accept);
 }
 
-// A firewall that rejects connections looks like a free port, until a server listens there.
+// A port that a firewall rejects looks unused, so it can be tested only once the server listens.
 Result<void> verify_ports(Context& context, const plan::Node& node) {
   const auto now = context.poller.latest();
   if (const auto* sample = now.find(node.name); sample && sample->varz) return {};
@@ -199,7 +200,7 @@ Result<ActionStatus> probe_removed(Context& context) {
   return executor->read_file(temp->config_file()) ? ActionStatus::partly : ActionStatus::yes;
 }
 
-// Lame duck mode would wait for the connections that give natsctl its access.
+// If true, the caller skips lame duck mode, which would only wait for natsctl's own connections.
 bool serves_only_natsctl(const Context& context, const plan::Node& node) {
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node.name);
@@ -235,7 +236,7 @@ Result<void> remove(Context& context) {
   return config::remove_temp_config(*executor, *temp);
 }
 
-// The config of the temporary node is derived from a member's, which is no work to do by hand.
+// The runbook calls natsctl, because deriving the temporary node's config by hand is impractical.
 Lines add_commands(const Manual& manual, const playbook::Step&) {
   return {manual.natsctl({"add-temp-node"})};
 }

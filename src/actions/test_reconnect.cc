@@ -137,7 +137,7 @@ class ReconnectTest {
       absent_for = polled - start;
       return reconnect || absent_for >= timeout_;
     };
-    // The time counts from the start of a poll, so that a slow poll does not fail the client.
+    // The timeout is checked against the start of each poll, so a slow poll cannot fail the test.
     TRY(context_.wait_until({.progress = "waiting for " + argument("application") + " to reconnect",
                              .interval = kReconnectPollInterval},
                             is_decided));

@@ -150,7 +150,7 @@ class ContentVerifier {
     return {};
   }
 
-  // The first step of a run records the content.
+  // Compares the content with the record from earlier in the run, or creates that record.
   Result<void> compare_with_record(const cluster::RaftGroupView& stream,
                                    const ReplicaContent& content) {
     const auto& accepted = context_.plan.policy.accept;

@@ -2,9 +2,8 @@
 #include "actions/action_factories.h"
 #include "actions/common/reconnects.h"
 
-// wait-for-reconnects: waits until the clients closed by a restart have reconnected, or names the
-// missing ones. Runs after the member has been restarted, because clients that know only this
-// member wait for it.
+// wait-for-reconnects: waits for the clients that a restart disconnected, and reports any that are
+// missing. Runs after the restart, because clients that know only this server cannot return sooner.
 namespace actions {
 
 namespace {

@@ -35,7 +35,7 @@ Result<void> check_kind(int descriptor, const fs::path& file) {
   struct stat file_status {};
 
   if (::fstat(descriptor, &file_status) != 0) return file_error(file, "get file status");
-  // reading a directory fails later
+  // A directory is accepted here, but fails when it is read.
   if (S_ISREG(file_status.st_mode) || S_ISDIR(file_status.st_mode)) return {};
   const auto path = file.lexically_normal().string();
   if (!path.starts_with("/dev/") && !path.starts_with("/proc/"))

@@ -22,7 +22,7 @@ constexpr milliseconds kAcknowledgmentDelay(500);
 constexpr std::chrono::seconds kCleanupTime(2);
 constexpr std::chrono::seconds kExitTime(3);
 
-// Never blocks: it avoids the locks of stdio, and drops the line if nobody reads stderr.
+// Never blocks: bypasses stdio's locks, and drops the line if stderr is not ready for writing.
 void acknowledge(const std::string& text) {
   pollfd errors{STDERR_FILENO, POLLOUT, 0};
   if (::poll(&errors, 1, 0) != 1) return;
@@ -80,7 +80,7 @@ Interrupt::Interrupt(int exit_code) : state_(std::make_unique<State>()) {
     sigaddset(&signals, SIGHUP);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   state_->receiver = std::jthread([&state = *state_](const std::stop_token& end) {
-    // Ctrl-C may have ended the reader of stderr, too. Writing there must not kill natsctl.
+    // Block SIGPIPE, because Ctrl-C may also have killed the process that reads stderr.
     sigset_t broken_pipe;
     sigemptyset(&broken_pipe);
     sigaddset(&broken_pipe, SIGPIPE);

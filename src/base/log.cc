@@ -25,7 +25,7 @@ struct Log {
     console->set_pattern("%H:%M:%S.%e %l %v");
     console->set_level(spdlog::level::warn);
     logger.flush_on(spdlog::level::debug);
-    logger.set_error_handler([](const std::string&) {});  // for example, the disk is full
+    logger.set_error_handler([](const std::string&) {});  // ignore errors such as a full disk
   }
 
   spdlog::sink_ptr console = std::make_shared<spdlog::sinks::stderr_sink_mt>();
@@ -57,7 +57,7 @@ bool is_enabled(Level level) {
 }
 
 Result<void> copy_to_file(const std::filesystem::path& file) {
-  TRY(AppendFile::open(file));  // spdlog would create it readable for everybody
+  TRY(AppendFile::open(file));  // spdlog would create it world-readable
   try {
     spdlog::file_event_handlers handlers;
     handlers.after_open = [](const std::string&, std::FILE* opened) {

@@ -79,11 +79,11 @@ struct Launch {
   int errors;
   fs::path directory = {};
   bool has_own_session = false;
-  bool is_interactive = false;  // it stays in natsctl's process group, which owns the terminal
+  bool is_interactive = false;  // stay in natsctl's process group, which owns the terminal
 };
 
-// Starts a process that the caller reaps, and returns its PID. Boost.Process would use fork(), which
-// makes every page of natsctl's heap fault again after each command.
+// Starts a process that the caller reaps, and returns its PID. Boost.Process would use fork(),
+// which makes every page of natsctl's heap fault again after each command.
 Result<int> spawn(const Launch& child) {
   if (child.argv.empty()) return Error(ErrorCode::invalid, "empty command line");
   posix_spawn_file_actions_t files;
@@ -96,7 +96,7 @@ Result<int> spawn(const Launch& child) {
                                                   : ::posix_spawn_file_actions_addchdir_np(
                                                         &files, child.directory.c_str())});
 
-  // natsctl blocks and ignores some signals; see base/interrupt.h.
+  // Reset the signals that natsctl blocks or ignores; see base/interrupt.h.
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   sigset_t signals;
@@ -131,7 +131,7 @@ Result<bp::process> launch(asio::io_context& io, const Launch& child) {
   const int pid = TRY(spawn(child));
   try {
     return bp::process(io.get_executor(), pid);
-  } catch (const boost::system::system_error& error) {  // no descriptor is left to watch the child
+  } catch (const boost::system::system_error& error) {  // out of file descriptors
     ::kill(-pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);
     return Error(ErrorCode::io,
@@ -163,7 +163,7 @@ class PipeReader {
     read_when_ready();
   }
 
-  // Returns all that has arrived. Does not wait for the end, which a grandchild may delay.
+  // Returns the output so far. Does not wait for EOF, because a grandchild may hold the pipe open.
   const std::string& text() {
     while (text_.size() < kMaxOutput && read_some()) {
     }
@@ -330,7 +330,7 @@ Result<PipedProcess> start_piped(
 Result<std::unique_ptr<ScopedProcess>> ScopedProcess::start(const std::vector<std::string>& argv,
                                                             const std::string& marker,
                                                             nanoseconds timeout) {
-  // A file never blocks the command, even if nothing reads it.
+  // stderr goes to a memfd, because an unread pipe would block the command.
   const Descriptor errors(::memfd_create("errors", MFD_CLOEXEC));
   auto piped = TRY(start_piped(argv, *errors));
   std::unique_ptr<ScopedProcess> process(

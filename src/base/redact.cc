@@ -34,11 +34,11 @@ bool takes_secret(const std::string& word) {
   return word.starts_with('-') && word.find('=') == std::string::npos && names_secret(word);
 }
 
-// A place where nats-server prints a value from its config or from a client.
+// The text around a config or client value in a message from nats-server.
 // Source: nats-server conf/parse.go, server/reload.go and server/client.go; Go's net/url.
 struct QuotedValue {
   std::string_view after;
-  std::string_view before = {};  // its last occurrence; empty or missing: the end of the line
+  std::string_view before = {};  // the value ends at its last match, or at the end of the line
 };
 
 constexpr QuotedValue kQuotedValues[] = {
@@ -55,7 +55,7 @@ constexpr QuotedValue kQuotedValues[] = {
     {"[TRC] "},
 };
 
-// NATS_PASSWORD is the name of a variable, which the operator needs to know.
+// Variable names such as NATS_PASSWORD are not redacted, because the operator needs to see them.
 bool is_variable_name(std::string_view word) {
   return word.find('_') != std::string_view::npos &&
          word.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == std::string_view::npos;
@@ -74,7 +74,8 @@ void redact_quoted_value(std::string& line, const QuotedValue& value) {
   line.replace(begin, end - begin, kRedacted);
 }
 
-// A URL in an error is often malformed, so its credentials reach to the last "@" before the next URL.
+// URLs in errors are often malformed, so everything up to the last "@" before the next URL is
+// treated as credentials.
 std::string redact_urls_in(std::string_view line) {
   constexpr std::string_view kSeparator = "://";
   auto begin = std::min(line.find(kSeparator), line.size());

@@ -33,8 +33,7 @@ std::string text_in(std::string_view block, const Field& field) {
   return std::string(text.substr(0, text.find('\0')));
 }
 
-// Parses an octal number. The binary format for larger numbers is not supported, because engines
-// return files of some KiB.
+// Parses an octal number. The binary format for huge sizes is not needed, so it is not supported.
 std::uint64_t number_in(std::string_view block, const Field& field) {
   return std::strtoull(text_in(block, field).c_str(), nullptr, 8);
 }
@@ -52,7 +51,7 @@ Result<TarFile> read_tar(const std::string& archive, const std::string& name) {
     const char type = header[kType.at];
     at += kBlock;
     if (size > archive.size() - at) break;
-    // extended header of the next entry
+    // These types are extended headers for the next entry.
     const bool is_extension = type == 'x' || type == 'g' || type == 'L';
     if (!is_extension && header.front() == '\0') break;  // end of the archive
     if (!is_extension && (name.empty() || text_in(header, kName) == name)) {

@@ -93,7 +93,7 @@ Result<double> parse_float(std::string_view text) {
 
 std::string nearest(std::string_view word, const std::vector<std::string>& known) {
   std::string best;
-  // max distance of a similar word
+  // Only words closer than this count as similar.
   std::size_t best_distance = std::max<std::size_t>(2, word.size() / 3) + 1;
   for (const auto& candidate : known) {
     const auto distance = edit_distance(lower(word), lower(candidate));

@@ -13,7 +13,8 @@ namespace base {
 
 namespace {
 
-// The static binary reads only /etc/passwd, and a container may run with a UID that has no name.
+// Falls back to $LOGNAME, then the UID: the static binary reads only /etc/passwd, and a container
+// may run with a UID that has no name.
 std::string effective_user_name() {
   passwd entry{};
   passwd* found = nullptr;

@@ -8,7 +8,7 @@ namespace base {
 
 namespace {
 
-// Most waits are shorter, and reporting them would bury the others.
+// Shorter waits are common, so they report no progress.
 constexpr nanoseconds kSilentWait = std::chrono::seconds(1);
 
 thread_local const WaitContext* innermost_context = nullptr;

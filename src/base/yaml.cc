@@ -17,7 +17,7 @@ struct YamlNode {
   std::string file;
   Problems* problems;
   YAML::Node node;
-  YAML::Mark mark;  // of the key if there is one, else of the value
+  YAML::Mark mark;  // position of the key, or of the value if there is no key
 };
 
 namespace {
@@ -40,7 +40,7 @@ std::string kind_name(Yaml::Kind kind) {
 // Rejects control characters, because values are copied to unit files, command lines, logs and
 // terminals.
 std::string require_single_line(std::string text, const Yaml& at) {
-  if (text.ends_with('\n')) text.pop_back();  // block scalars (`key: |`) end with a line end
+  if (text.ends_with('\n')) text.pop_back();  // block scalars (`key: |`) end with a newline
   if (text.find_first_of("\n\t") != std::string::npos || printable(text) != text) {
     at.add_problem("values must not contain line breaks, tabs or other control characters",
                    "use a single line; put longer commands into a script");

@@ -70,7 +70,7 @@ constexpr std::uint64_t kMaxSuccessesPerSample = 3;
 constexpr int kNotStored = -1;  // stands for the error code, which only the publisher sees
 constexpr auto kMinWatcherAge = std::chrono::seconds(5);
 
-// The meta leader validates these, even if the leader of a stream or consumer sends the response.
+// Returns whether the meta leader validates this request, even if another leader responds to it.
 bool goes_to_meta_leader(const RequestKind& kind) {
   return kind.stream.empty() ||
          !(kind.operation.ends_with(".INFO") || kind.operation.starts_with("STREAM.MSG."));
@@ -195,7 +195,7 @@ void Analysis::add_call(ApiCall call) {
   if (uncounted_.size() < kMaxUncountedCalls) uncounted_.push_back(std::move(call));
 }
 
-// The order of the calls matters, so one that cannot be counted yet holds back the later ones.
+// Counts calls in order, stopping at the first one that is newer than its server's latest sample.
 void Analysis::count_calls(const cluster::Snapshot& now) {
   // Any client can publish an advisory, and one from the far future would hold back all others.
   constexpr auto kMaxLead = std::chrono::seconds(30);
@@ -232,7 +232,7 @@ void Analysis::count(const ApiCall& call) {
   requests.has_canary_responded |= side_at_call(call.server) == Side::canary;
   requests.has_passed_meta_leader |=
       knows_meta_leader && side_at_call(meta_leader_) == Side::canary;
-  // A success says something about an error only if it involves the role that returned the error.
+  // If the meta leader returned the error, credit a success to the meta leader's side too.
   if (!requests.fails_on_meta_leader) return comparison.add_success(side_at_call(call.server));
   if (knows_meta_leader) comparison.add_success(side_at_call(meta_leader_));
 }
@@ -303,11 +303,12 @@ void Analysis::add_connections(const clients::Connections& all) {
   fleets_.detect(clients::without_nodes(all));
   for (const auto& [node, client] : all) {
     if (!clients::is_application(client)) continue;
-    // The temporary node is neither old nor a member, and runs the new release.
+    // The temporary node runs the new version, so its clients count as tested.
     const bool is_old = old_servers_.contains(node);
     (is_old ? untested_clients_ : tested_clients_)
         .insert(*applications_.insert(application_name(client)).first);
-    // An older connection may have used other credentials, and an unnamed one may be another program.
+    // Only a new, named connection proves that an old server accepts the client. An older one may
+    // have used different credentials, and an unnamed one may belong to a different application.
     for (auto& [canary, rejected] : rejected_logins_) {
       rejected.works_on_old_server |=
           is_old && !client.name.empty() && client.start >= changed_at_.at(canary) &&
@@ -366,9 +367,9 @@ void Analysis::observe_publishes(Stream& stream, const cluster::GroupReplica& le
   }
   if (stored > 0 || !is_same_leader || is_full(*leader.stream)) stream.arrivals.clear();
 
-  // What a new leader reports at first may be the work of the previous one.
+  // Growth in a new leader's first sample may have happened under the previous leader.
   stream.is_growing = stored > 0 && is_same_leader;
-  // Such phases are normal for this stream, as for a lock whose holder renews it now and then.
+  // The stream recovered on a canary, so rejections are normal for it, as with a contended lock.
   if (stream.is_growing && side == Side::canary && stream.comparison.state() == State::failing)
     stream.comparison.excuse(kNotStored);
   for (std::uint64_t i = 0; stream.is_growing && i < std::min(stored, kMaxSuccessesPerSample); ++i)
@@ -506,7 +507,7 @@ findings::Findings Analysis::new_errors() const {
       errors.push_back(request_rejected(*requests.last_error));
   }
   for (const auto& [key, stream] : streams_) {
-    // What an old server does not store either may be duplicates or conflicts, rather than errors.
+    // Ignore publishes that old servers do not store either: they may be duplicates or conflicts.
     if (stream.comparison.state() != State::working)
       errors.push_back(publishes_rejected(stream.path, stream.rejecting_leader));
   }

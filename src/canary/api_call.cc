@@ -16,13 +16,13 @@ namespace {
 
 constexpr std::string_view kApiPrefix = "$JS.API.";
 
-// Source: nats-server server/errors.json.
+// Errors that occur in normal operation. Source: nats-server server/errors.json.
 constexpr int kNotFoundStatus = 404;
 constexpr std::array kOrdinaryErrors = {
     10004, 10005, 10006, 10007, 10008,
     10009, 10023, 10041, 10118, 10119,  // no leader, or too few peers
     10013, 10043, 10057, 10058, 10065,
-    10099, 10100, 10105, 10148, 10149,  // it exists already, or no longer
+    10099, 10100, 10105, 10148, 10149,  // already exists, or was deleted
     10002, 10027, 10028, 10047};        // a limit is reached
 
 std::string sanitized(const std::string& text) {

@@ -9,11 +9,11 @@ namespace canary {
 namespace {
 
 constexpr int kMinOutcomes = 3;
-// Two errors are enough for infrequent traffic. Quick ones may be retries during one election.
+// Two errors this far apart count as failing. Closer ones may be retries during one election.
 constexpr auto kMinSlowInterval = std::chrono::seconds(5);
-// After this many successes in a row, earlier errors say nothing about the next one.
+// Earlier errors are forgotten after this many consecutive successes.
 constexpr int kMemory = 10;
-// After this long without an error, traffic has stopped rather than kept failing.
+// After this long without an error, the failing traffic is assumed to have stopped.
 constexpr base::nanoseconds kMinSilence = std::chrono::seconds(25);
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace canary {
 
 namespace {
 
-// One of ten clients may be rejected for reasons of its own, such as expired credentials.
+// Tolerate 10% of clients being rejected for unrelated reasons, such as expired credentials.
 constexpr int kToleratedDivisor = 10;
 
 bool serves(const cluster::Sample& sample, const std::string& application) {
@@ -58,7 +58,7 @@ LockedOut find_locked_out(const cluster::Baseline& before,
         accepted_now.contains(application))
       continue;
     locked_out.instances.push_back(instance);
-    // Unrelated programs on one host share the name of unnamed connections.
+    // Skip unnamed clients, because all of those on one host share an application name.
     if (!application.starts_with("unnamed@") &&
         on_old_server([&](const auto& other) { return serves(other, application); }))
       locked_out.is_served_by_old_server = true;

@@ -87,7 +87,7 @@ void Observer::subscribe(const std::string& busy_node) {
   apis_.clear();
   unobserved_.clear();
   auto servers = now;
-  // A server logs an error for each failed authentication.
+  // Skip servers that would reject natsctl, because each failed authentication logs an error.
   std::erase_if(servers.nodes, [&](const auto& entry) {
     const auto& [node, sample] = entry;
     if (has_temp_node)

@@ -70,7 +70,7 @@ class CertificateCheck {
  private:
   void check_certificate(Listener listener, const TlsOptions& tls, const std::string& file) {
     const auto pem = read(file);
-    if (!pem) return;  // -t reports it
+    if (!pem) return;  // reported by nats-server -t
     const auto next = net::certificate_in(*pem);
     if (!next) return;
     if (!next->is_current)
@@ -81,7 +81,7 @@ class CertificateCheck {
     // A server logs an error for each handshake without a client certificate.
     if ((listener != Listener::clients || tls.verifies) && !may_be_another_certificate(file))
       return;
-    // It presents its first certificate to peers that ask for no host name.
+    // The server presents its first certificate to peers that do not use SNI.
     if (file != tls.certificates.front()) {
       if (may_be_another_certificate(file))
         report_not_compared(file, "only the first entry in `certs` can be compared");
@@ -145,14 +145,14 @@ class CertificateCheck {
     if (tls.ca_file.empty() || (!tls.verifies && !connects_to_peers(listener))) return;
     if (listener == Listener::clients && !auth_.cert.empty())
       report_invalid(auth_.cert, find_ca_mismatch(tls, base::read_or_empty(auth_.cert)));
-    // The peers are the members, and check_certificate() compares the certificate of each with this file.
+    // All route peers are members, and check_certificate() verifies each against this CA file.
     if (listener == Listener::cluster && running_.input.plan.excluded_servers.empty() &&
         std::ranges::none_of(tls.certificates,
                              [&](const auto& file) { return may_be_another_certificate(file); }))
       return;
     if (!may_be_another_certificate(tls.ca_file)) return;
     const auto pem = read(tls.ca_file);
-    if (!pem) return;  // -t reports it
+    if (!pem) return;  // reported by nats-server -t
     const auto served = served_tls(listener, tls);
     if (!served)
       return report_not_compared(
@@ -231,7 +231,7 @@ class CertificateCheck {
 
   const RunningNode& running_;
   const plan::Auth& auth_;
-  std::optional<bool> may_be_edited_;  // determined once, since it costs commands on the host
+  std::optional<bool> may_be_edited_;  // cached, because it requires commands on the host
   findings::Findings found_;
 };
 

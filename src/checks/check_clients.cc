@@ -54,7 +54,8 @@ constexpr std::size_t kMaxAddresses = 5;
 
 using ClientsByNode = std::map<std::string, std::vector<nats::ConnInfo>>;
 
-// Reports the clients that learn of no other server, or whose library may ignore them.
+// Reports clients that cannot discover other servers, or whose library may ignore discovered
+// servers.
 void check_single_url_clients(findings::Findings& found,
                               const plan::Plan& plan,
                               const std::vector<std::string>& not_advertising,
@@ -89,7 +90,7 @@ void check_single_url_clients(findings::Findings& found,
 void check_advertised_addresses(findings::Findings& found,
                                 const plan::Plan& plan,
                                 const cluster::Snapshot& now) {
-  // A host outside of the servers' network cannot tell what clients reach.
+  // From outside the servers' network, natsctl cannot tell which addresses clients can reach.
   if (net::tunnel_status(plan.nodes).is_used) return;
   std::set<std::string> urls;
   for (const auto& node : plan.nodes) {
@@ -125,7 +126,8 @@ void check_advertised_addresses(findings::Findings& found,
 
 }  // namespace
 
-// No server can see whether the service knows another URL, so it is safe only on several servers.
+// Reports auth callout services that are connected to only one server. Monitoring does not show
+// whether a service has another URL to fail over to.
 findings::Findings check_auth_callouts(const Input& input) {
   findings::Findings found;
   const auto services = clients::find_auth_callouts(*input.poller);
@@ -145,7 +147,7 @@ findings::Findings check_clients(const Input& input) {
   const auto& plan = input.plan;
   ClientsByNode by_node;
   std::vector<std::string> not_advertising;
-  std::vector<const plan::Node*> responsive;  // the others have a finding already
+  std::vector<const plan::Node*> responsive;  // unresponsive nodes are reported elsewhere
   const auto& snapshot = input.now;
   for (const auto& node : plan.nodes) {
     const auto* sample = snapshot.find(node.name);

@@ -101,7 +101,7 @@ const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node)
 
 findings::Finding unreachable_server(const plan::Node& node, const cluster::Sample* sample) {
   const auto reason = sample ? sample->error : "no sample";
-  // Errors of the system account already mention it.
+  // Errors from the system account already name it as the source.
   if (!node.monitor)
     return kServerUnreachable.at(node.name,
                                  "There is no monitoring data: " + reason + ".",
@@ -296,7 +296,7 @@ void check_single_servers(findings::Findings& found, const Input& input) {
   }
 }
 
-// Returns the node whose server has this value, or an empty text.
+// Returns the node whose /varz has `value` in `field`, or an empty string.
 std::string node_with(const cluster::Snapshot& now,
                       std::string nats::Varz::*field,
                       const std::string& value) {
@@ -323,7 +323,7 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
                     other.empty() ? "a different server" : "node " + other),
         "Correct executor.host or the addresses in the plan.")};
   }
-  // Fall back to the config. Taking the name of another running server is never intended.
+  // Fall back to the config. If it names another running server, the executor is the wrong one.
   const auto config = input.configs.find(node.name);
   const auto name = config != input.configs.end() && config->second ? config->second->name() : "";
   const auto other = node_with(input.now, &nats::Varz::server_name, name);
@@ -340,7 +340,7 @@ findings::Findings check_executors(const Input& input) {
   auto found = for_each_host(input, [&](const plan::Node& node, const platform::Facts&) {
     return check_executor(input, node);
   });
-  // A replacement stops the server that leaves.
+  // Also check the server being replaced, because the run stops it.
   for (const auto& leaving : input.plan.excluded_nodes) {
     if (input.executors.contains(leaving.name))
       findings::append(found, check_executor(input, leaving));

@@ -88,7 +88,8 @@ bool when_lower(const std::string& running, const std::string& on_disk) {
   return lower && !unlimited;
 }
 
-// Operators often lower deadlines and buffers a little, which affects only clients that are stuck.
+// Only a reduction to under a second is disruptive. Smaller reductions are common, and affect only
+// stalled clients.
 bool when_under_a_second(const std::string& running, const std::string& on_disk) {
   const auto now = base::parse_duration(running);
   const auto next = base::parse_duration(on_disk);
@@ -104,8 +105,8 @@ std::string port_of(const std::string& address) {
   return address.substr(address.rfind(':') + 1);
 }
 
-// An address that was not in use has no clients to lose; listening on all interfaces includes the
-// previous address.
+// An address change is disruptive, unless the listener was disabled or now binds to all interfaces
+// on the same port.
 bool when_moved(const std::string& running, const std::string& on_disk) {
   const bool wider = on_disk.starts_with("0.0.0.0:") || on_disk.starts_with("[::]:");
   const bool stays = wider && port_of(running) == port_of(on_disk);
@@ -231,8 +232,8 @@ void add_changed_settings(ConfigChanges& changes,
   }
 }
 
-// Servers do not expose their secrets, but if the plan's credentials work, they are the current
-// ones.
+// Detects a changed password or token. Servers do not expose their secrets, but if the plan's
+// credentials work, they are the current ones.
 void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan::Auth auth) {
   const auto logins = running.config.client_auth();
   if (!logins || !logins->passwords.contains(auth.user)) return;
@@ -293,8 +294,8 @@ std::set<std::string> users_with_new_password(const RunningNode& running,
   return users;
 }
 
-// A leaf node stays connected through a reload, and is rejected at its next reconnect. Before 2.11, /connz
-// lists it only with its account.
+// Detects leaf nodes that the new config would reject. They stay connected through a reload, and
+// fail at their next reconnect. Before 2.11, /connz lists them only when filtered by account.
 base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode& running) {
   const auto logins = running.config.leaf_node_auth();
   if (!running.sample.leafz || !logins || !logins->needed || logins->token) return {};
@@ -327,7 +328,8 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
   return {};
 }
 
-// Omits user names, since some servers report a client's token as its user name.
+// Detects clients that the new config would reject or move to another account. Omits user names,
+// since some servers report a client's token as its user name.
 void add_lost_clients(ConfigChanges& changes,
                       const RunningNode& running,
                       const std::vector<nats::ConnInfo>& clients) {
@@ -358,13 +360,13 @@ void add_lost_clients(ConfigChanges& changes,
   }
 }
 
-// If imports or mappings change, everything looks healthy but messages stop arriving.
+// Detects changed imports and mappings, which can stop messages while all health checks pass.
 base::Result<void> add_changed_flows(ConfigChanges& changes,
                                      const RunningNode& running,
                                      const std::vector<std::string>& accounts) {
   const auto on_disk = config::flows_in(running.config);
   if (!on_disk) return {};
-  // The comparison takes a request per account, whereas a digest can prove that nothing has changed.
+  // The comparison takes one request per account, so skip it if the config digest is unchanged.
   if (accounts.size() > cluster::kFewAccounts &&
       config::has_same_digest({running.node, running.varz, running.executor, &running.host})
           .value_or(false) &&
@@ -414,7 +416,7 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
   return changes;
 }
 
-// The subject is the key, so that accepting it once covers all servers.
+// Uses the config key as the finding's subject, so that accepting it once covers all servers.
 findings::Finding finding_about(const ConfigChange& change, const std::vector<std::string>& nodes) {
   const auto what = fmt::format("The config on {} {}.", base::first_few(nodes, 5), change.what);
   if (change.impact.empty()) return kHarmlessConfigChange.at(change.key, what);

@@ -143,7 +143,7 @@ const findings::Kind kFileNotUsed(
          "names and subdirectories as on the host. For a certificate, key or CA file outside the "
          "config directory, a path suffix such as the file name is enough."});
 
-// Observed with 2.9.10, 2.10.27 and 2.15.1.
+// Reports settings that prevent a server from starting. Observed with 2.9.10, 2.10.27 and 2.15.1.
 findings::Findings find_start_errors(const std::string& node, const config::ServerConfig& config) {
   findings::Findings found;
   const auto lame_duck = config.lame_duck();
@@ -165,19 +165,19 @@ findings::Findings find_start_errors(const std::string& node, const config::Serv
   return found;
 }
 
-// Returns the binary of the plan's release with which the node's config can be tested now; empty if
-// there is none yet.
+// Returns the target version's binary for testing the node's config, or an empty path if it is not
+// available yet.
 plan::fs::path binary_to_test(const RunningNode& running) {
   const auto& release = running.input.plan.release_of(running.node);
   const auto traits = platform::traits_of(running.node.executor);
   if (!traits.has_foreign_paths && !release.binary.empty()) return release.binary;
   if (const auto staged = release::find_staged(running.executor, release, running.node))
     return *staged;
-  // The step that stages a template tries it.
+  // For a Pod template, the staging step tests the config.
   if (traits.starts_from_template ||
       (traits.has_foreign_paths && running.input.release_change != playbook::ReleaseChange::none))
     return {};
-  // A node needs no binary if it runs the release already.
+  // Nothing is staged on a node that already runs the target version.
   return running.host.running ? running.host.running->binary : plan::fs::path();
 }
 
@@ -193,7 +193,8 @@ bool is_missing_input(const base::Error& error) {
   return error.code != base::ErrorCode::invalid || std::regex_search(error.what, kCauses);
 }
 
-// A Pod may get files and variables that natsctl cannot see, so only a trial proves its config broken.
+// A Pod may have files and variables that natsctl cannot see, so its config counts as invalid only
+// if nats-server rejects it.
 findings::Findings check_unreadable_config(const Input& input,
                                            const plan::Node& node,
                                            const platform::Facts& host) {
@@ -332,7 +333,7 @@ findings::Findings check_release_accepts_configs(const Input& input) {
 }
 
 findings::Findings check_edited_configs(const Input& input) {
-  // The edit is what the operator has asked for.
+  // Edits are expected if the purpose of the operation is to apply them.
   if (playbook::operation_of(input.steps).applies_config_edits) return {};
   return check_running_nodes(input, check_edited_config);
 }

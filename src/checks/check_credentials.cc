@@ -39,7 +39,7 @@ bool needs_system_account(const plan::Plan& plan) {
 }
 
 struct PlanCredentials {
-  std::string key;  // of the plan
+  std::string key;  // the plan key that defines them
   plan::Auth auth;
   bool is_needed = true;  // the upgrade fails without it
 };

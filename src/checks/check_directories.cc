@@ -37,7 +37,8 @@ bool has_file_streams(const cluster::Sample& sample) {
   return false;
 }
 
-// Returns whether the host certainly has no such directory. `pattern` follows it, and is expanded.
+// Returns true only if the directory is known to be missing on the host. `pattern` is a shell glob
+// that is appended to `directory`.
 bool is_directory_missing(platform::Executor& executor,
                           const plan::fs::path& directory,
                           const std::string& pattern = {}) {
@@ -54,7 +55,8 @@ findings::Findings find_missing_directories(const RunningNode& running) {
   const auto& node = running.node;
   const auto traits = platform::traits_of(node.executor);
   if (!running.host.running || traits.uses_images) return {};
-  // A unit may have mounts of its own, and may create directories when it starts, but not in a reload.
+  // A systemd unit may create directories when it starts, so check it only before a reload. It may
+  // also have private mounts.
   if (traits.is_supervised && running.input.occasion != Occasion::before_reload) return {};
   const plan::fs::path root =
       traits.is_supervised ? fmt::format("/proc/{}/root", running.host.running->id.pid) : "/";

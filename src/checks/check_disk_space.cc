@@ -50,7 +50,7 @@ findings::Findings check_disk_space(const Input& input) {
     const auto& release = input.plan.release_of(*node);
     if (!facts->may_write) found.push_back(directory_not_writable(*node));
     if (platform::traits_of(node->executor).starts_from_template)
-      continue;  // a Pod keeps nothing there
+      continue;  // Pods do not store binaries in executor.dir
     const auto required = required_bytes(release);
     if (facts->free_bytes >= required) continue;
     found.push_back(

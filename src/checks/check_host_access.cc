@@ -19,7 +19,7 @@ const findings::Kind kHostUnreachable(
 }  // namespace
 
 findings::Finding host_unreachable(const std::string& node, const base::Error& error) {
-  // Without the node's name, the findings about one engine or one Kubernetes cluster are equal.
+  // Strip the node name, so that findings about one container engine or Kubernetes cluster merge.
   const auto prefix = node + ": ";
   const auto cause = error.what.substr(error.what.starts_with(prefix) ? prefix.size() : 0);
   return kHostUnreachable.at(node, fmt::format("The host cannot be inspected: {}.", cause));

@@ -10,7 +10,7 @@ findings::Findings check_interest(const Input& input) {
   if (servers.size() < 2) return {};
   auto& poller = *input.poller;
   const auto compared = cluster::find_missing_subscriptions(poller, servers, "");
-  if (!compared) return {};  // canceled, so that no run follows
+  if (!compared) return {};  // canceled, so no run will start
   const auto& [missing, subscriptions] = *compared;
   findings::Findings found;
   if (!missing.empty())

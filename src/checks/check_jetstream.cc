@@ -65,8 +65,8 @@ bool is_pair(const cluster::Snapshot& now) {
   });
 }
 
-// Ignores the conditions that are unknown, since other findings name the servers without data. Damage
-// is reported by check_damage().
+// Reports unmet conditions. Skips unknown results, since other findings cover servers without data,
+// and damage, which check_damage() reports.
 void add_unmet(findings::Findings& found,
                const std::vector<std::string>& conditions,
                const Input& input) {

@@ -34,7 +34,7 @@ const findings::Kind kUnknownExclusion(
 
 constexpr const char* kWholeCluster = "/*";
 
-// The time that routes to a former server process need to disappear.
+// How long to wait for stale routes to an exited server process to close.
 constexpr auto kRoutesTimeout = std::chrono::seconds(5);
 constexpr auto kRecheckInterval = std::chrono::milliseconds(500);
 
@@ -135,7 +135,7 @@ std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& p
                   [&](const auto& server) { return server.version == plan.release.version; });
     return servers.empty();
   };
-  // If the wait is canceled, the last poll counts.
+  // If the wait is canceled, use the result of the last poll.
   static_cast<void>(base::wait_until(
       {"waiting for stale routes to close", kRoutesTimeout, kRecheckInterval}, are_gone));
   if (servers.empty()) return {};

@@ -22,7 +22,7 @@ const findings::Kind kPermissionRevoked(
 
 namespace {
 
-// The streams of all servers that were written recently, by account and name, with their subjects.
+// The subjects of recently written streams on all servers, by account and stream name.
 using ActiveStreams = std::map<std::string, std::map<std::string, std::vector<std::string>>>;
 
 ActiveStreams find_active_streams(const cluster::Snapshot& now) {
@@ -40,7 +40,7 @@ ActiveStreams find_active_streams(const cluster::Snapshot& now) {
   return streams;
 }
 
-// What one user would lose.
+// The access that one user would lose.
 struct Revocation {
   std::set<std::string> subscribers;
   std::set<std::string> subscriptions;

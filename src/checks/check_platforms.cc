@@ -20,7 +20,7 @@ findings::Findings check_platforms(const Input& input) {
 findings::Findings check_staging(const Input& input) {
   return for_each_host(input, [&](const plan::Node& node, const platform::Facts& /*facts*/) {
     const auto& release = input.plan.release_of(node);
-    // complete_releases() reports a missing image. A host is checked for a restart, too.
+    // complete_releases() reports a missing image. Hosts are audited even for a plain restart.
     if (platform::traits_of(node.executor).uses_images && !release::is_complete(release, node))
       return findings::Findings();
     auto found = input.executors.at(node.name)->audit_release(release);

@@ -76,7 +76,7 @@ findings::Finding not_accepting_clients(const plan::Node& node) {
       "Wait until the server accepts clients, or fix its `client` address in the plan.");
 }
 
-// For a server whose monitoring responds.
+// Checks the listening ports of a server whose monitoring endpoint responds.
 void check_listeners(findings::Findings& found,
                      const plan::Node& node,
                      const platform::Facts& facts,
@@ -98,7 +98,7 @@ void check_listeners(findings::Findings& found,
   }
 }
 
-// Ports alone do not tell servers apart that differ in their IP address.
+// Checks the server ID at the client address, since servers on different IPs can share a port.
 void check_client_address(findings::Findings& found,
                           const plan::Node& node,
                           const cluster::Snapshot& now) {
@@ -113,7 +113,7 @@ void check_client_address(findings::Findings& found,
   }
 }
 
-// `file` is an argument of the server, so it may be relative or lead through symbolic links.
+// `file` comes from the server's command line, so it may be relative or contain symlinks.
 bool is_same_config(const plan::Node& node,
                     platform::Executor& executor,
                     const plan::fs::path& file,
@@ -127,7 +127,7 @@ bool is_same_config(const plan::Node& node,
   return same && same->ok();
 }
 
-// For a server that gets its arguments from its supervisor.
+// Checks that a supervised server runs with the config file that the plan names.
 findings::Findings check_config_path(const plan::Node& node,
                                      const platform::RunningServer& server,
                                      platform::Executor& executor) {
@@ -175,7 +175,7 @@ findings::Findings check_command(const plan::Node& node,
   return found;
 }
 
-// For a process on the node's client port whose monitoring does not respond.
+// Diagnoses a process that listens on the client port while the monitoring endpoint is down.
 findings::Findings check_silent_process(const plan::Node& node,
                                         const platform::RunningServer& process) {
   if (!base::contains(process.listens, node.monitor.port)) {
@@ -186,7 +186,7 @@ findings::Findings check_silent_process(const plan::Node& node,
                     node.client.text()),
         "Stop that process if it is not nats-server. Otherwise, fix `monitor` in the plan.")};
   }
-  // Other checks report a server that is only slow, and a host of which no port is open.
+  // Other checks report slow servers and hosts with no reachable ports.
   if (!net::is_out_of_reach(net::qualified(node.monitor, node.executor)) ||
       !net::tunnel_status(std::vector{node}).failure.empty())
     return {};
@@ -200,7 +200,7 @@ findings::Findings check_process(const plan::Node& node,
   const auto* sample = now.find(node.name);
   const bool is_responsive = sample && sample->varz;
   if (is_responsive) check_listeners(found, node, facts, *sample->varz);
-  if (platform::traits_of(node.executor).has_own_network) return found;  // it is found by its name
+  if (platform::traits_of(node.executor).has_own_network) return found;  // identified by name
   // The system account may return no data for any server, for example after an authentication
   // failure.
   if (!is_responsive && facts.running && node.monitor)

@@ -62,7 +62,7 @@ findings::Findings check_pending_release(const Input& input) {
   };
   const bool restarts = has_step([](const auto& step) { return step.type().stops_server(); });
   const bool keeps_release = input.release_change == playbook::ReleaseChange::none;
-  // An upgrade that has nothing to do does not correct the template either.
+  // An upgrade with no servers left to restart does not update the template either.
   const bool is_complete_upgrade = !keeps_release && !restarts && has_step([](const auto& step) {
     return step.action == playbook::kVerify;
   });

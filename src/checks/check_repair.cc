@@ -92,8 +92,9 @@ bool is_followed_as_meta_leader(const cluster::Snapshot& now, const std::string&
   });
 }
 
-// A new meta leader either counts its election as a contact with every peer, or reports no contact
-// at all. In the second case, natsctl has to measure the silence itself.
+// Waits to confirm that the peer is down. A new meta leader reports either its election as the last
+// contact with every peer, or no contact at all. In the second case, natsctl times the peer's
+// inactivity itself.
 bool is_confirmed_down(const Input& input, const cluster::MetaPeer& gone) {
   const auto& clock = base::current_clock();
   const auto long_enough = clock.now() + std::chrono::seconds(10);
@@ -174,7 +175,7 @@ std::string find_obstacle(const Input& input,
              : obstacle;
 }
 
-// `good`: the node whose replica probably remains.
+// `good` is the node whose replica is expected to be kept.
 void add_risks(findings::Findings& found,
                const Input& input,
                const cluster::RaftGroups& groups,

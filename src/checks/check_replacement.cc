@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The traps of a replacement. Sources: nats-server issues 3665, 4271, 7481 and 8432, and ADR-62; seen with
-// 2.10.27, 2.12.15 and 2.15.1.
+// Checks for known problems with replacing a server. Sources: nats-server issues 3665, 4271, 7481
+// and 8432, and ADR-62; seen with 2.10.27, 2.12.15 and 2.15.1.
 #include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
@@ -69,7 +69,7 @@ bool is_same_machine(const plan::Address& one, const plan::Address& other) {
 
 class ReplacementCheck {
  public:
-  // Checks one of the servers that leave.
+  // Checks one of the servers being removed.
   ReplacementCheck(const Input& input, const std::string& leaving)
       : input_(input),
         all_(playbook::replacement_of(input.steps).all()),
@@ -83,7 +83,7 @@ class ReplacementCheck {
     check_other_peers();
     if (node_ == nullptr && all_.back() != names_.leaving &&
         input_.executors.contains(names_.leaving)) {
-      // It has left the meta group in an earlier attempt.
+      // An earlier attempt already removed this server from the meta group.
       const auto removal = input_.executors.at(names_.leaving)->removal_by_owner();
       if (removal && *removal && !(*removal)->remains.empty()) add_reference((*removal)->remains);
       return found_;
@@ -126,9 +126,9 @@ class ReplacementCheck {
     }
   }
 
-  // An earlier attempt may have emptied and stopped it.
+  // Checks a server that is down. An earlier attempt may have moved its streams and stopped it.
   void check_stopped_server() {
-    // Only a meta leader knows the peers that do not run.
+    // Only the meta leader lists offline peers.
     bool may_hold_streams = !cluster::streams_on(groups_, names_.leaving).empty() ||
                             std::ranges::any_of(input_.now.nodes, [&](const auto& node) {
                               return cluster::has_jetstream(node.second) &&
@@ -219,7 +219,7 @@ class ReplacementCheck {
           "Configure the same accounts and users on the replacement server.");
   }
 
-  // The data goes from one release to the other, as in an upgrade.
+  // Applies the upgrade rules, because the data moves from one version to another.
   void check_rules(const std::string& version) {
     auto plan = input_.plan;
     plan.nodes.push_back(*node_);
@@ -254,7 +254,7 @@ class ReplacementCheck {
              "Stream moves stall when 2.15 runs alongside an older version.",
              "Replace servers within the same minor version, and use natsctl upgrade to move to "
              "2.15.");
-    // Such a stream stays without a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
+    // A moved stream never elects a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
     if (mixes(rules::kVotesWithTerm, rules::kIgnoresOldVotes))
       refuse(node_->name,
              "Stream moves stall when a version before 2.10.10 runs alongside a newer one.",
@@ -274,7 +274,7 @@ class ReplacementCheck {
   }
 
   void check_place(const cluster::RaftGroupView& stream) {
-    // An earlier attempt has begun to move it.
+    // An earlier attempt already started moving this stream.
     if (std::ssize(stream.replicas) > stream.expected_replicas() || !stream.replica_on(node_->name))
       return;
     if (all_.size() > 1 && std::cmp_greater(stream.expected_replicas(), input_.plan.nodes.size()))
@@ -312,7 +312,7 @@ class ReplacementCheck {
   }
 
   void add_references() {
-    if (removal_) {  // its owner also writes the routes and the Service
+    if (removal_) {  // the Pod's owner also manages the routes and the Service
       if (!removal_->remains.empty()) add_reference(removal_->remains);
       return;
     }
@@ -346,9 +346,9 @@ class ReplacementCheck {
   const std::vector<std::string> all_;
   const playbook::Replacement names_;
   const cluster::RaftGroups groups_;
-  const plan::Node* node_;            // the server that leaves; nullptr if it was not found
+  const plan::Node* node_;            // the server being removed; nullptr if not found
   const cluster::Sample* old_;        // its sample, if it responds
-  const cluster::Sample* successor_;  // likewise
+  const cluster::Sample* successor_;  // the successor's sample, if it responds
   cluster::Placement placement_{input_.plan, input_.now};
   std::optional<platform::Removal> removal_;
   findings::Findings found_;

@@ -27,7 +27,7 @@ findings::Findings check_resources(const Input& input) {
       input.now.nodes, [](const auto& node) { return cluster::client_count(node.second) > 0; });
   const auto release = nats::Version::parse(input.plan.release.version);
   auto found = check_running_nodes(input, [&](const RunningNode& running) {
-    // Without streams and clients, it needs no more resources than it has.
+    // Without streams or clients, the server needs no additional resources.
     if (!running.host.running || (!cluster::has_jetstream(running.sample) && !has_clients))
       return findings::Findings();
     const auto resources = running.executor.resources(

@@ -41,7 +41,7 @@ bool are_same_credentials(const std::vector<nats::Url>& some,
   });
 }
 
-// Returns nothing if routes have TLS, and the files cannot be read.
+// Returns the route certificate and key as PEM. Empty without TLS; nullopt if they are unreadable.
 std::optional<std::string> route_identity(platform::Executor& executor,
                                           const config::ServerConfig& config) {
   const auto tls = config.tls(config::Listener::cluster);
@@ -52,7 +52,8 @@ std::optional<std::string> route_identity(platform::Executor& executor,
   return certificate && key ? std::optional(*certificate + "\n" + *key) : std::nullopt;
 }
 
-// The password travels only where no other host can read it.
+// Tests route credentials against a peer. Connects locally or through a tunnel, so that other hosts
+// cannot read the password.
 std::optional<bool> is_accepted_by(const plan::Node& peer,
                                    const nats::Url& login,
                                    const std::string& identity) {
@@ -116,9 +117,9 @@ std::optional<bool> changes_route_credentials(const plan::Plan& plan,
     differs_from_files = !current->route_credentials().empty() &&
                          !are_same_credentials(current->route_credentials(), logins);
   if (differs_from_files == true || logins.empty()) return differs_from_files.value_or(false);
-  // A peer logs each attempt as an error, so the files decide if the server has loaded them.
+  // The peer logs each test as an error, so rely on the config files if the server has loaded them.
   if (current && !config::find_pending_edit(server, *current)) return false;
-  // An attempt with TLS needs the private key, which `reload --edit` promises not to read.
+  // Testing a TLS route needs the private key, which `reload --edit` promises not to read.
   if (current && config.tls(config::Listener::cluster)) return std::nullopt;
   const auto identity = route_identity(server.executor, config);
   const auto is_accepted =

@@ -25,7 +25,7 @@ bool is_inside(const std::string& directory, const std::string& volume) {
   return volume == "/" || (directory + "/").starts_with(volume + "/");
 }
 
-// Returns the store directory of each node that would lose it.
+// Returns the store directories that are not on a persistent volume, by node.
 std::map<std::string, std::string> stores_without_volume(const Input& input) {
   std::map<std::string, std::string> stores;
   for (const auto* node : input.nodes) {

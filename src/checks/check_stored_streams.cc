@@ -10,7 +10,7 @@
 
 #include <fmt/core.h>
 
-// The edits of a config after which a server deletes its streams, or can no longer read them.
+// Detects config changes that make a server delete its streams or leave it unable to read them.
 namespace checks {
 
 namespace {
@@ -89,7 +89,7 @@ findings::Findings check_previous_key(const RunningNode& running) {
   if (running.varz.cluster.cluster_port == 0 && assets_of(running.sample).consumers == 0) return {};
   const auto& version = running.input.plan.release.version;
   const auto* remedy = "Restore the key. See `natsctl explain store-locked` for how to rotate it.";
-  // A release that the catalog has not reviewed may convert more.
+  // A version newer than the rule catalog may re-encrypt the entire store.
   if (const auto parsed = nats::Version::parse(version);
       parsed && *parsed > rules::built_in_rules().series.back().last) {
     return {kStoreKeyUnverified.at(

@@ -46,7 +46,7 @@ const std::vector<Check>& check_table() {
       {check_content_verification, snapshot, {before_run}},
       {check_leaders, servers, {before_run}},
 
-      // Compatibility of the releases
+      // Version compatibility
       {check_release_change, snapshot, {before_run, before_reload}},
       {check_pending_release, live_cluster, {before_run, before_node}},
       {check_versions, snapshot, {before_run, before_rollback}},
@@ -109,7 +109,7 @@ findings::Findings run_checks(const Input& input) {
   const auto& table = check_table();
   std::vector<findings::Findings> by_row(table.size());
   {
-    // Distant servers and distant hosts are asked at the same time.
+    // Query the servers and the hosts concurrently, since both may have high latency.
     const base::Workers lanes(2, 2, [&](std::size_t lane) {
       for (std::size_t row = 0; row < table.size(); ++row) {
         const auto& check = table[row];
@@ -121,13 +121,13 @@ findings::Findings run_checks(const Input& input) {
     });
   }
   findings::Findings found;
-  std::set<std::string> lines;  // of `found`
+  std::set<std::string> lines;  // deduplicates `found`
   for (auto& some : by_row) {
     for (auto& finding : some) {
       if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
   }
-  // What natsctl cannot read or reach looks broken, so only that cause is reported.
+  // Missing permissions or a failed tunnel make other checks fail too. Report only the root cause.
   const auto is_cause = [](const findings::Finding& finding) {
     return finding.id == platform::kKubernetesPermissions.id || finding.id == kTunnelFailed.id;
   };
@@ -195,7 +195,8 @@ findings::Findings check_before_run(const plan::Plan& plan,
                                     const cluster::Snapshot& now,
                                     const LiveCluster& live) {
   const auto occasion = playbook::occasion_of(steps);
-  // A Pod that an earlier attempt has removed from the meta group fails its health checks, and has no streams.
+  // Skip Pods that an earlier attempt removed from the meta group. They fail their health checks
+  // and have no streams.
   auto checked = plan;
   std::erase_if(checked.excluded_nodes, [&](const plan::Node& node) {
     return base::contains(playbook::replacement_of(steps).ahead, node.name) &&

@@ -20,11 +20,11 @@ namespace {
 findings::Findings check_temp_host(const plan::Node& node, platform::Executor& executor) {
   const auto facts = executor.facts();
   if (!facts) return {host_unreachable(node.name, facts.error())};
-  // natsctl has started it already, so it uses the ports itself.
+  // The temporary node is already running, so its ports are expected to be in use.
   if (facts->running && !facts->running->release.empty()) return {};
   const bool has_own_network = platform::traits_of(node.executor).has_own_network;
   findings::Findings found;
-  // A process that has its port is reported below, and is not audited as if it were this node.
+  // Do not audit an unrelated process on the node's port. The conflict is reported below.
   if (has_own_network || !facts->running) {
     const auto audit = executor.audit({});
     found = audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
@@ -69,7 +69,7 @@ findings::Findings check_temp_node(const Input& input) {
   const auto& node = temp->node;
   auto found = check_temp_host(node, *input.executors.at(node.name));
   const bool is_pod = platform::traits_of(input.plan.nodes.front().executor).starts_from_template;
-  // Configs that cannot be read are another finding, which can be accepted only for Pods.
+  // Unreadable configs have their own finding, which can be accepted only for Pods.
   const bool has_configs =
       std::ranges::all_of(input.configs, [](const auto& named) { return bool(named.second); });
   findings::Findings of_config;

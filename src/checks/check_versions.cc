@@ -30,7 +30,8 @@ base::Result<std::string> test_with_running_binary(const Input& input, const pla
   return outcome.ok() ? std::string() : config::explain_config_error(outcome.output);
 }
 
-// Adds the results of these tests to the facts. Returns a note for each that could not run.
+// Tests each config with the running binary, and adds the results to `facts`. Returns a note for
+// each test that could not run.
 findings::Findings test_running_binaries(const Input& input, rules::Facts& facts) {
   findings::Findings untested;
   std::mutex mutex;

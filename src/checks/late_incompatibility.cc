@@ -40,7 +40,7 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
                                                const cluster::Baseline& before) {
   if (cluster::raft_groups(now).empty()) return {};
   auto facts = version_facts(plan, now, config::read_server_configs(plan));
-  if (!facts.assets) return {};  // the verification reports that
+  if (!facts.assets) return {};  // verification reports the missing data
   const auto baseline = before.find(cluster::kWholeCluster);
   const bool compares = playbook::has_effect(steps, playbook::Effect::reads_replicas);
   for (const auto& [key, group] : cluster::raft_groups(now)) {
@@ -50,7 +50,7 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
         plan::matches_asset(plan.policy.jetstream.verify_content, group.account, group.stream)) {
       facts.assets->erase(asset);
     } else if (baseline != before.end() && has_grown(group, baseline->second)) {
-      asset->settings.set("publishers", true);  // even if they are gone by now
+      asset->settings.set("publishers", true);  // even if they have since disconnected
     }
   }
   for (auto& server : facts.servers) {

@@ -17,7 +17,7 @@ const findings::Kind kPortInUse(
                     "config that the server is not already listening on."});
 
 bool is_in_use(const plan::Address& address, const plan::Node& node, const platform::Facts& facts) {
-  // Of another host, only the ports are known.
+  // For a remote host, only the busy ports are known, not their addresses.
   if (platform::traits_of(node.executor).is_behind_ssh)
     return base::contains(facts.busy_ports, address.port);
   const bool is_any_host =

@@ -106,7 +106,7 @@ StorageUse storage_use(const nats::Jsz& jsz, const std::string& storage) {
   return use;
 }
 
-// A storage limit of the next start.
+// A storage limit that takes effect at the next start.
 struct StorageLimit {
   std::uint64_t bytes = 0;
   const char* key = "";  // key in the jetstream block
@@ -175,7 +175,7 @@ void check_store_disk(findings::Findings& found, const NextStart& next, const na
                         fmt::format("Make sure at least {} is free.", bytes(required))));
 }
 
-// An account above its limit keeps its streams, which are healthy and reject every message.
+// Reports accounts above their limit. Their streams look healthy but reject every message.
 void check_account_usage(findings::Findings& found, const NextStart& next, const nats::Jsz& jsz) {
   const auto accounts = next.config.jetstream_accounts();
   for (const auto& account : jsz.account_details) {
@@ -248,7 +248,7 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
     check_limit(found, next, *limit, storage_use(jsz, "file"));
     check_account_reservations(found, next, jsz, limit->bytes);
   }
-  // Three quarters of the host's memory, as determined by the running server too.
+  // The default is three quarters of the host's memory. Use the running server's value for it.
   const auto memory = options.limits.memory.value_or(jsz.config.max_memory);
   const auto in_memory = storage_use(jsz, "memory");
   if (memory > 0)

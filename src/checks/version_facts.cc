@@ -13,7 +13,7 @@ namespace {
 
 using rules::AssetFacts;
 
-// 90 % or more
+// Returns whether at least 90% of the limit is used.
 bool is_near_limit(std::uint64_t used, std::int64_t limit) {
   return limit > 0 && used >= static_cast<std::uint64_t>(limit - limit / 10);
 }
@@ -115,7 +115,7 @@ class Assets {
   }
 
  private:
-  // The keys are "ACCOUNT/STREAM". An external source does not name the account, so its key is "/STREAM".
+  // Keyed by "ACCOUNT/STREAM", or by "/STREAM" for an external source, which names no account.
   std::multimap<std::string, base::Json> sources_by_origin() const {
     std::multimap<std::string, base::Json> by_origin;
     for (const auto& [name, asset] : by_name_) {
@@ -129,7 +129,7 @@ class Assets {
     return by_origin;
   }
 
-  // The server chooses the settings of its own streams, whether or not its clients need them.
+  // Records only retained MQTT messages. Internal streams enable features clients may not use.
   void add_internal(const std::string& account, const nats::StreamDetail& stream) {
     if (stream.name == "$MQTT_rmsgs" && stream.state.last_seq > 0)
       add_asset({.name = account + "/" + stream.name,
@@ -146,7 +146,7 @@ class Assets {
   std::map<std::string, CombinedState> states_;  // by stream name
 };
 
-// Those of leaf nodes and of excluded servers are unknown.
+// Assumes that leaf nodes and excluded servers have clients, since natsctl cannot see them.
 bool may_have_clients(const plan::Plan& plan, const cluster::Snapshot& now) {
   return !plan.excluded_servers.empty() || std::ranges::any_of(now.nodes, [](const auto& node) {
     const auto& varz = node.second.varz;

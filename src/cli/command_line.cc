@@ -22,7 +22,7 @@ namespace cli {
 
 namespace {
 
-// CLI11's own transformers print the numbers of the values in their errors.
+// Replaces CLI11's transformers, whose errors show the numeric enum values.
 template <class Value>
 CLI::Validator enum_value(const std::map<std::string, Value>& values) {
   return {[values](std::string& word) {
@@ -334,7 +334,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
                         read_acceptances(globals, accept_lists);
   const int exit_code = is_valid ? handlers.at(command)(globals) : run::kUsageError;
-  // Readers of the input report their errors one by one, so the reason follows here.
+  // Input errors were printed individually as text, so add the machine-readable reason here.
   if (exit_code == run::kUsageError && globals.output != output::Output::text &&
       !output::has_printed())
     return fail(globals.output, run::Reason::usage_error, "the input is invalid");

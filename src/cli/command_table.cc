@@ -80,7 +80,7 @@ void add_kubernetes_options(CLI::App& app, plan::ExecutorSpec& spec, const std::
   app.add_option("--kube-context", spec.context, "kubeconfig context to use")
       ->type_name("NAME")
       ->group(group);
-  // A plan would resolve a relative path against its own directory.
+  // Make the path absolute, because a plan would resolve it against its own directory.
   app.add_option("--kubeconfig", spec.kubeconfig, "Path to the kubeconfig file")
       ->transform([](const std::string& file) {
         return file.empty() ? file : plan::fs::absolute(file).string();
@@ -187,7 +187,7 @@ void add_run_options(CLI::App& app, upgrade::RunOptions& options) {
                  "File containing a webhook URL; default: the URL in NATSCTL_NOTIFY")
       ->type_name("FILE")
       ->check([](const std::string& file) -> std::string {
-        // The arguments are journaled (I21).
+        // Reject a URL, because arguments are written to the journal (I21).
         return file.find("://") == std::string::npos
                    ? ""
                    : "the URL is a secret; put it in a file or in NATSCTL_NOTIFY";

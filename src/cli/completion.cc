@@ -110,7 +110,7 @@ std::vector<std::string> allowed_values(CLI::Option& option) {
     auto list = error.substr(at + kList.size());
     std::erase(list, ' ');
     return base::split(list, ',');
-  } catch (const CLI::OptionNotFound&) {  // it has no check
+  } catch (const CLI::OptionNotFound&) {  // the option has no validator
     return {};
   }
 }
@@ -165,7 +165,7 @@ Completions completions_after(CLI::App& app, const TypedWords& typed, const std:
   return values_of(*arguments[typed.argument_count], typed);
 }
 
-// Returns the words with "--option=value" as two words. bash has split that into three.
+// Splits each "--option=value" into two words. bash passes it as three, with a separate "=".
 std::vector<std::string> without_equal_signs(const std::vector<std::string>& words) {
   std::vector<std::string> result;
   for (const auto& word : words) {

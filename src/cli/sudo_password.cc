@@ -29,7 +29,7 @@ std::string without_line_end(const std::string& text) {
   return text.substr(0, text.find_first_of("\r\n"));
 }
 
-// A terminal delivers only whole lines.
+// One read() is enough, because a terminal in canonical mode delivers whole lines.
 base::Result<std::string> read_typed_line(int terminal, const base::WaitContext& context) {
   constexpr int kMaxCancelDelayMillis = 50;
   const auto has_line = [&] {
@@ -42,7 +42,7 @@ base::Result<std::string> read_typed_line(int terminal, const base::WaitContext&
   return without_line_end({line.data(), count > 0 ? static_cast<std::size_t>(count) : 0});
 }
 
-// stdout and stderr may be redirected.
+// Prompts on /dev/tty, because stdout and stderr may be redirected.
 base::Result<std::string> ask_without_echo(const std::string& prompt,
                                            const base::WaitContext& context) {
   const base::Descriptor terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC));

@@ -22,8 +22,8 @@ bool is_same_series(const std::string& one, const std::string& other) {
   return a && b && a->major == b->major && a->minor == b->minor;
 }
 
-// If `restart` installs a new version on one host, the others will get it, too. So it continues as the
-// command `upgrade`, which takes over the paused run.
+// If `restart` installs a new version on one host, it would do so on the others too. In that case,
+// continue as `upgrade`, which takes over the paused run.
 int run_operation(Globals globals, upgrade::UpgradeOptions options) {
   const auto result = upgrade::upgrade_cluster(globals, options);
   const auto& version = result.installed_version;

@@ -15,7 +15,7 @@ namespace {
 // Client libraries retry after 2 s, plus jitter.
 constexpr int kReconnectIntervals = std::chrono::seconds(5) / kRateInterval;
 
-// Returns by how much the total may change within seconds, as clients come and go on their own.
+// Returns the expected short-term variation in the connection count due to normal client churn.
 int count_noise(std::int64_t connections) {
   return static_cast<int>(std::max<std::int64_t>(1, connections / 2000));
 }
@@ -34,7 +34,7 @@ bool has_authentication_backlog(const nats::Connz& newest) {
     ++recent;
     if (!is_auth_observable(client) && client.in_msgs == 0) ++waiting;
   }
-  // A few are always on a slow network.
+  // Tolerate a few waiting clients, which may just be on a slow network.
   return waiting > std::max(1, recent / 10);
 }
 

@@ -47,7 +47,7 @@ constexpr std::string_view kUnnamedPrefix = "unnamed@";
 constexpr auto kMaxReaction = std::chrono::seconds(3);
 constexpr std::size_t kMaxTopics = 64;
 constexpr auto kMinServiceAge = std::chrono::seconds(10);
-// A single instance may have been stopped just while it was disconnected.
+// One missing instance proves nothing: it may have been stopped at the time of the disconnect.
 constexpr int kMinLostInstances = 2;
 constexpr int kChurnPercent = 2;
 constexpr int kMinChurn = 2;
@@ -95,7 +95,8 @@ int ExpectedClients::Group::count_absent() const {
   return absent > 0 && 2 * absent > count_disconnected() ? absent : 0;
 }
 
-// Some may leave for reasons of their own. A scale-down that explains the absent ones takes more.
+// Returns whether at least 75% of the instances on other servers are still connected. This allows
+// for churn, but rules out a scale-down large enough to explain the missing instances.
 bool ExpectedClients::Group::have_others_stayed() const {
   return 4 * aftermath.stayed >= 3 * disconnect.others;
 }
@@ -125,7 +126,7 @@ void ExpectedClients::Group::note_topics(const nats::ConnInfo& client) {
     if (topics.size() < kMaxTopics) topics.insert(subject.substr(0, subject.find('.')));
   }
   is_auth_callout |= base::contains(client.subscriptions_list, kAuthCalloutSubject);
-  // Every requester has an inbox, so that says something only if it has nothing else.
+  // Every requester has an inbox, so keep that topic only if the application has no others.
   if (topics.size() > 1) topics.erase("_INBOX");
 }
 
@@ -140,7 +141,7 @@ bool ExpectedClients::Group::may_be_replaced_by(const Group& other) const {
 ExpectedClients::Key ExpectedClients::key_of(const nats::ConnInfo& client) const {
   if (cluster::is_leaf_node(client))
     return {application_of({.name = kLeafNodes, .account = client.account}).name, ""};
-  // An application that is tracked separately stays so, even while no subscription sets it apart.
+  // Never merge an already tracked application into a fleet, even if its subscriptions now match.
   Key key(application_of(client).name, client.lang);
   const auto own = groups_.find(key);
   if (own == groups_.end() || (own->second.initial == 0 && own->second.state == State::untouched))
@@ -178,7 +179,7 @@ void ExpectedClients::add(const Clients& leaving,
     const auto key = key_of(client);
     auto& group = groups_[key];
     const bool is_new = std::exchange(group.state, State::awaited) != State::awaited;
-    // Otherwise the instances of an earlier call are still on their way.
+    // Do not lower the expected count while instances from an earlier call are still reconnecting.
     if (is_new || current[key].connections > group.expected.connections) {
       group.expected = current[key];
       group.since = time;
@@ -205,19 +206,19 @@ ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
   if (at == groups_.end() || !was_closed_by_client(closed)) return End::other;
   auto& group = at->second;
   if (*closed.stop < group.since) {
-    group.was_seen |= group.is_young;  // its connections come and go
+    group.was_seen |= group.is_young;  // the application uses short-lived connections
     if (*closed.stop - closed.start < kShortLife) ++group.aftermath.short_lived;
     group.has_short_lived |= group.aftermath.short_lived > group.normal_churn();
     return End::other;
   }
-  // It may have unsubscribed before its end.
+  // Also check for delivered messages, since the client may have unsubscribed before closing.
   const bool was_subscriber = closed.subscriptions > 0 || closed.out_msgs > 0;
   const bool has_reacted = was_subscriber && group.since - closed.start >= kMinServiceAge &&
                            *closed.stop - group.since < kMaxReaction;
   // A client also closes a connection if authentication takes too long.
   const bool has_failed = closed.start >= group.since && !was_subscriber && closed.in_msgs == 0;
   if (has_failed) return End::other;
-  // One instance must come back.
+  // At least one instance must still reconnect.
   if (has_reacted) return group.expected.connections > 1 ? End::notification : End::other;
   group.was_seen = true;
   return End::own_accord;
@@ -290,7 +291,7 @@ void ExpectedClients::update(const Clients& connections) {
       if (other != key && may_replace(other, key)) group.aftermath.replaced += count;
     }
     group.lost = std::min(group.lost, group.count_absent());
-    // Those that have left at the notification are as absent as those that were closed.
+    // Instances that left after the lame duck notification also count as absent.
     const bool lacks_most = group.count_absent() >= kMinLostInstances && group.have_others_stayed();
     if (is_complete(key, finished[key], rejected) && !lacks_most && !group.has_lost_instances()) {
       group.state = State::back;
@@ -300,8 +301,8 @@ void ExpectedClients::update(const Clients& connections) {
   find_successors(newcomers);
 }
 
-// A replaced instance may have a name that shares nothing with the old one, but it has its subjects. An unnamed client may
-// reach its next server from another address.
+// Counts new connections that may replace missing instances. A replacement may have an unrelated
+// name but the same subjects, and an unnamed client may reconnect from a different address.
 std::map<ExpectedClients::Key, int> ExpectedClients::count_newcomers() const {
   std::map<Key, int> newcomers;
   for (const auto& [key, group] : groups_) {

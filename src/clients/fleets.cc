@@ -14,8 +14,8 @@ constexpr std::string_view kSeparators = "-_.:/@# ";
 constexpr std::string_view kDigits = "0123456789";
 constexpr std::string_view kHexDigits = "0123456789abcdefABCDEF";
 constexpr std::size_t kMinHexLength = 4;      // "b2b" is a name
-constexpr std::size_t kMinSerialLength = 8;   // so is "facade"
-constexpr std::size_t kMinRandomLength = 22;  // of a NUID
+constexpr std::size_t kMinSerialLength = 8;   // "facade" is a name
+constexpr std::size_t kMinRandomLength = 22;  // the length of a NUID
 
 bool has_only(std::string_view text, std::string_view characters) {
   return text.find_first_not_of(characters) == std::string::npos;

@@ -14,7 +14,7 @@ namespace clients {
 namespace {
 
 constexpr auto kTimeOfHistory = 2 * cluster::Deliveries::kWindow;
-// The workers of a shared consumer have each got a message within this time before its stall.
+// An inbox counts as sharing a consumer only if it received a message this soon before the stall.
 constexpr auto kTimeOfSharing = std::chrono::seconds(5);
 constexpr std::size_t kMinRandomToken = 20;  // characters; a NUID has 22
 
@@ -30,7 +30,7 @@ struct Subscriber {
   const nats::SubInfo* subscription;
 };
 
-// nats.js appends the serial number of an ordered consumer to its inbox.
+// Strips the serial number that nats.js appends to the inbox of an ordered consumer.
 std::string lasting_part(const nats::ConnInfo& client, const std::string& subject) {
   const auto at = subject.find_last_not_of("0123456789");
   const bool has_serial = client.lang == "nats.js" && at != std::string::npos && subject[at] == '.';
@@ -42,7 +42,8 @@ bool looks_random(const std::string& token) {
          std::ranges::all_of(token, [](unsigned char c) { return std::isalnum(c) != 0; });
 }
 
-// Any other subscription could fit, too, if the stalled client publishes a message for each of its own.
+// Returns whether the subscription looks like an inbox. Other subscriptions could match the
+// delivery count too, if the stalled client publishes one message for each that it receives.
 bool may_be_inbox(const ClientSnapshot& census,
                   const nats::ConnInfo& client,
                   const nats::SubInfo& subscription) {
@@ -50,7 +51,7 @@ bool may_be_inbox(const ClientSnapshot& census,
   if (!subscription.qgroup.empty() || subject.find_first_of("*>") != std::string::npos)
     return false;
   if (subject.starts_with("_INBOX")) return true;
-  // Nothing is known about the inboxes of a client without a library.
+  // A client that reports no library could use any inbox format.
   return !census.misses_clients &&
          (client.lang.empty() || std::ranges::any_of(base::split(subject, '.'), looks_random));
 }
@@ -114,12 +115,12 @@ void InboxHistory::add(const ClientSnapshot& census) {
   }
 }
 
-// Returns those that have got nothing on their connection since the request was found to be lost, and that
-// no other consumer explains.
+// Returns the inboxes that have received nothing since the pull request was found to be lost, and
+// whose message counts match no other consumer.
 InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost) const {
   Inboxes silent;
   const auto inboxes = inboxes_.find(lost.account);
-  // The notice of a new leader may be on its way while the first sample is taken.
+  // A leadership change notification may still be in flight during the first sample.
   const auto since = lost.since + cluster::ConsumerWatch::kPullRetryTime / 4;
   const auto first =
       std::ranges::find_if(times_, [&](const auto& time) { return time.first >= since; });
@@ -137,8 +138,8 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
   return silent;
 }
 
-// Iterates backwards in time. `anchor` is the last snapshot of a period in which no inbox
-// resubscribed.
+// Returns whether the inboxes' message counts match the consumer's deliveries. Iterates backwards
+// in time. `anchor` is the last snapshot of a period in which no inbox resubscribed.
 bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliveries) const {
   struct Point {
     std::vector<std::pair<Connection, std::string>> subscriptions = {};

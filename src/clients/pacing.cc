@@ -41,7 +41,7 @@ bool answers_servers(const nats::ConnInfo& client) {
   });
 }
 
-// What a client keeps when it reconnects.
+// Returns the client attributes that stay the same across a reconnect.
 auto identity_of(const nats::ConnInfo& client) {
   return std::tuple(
       client.account, client.name.empty() ? "" : cluster::application_name(client), client.lang);

@@ -12,10 +12,11 @@ namespace cluster {
 
 namespace {
 
-// Enough to notice a lost request, and for a reconnect with the usual delay of two seconds.
+// Long enough for a client to notice a lost pull request, and to reconnect after the usual
+// two-second delay.
 constexpr auto kTimeToSettle = std::chrono::seconds(6);
 constexpr auto kMaxAbsence = std::chrono::minutes(10);
-// The acknowledgments of so many seconds may be in flight during an election, and get lost.
+// Acks sent within this many seconds may be in flight during an election, and can be lost.
 constexpr double kTimeOfLostAcknowledgments = 0.25;
 
 // Returns the position of the "_" in "PREFIX_3"; npos if the name has another form.
@@ -42,8 +43,9 @@ bool is_of_nats_js(const RaftGroupView& ordered) {
   return ordered.replicas.front().consumer->config.max_deliver == 1;
 }
 
-// When nats.js replaces an ordered consumer, it still counts the request to the old one. It asks only for the
-// rest of its 100 messages, and never again unless that is a quarter of them. Seen with nats.js 3.4.
+// Returns whether the client may stop pulling. When nats.js replaces an ordered consumer, it still
+// counts the pull request to the old one as pending. It requests only the rest of its 100 messages,
+// and never pulls again if that is less than a quarter of them. Seen with nats.js 3.4.
 bool may_stop_asking(const RaftGroupView& group) {
   constexpr std::uint64_t kMessagesUntilNextRequest = 25;
   return is_ordered(group) && is_of_nats_js(group) && serial_of(group.consumer) > 1 &&
@@ -125,7 +127,8 @@ bool ConsumerWatch::TrackedConsumer::has_lost_request() const {
          seen - *unasked_since >= 2 * longest_break;
 }
 
-// A pause that follows no leader change is the client's normal behavior.
+// Tracks periods without a pull request. Unless such a period follows a leader change, it counts as
+// the client's normal behavior.
 void ConsumerWatch::TrackedConsumer::note_unasked(bool is_unasked) {
   if (!is_unasked) return unasked_since.reset();
   unasked_since = unasked_since.value_or(seen);
@@ -189,7 +192,7 @@ void ConsumerWatch::update(TrackedConsumer& tracked,
   const auto& consumer = *leader.consumer;
   const auto term = fmt::format(
       "{} {} {}", leader.sample->jsz.server_id, leader.expected_replicas(), consumer.name);
-  // What a new leader of the same consumer reports at first may be the work of the previous one.
+  // A new leader's first report may include deliveries made by the previous leader.
   const bool reports_own_work = term == tracked.term || consumer.name != tracked.name;
   const bool was_absent = tracked.term.empty();
   note_change(tracked, term, time);
@@ -223,7 +226,7 @@ void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
     if (!leader || nats::is_internal(*leader->stream)) continue;
     auto key = stable_consumer_key(group);
     if (!has_request(*leader->consumer) && !consumers_.contains(key)) continue;
-    // A client may have left the predecessor of its ordered consumer behind.
+    // Ignore an old ordered consumer that the client has replaced but not deleted.
     if (is_ordered(group) && consumers_.contains(key) &&
         serial_of(group.consumer) < serial_of(consumers_.at(key).name))
       continue;

@@ -43,7 +43,7 @@ std::uint64_t count_unacknowledged_removals(const StreamBaseline& before,
                                             std::uint64_t delivered) {
   const auto& now = stream.state;
   if (stream.config.retention == "interest") {
-    // A message is removed with the last consumer that needs it.
+    // An interest stream drops a message when the last consumer that needs it is deleted.
     if (before.has_expiring_consumer || stream.consumer_detail.empty()) return 0;
   } else if (stream.config.retention == "limits" || delivered == 0) {
     return base::excess(before.messages + base::excess(now.last_seq, before.last_seq),
@@ -76,7 +76,7 @@ bool may_have_been_full(const StreamBaseline& before, const nats::StreamDetail& 
   return now.last_seq > before.last_seq && now.bytes + largest > limit;
 }
 
-// A rollup replaces the messages of its subject, or all. Nearly every one replaces a single message.
+// A rollup replaces all messages on its subject or in the stream, but usually only one message.
 enum class Rollups { any, usual };
 
 // Returns an upper bound on the messages removed by stream limits and by headers on new messages. A

@@ -36,7 +36,8 @@ bool has_consumer_for_every_subject(const nats::StreamSettings& stream,
   return !stream.subjects.empty() && std::ranges::all_of(stream.subjects, has_consumer);
 }
 
-// Returns whether the first message has stayed since the previous poll, although no consumer needed it then.
+// Returns whether the first message is still stored, although no consumer needed it at the previous
+// poll.
 bool keeps_finished_message(const RaftGroupView& stream, const RaftGroups& previous) {
   const auto before = previous.find(stream.stream_key());
   if (before == previous.end() || !before->second.leader()) return false;
@@ -67,7 +68,7 @@ std::uint64_t common_ack_floor(const ConsumerList& consumers) {
   for (const auto* consumer : consumers)
     floor = std::max(floor, consumer->ack_floor.stream_seq);
   for (const auto* consumer : consumers) {
-    // The floor of a consumer stays behind while no message matches its filter.
+    // A consumer's ack floor does not advance while no message matches its filter.
     const bool is_idle = consumer->num_pending + consumer->num_ack_pending == 0;
     if (!is_idle || !has_filter(*consumer)) floor = std::min(floor, consumer->ack_floor.stream_seq);
   }

@@ -26,7 +26,7 @@ constexpr auto kMaxDelayOfEffect = std::chrono::seconds(10);  // after the end o
 constexpr int kMinAdvances = 4;
 constexpr int kMinMissedAdvances = 10;
 
-// Clients abandon an ephemeral consumer and create another one.
+// Ephemeral consumers are not watched, because clients routinely abandon and recreate them.
 bool is_watched(const RaftGroupView& group) {
   return !group.is_ephemeral() && !nats::is_internal(*group.replicas.front().stream);
 }
@@ -35,8 +35,8 @@ std::string in_whole_seconds(base::nanoseconds duration) {
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
 
-// Returns whether the leader of a consumer has no pending message, while another replica of its interest
-// stream has been keeping some for a consumer.
+// Returns whether the consumer leader reports no pending messages, although another replica of its
+// interest stream still retains older messages.
 bool skips_messages(const RaftGroupView& stream, const GroupReplica& leader) {
   if (leader.stream->config.retention != "interest" || leader.consumer->num_pending > 0)
     return false;
@@ -86,7 +86,8 @@ bool FlowWatch::Flow::is_steady() const {
   return advances >= kMinAdvances && has_missed(kMinMissedAdvances, last_advance);
 }
 
-// This is only reported, and so needs less evidence than a stall.
+// Returns the duration of an unusual backlog. A delay is informational, so it needs less evidence
+// than a stall.
 base::nanoseconds FlowWatch::Flow::delay() const {
   constexpr auto kMinDelay = std::chrono::seconds(3);
   constexpr int kMinSamples = 3;
@@ -113,7 +114,7 @@ void FlowWatch::update_delays(const Snapshot& now) {
 ConsumerDelays FlowWatch::consumer_delays() const {
   const std::lock_guard lock(mutex_);
   auto delays = delays_;
-  // The leader of such a consumer sees no backlog.
+  // Add consumers that may be skipping messages, because their leaders report no backlog.
   for (const auto& stall : stalls_) {
     if (stall.may_skip_messages) delays.stalled.push_back(path_of(stall.key));
   }
@@ -148,7 +149,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
       leader->consumer ? leader->consumer->delivered.consumer_seq : leader->stream->state.last_seq;
   const auto previous = std::exchange(flow.leader, leader->node);
   const bool has_advanced = std::exchange(flow.counter, counter) != counter && !previous.empty();
-  // What a new leader reports at first may be the work of the previous one.
+  // A new leader's first report may include progress made by the previous leader.
   if (previous.empty() || (has_advanced && previous == leader->node))
     flow.flowing_leader = leader->node;
   if (has_advanced && flow.is_unasked)
@@ -235,7 +236,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
   for (const auto& [key, flow] : flows_) {
     if (flow.advances == 0 || leaderless.contains(key.substr(0, key.rfind('/')))) continue;
     if (auto stall = find_stall(key, *groups)) {
-      // A cron job also stops publishing or pulling, so a step is not blamed for that.
+      // Do not blame a step if clients stop publishing or pulling, which is normal for cron jobs.
       if (!known.contains(key) && stall->cause != Stall::Cause::no_messages)
         news.push_back(stall->what + (stall->cause == Stall::Cause::no_requests
                                           ? ""

@@ -12,7 +12,7 @@ namespace cluster {
 
 namespace {
 
-// Returns whether cluster permissions may keep the subject from other servers on purpose.
+// Returns whether route permissions may intentionally block the subject between servers.
 bool may_be_filtered(const std::map<std::string, Interest>& servers, const std::string& subject) {
   const auto covers = [&](const auto& filter) { return nats::covers_subject(filter, subject); };
   const auto overlaps = [&](const auto& filter) {
@@ -28,8 +28,8 @@ bool may_be_filtered(const std::map<std::string, Interest>& servers, const std::
   return false;
 }
 
-// Returns the accounts that all servers of the server's cluster have. A gateway may connect to any of
-// them, and learns only the subscriptions that this one knows.
+// Returns the accounts that exist on every server in the cluster of `server`. A gateway may connect
+// to any of these servers, and learns only the subscriptions known to that server.
 std::set<std::string> common_accounts(const std::map<std::string, Interest>& servers,
                                       const Interest& server) {
   auto accounts = server.accounts;

@@ -29,7 +29,8 @@ std::string best_follower(const RaftGroupView& group, const Rank& rank) {
 
 }  // namespace
 
-// A client that has lost its pull request in an earlier move has none pending, but messages wait for it.
+// A consumer with a backlog counts as in use even without a pull request, because an earlier leader
+// move may have dropped that request.
 bool is_in_use(const RaftGroupView& group) {
   const auto* consumer = group.leader()->consumer;
   return !consumer || consumer->num_waiting > 0 ||
@@ -40,7 +41,7 @@ LeaderMoves moves_before_stop(const Snapshot& now,
                               const RaftGroups& groups,
                               const std::string& node,
                               const std::vector<std::string>& later) {
-  std::map<std::string, int> urgency;  // of the next restart; 0: there is none
+  std::map<std::string, int> urgency;  // higher: restarts sooner; 0: no restart left
   for (const auto& name : later)
     urgency.emplace(name, static_cast<int>(later.size() - urgency.size()));
   std::map<std::string, int> received;

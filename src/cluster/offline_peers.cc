@@ -32,7 +32,7 @@ bool is_peer(const nats::RaftPeer& peer, const std::string& name_or_id) {
          (peer.has_name() ? peer.name == name_or_id : peer.peer == peer_id_of(name_or_id));
 }
 
-// A peer that has never answered this leader has no time of its last contact.
+// `active` is zero for a peer that has never responded to the current leader.
 bool MetaPeer::is_silent() const {
   constexpr auto kMinSilence = std::chrono::seconds(10);
   return peer.offline || peer.active >= kMinSilence || !peer.has_name() ||

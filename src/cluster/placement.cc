@@ -26,7 +26,7 @@ bool one_lacks(const Releases& releases, const rules::Change& change) {
   return std::ranges::any_of(releases, [&](const auto& one) { return change.is_missing_in(one); });
 }
 
-// Returns whether one release has the first change, and not yet the second.
+// Returns whether any of the versions includes the `first` change but not the `second`.
 bool one_is_between(const Releases& releases,
                     const rules::Change& first,
                     const rules::Change& second) {
@@ -108,7 +108,8 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
     return {};
   };
   if (const auto* consumer = group.replicas.front().consumer) return of_consumer(*consumer);
-  // Seen in three rollbacks from 2.10.29 to 2.9.25, whose plan still has the release of the upgrade.
+  // Seen in three rollbacks from 2.10.29 to 2.9.25. A rollback's plan still names the newer
+  // version.
   if (stream.config.max_msgs_per_subject > 0 && one_has(running_, rules::kBinaryStreamSnapshots) &&
       one_lacks(during_run_, rules::kBinaryStreamSnapshots))
     return "a new key-value bucket replica on 2.9 may never catch up with a leader on a newer "
@@ -124,11 +125,11 @@ std::string Placement::find_defect(const RaftGroupView& group, int replicas) con
       if (auto defect = of_consumer(consumer); !defect.empty()) return defect;
     }
   }
-  // A single replica in memory is still scaled, since it would be lost.
+  // An in-memory R1 stream is scaled despite this defect, because a restart would lose its data.
   if ((replicas == 1 && stream.config.storage == "memory") ||
       !recovers_earlier_replica_count(running_))
     return {};
-  // A single replica leads without an election.
+  // An R1 replica becomes leader without an election.
   return replicas == 1
              ? "with the current version, a crash after scaling up would leave the stream "
                "with two leaders"
@@ -175,7 +176,7 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
   const auto& detail = detail_of(group);
   for (const auto* server : takers)
     room.added_by_server[server->node] += detail.state.bytes;
-  if (!request.leaving.empty()) return {};  // the account gets the room back
+  if (!request.leaving.empty()) return {};  // a move frees the old replica's storage
   room.added_by_account[group.account] += detail.state.bytes * static_cast<std::uint64_t>(added);
   room.reserved_by_account[group.account] +=
       reserved_by(detail.config) * static_cast<std::uint64_t>(added);
@@ -217,8 +218,8 @@ std::string Placement::check_zones(const RaftGroupView& group,
   return fmt::format("unique_tag needs {} servers with different '{}' tags", request.count, prefix);
 }
 
-// A server that is asked for more refuses the group, and its /healthz fails from then on.
-// Source: nats-server issue 6729.
+// Checks max_ha_assets. A server at that limit rejects a new group, and its /healthz fails from
+// then on. Source: nats-server issue 6729.
 std::string Placement::check_raft_groups(const Servers& servers, std::int64_t added) {
   for (const auto* server : servers) {
     if (!server->varz) continue;
@@ -245,8 +246,8 @@ std::string Placement::check_space(const RaftGroupView& stream, const Servers& t
   return {};
 }
 
-// The servers let a stream reserve more than its account has, and then refuse all other changes of that
-// account's streams (observed on 2.10.27).
+// Checks the account's storage limit. Servers let a stream reserve more than that limit, and then
+// reject all other changes to the account's streams (observed on 2.10.27).
 std::string Placement::check_account(const RaftGroupView& stream,
                                      const ReplicaRequest& request,
                                      int added) {
@@ -255,7 +256,7 @@ std::string Placement::check_account(const RaftGroupView& stream,
   auto& room = room_for(stream);
   const auto count = static_cast<std::uint64_t>(added);
   const auto bytes = room.added_by_account[stream.account] + detail.state.bytes * count;
-  // A move keeps the replica count, by which the servers calculate reservations.
+  // Reservations depend on the replica count, which a move does not change.
   const auto reserves =
       reserved_by(detail.config) *
       static_cast<std::uint64_t>(std::max(0, request.count - stream.expected_replicas()));
@@ -271,7 +272,7 @@ std::string Placement::check_account(const RaftGroupView& stream,
   return {};
 }
 
-// A server takes a stream only if its max_bytes are not reserved by others.
+// A server accepts a replica only if it has enough unreserved storage for the stream's max_bytes.
 std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers takers, int added) {
   const auto& config = detail_of(stream).config;
   const auto bytes = reserved_by(config);

@@ -113,7 +113,7 @@ std::string RaftGroupView::account_id() const {
 }
 
 Storage RaftGroupView::storage() const {
-  // A server outside a cluster accepts a higher count in an update, and still has the only copy.
+  // A standalone server accepts an update to a higher replica count, but still has the only copy.
   const auto& jsz = replicas.front().sample->jsz;
   if (expected_replicas() > 1 && (replicas.size() > 1 || jsz.meta_cluster))
     return Storage::replicated;

@@ -36,7 +36,7 @@ struct ReplicaSamples {
   }
 };
 
-// ---- what consumers explain
+// ---- Differences that consumers can explain
 
 std::vector<std::string> filters_of(const nats::ConsumerDetail& consumer) {
   auto filters = consumer.config.filter_subjects;
@@ -55,8 +55,8 @@ bool can_match_same_subject(const std::string& one, const std::string& other) {
   return some.size() == others.size();
 }
 
-// Returns a lower bound of the messages that consumers have not received. Those of consumers with
-// disjoint filters add up.
+// Returns a lower bound on the number of undelivered messages. Pending counts are summed only for
+// consumers with disjoint filters.
 std::uint64_t count_pending(Consumers consumers) {
   constexpr std::size_t kMaxFilters = 256;  // each is compared with all others
   std::ranges::sort(consumers, std::greater(), &nats::ConsumerDetail::num_pending);
@@ -73,9 +73,9 @@ std::uint64_t count_pending(Consumers consumers) {
   return pending;
 }
 
-// Returns a lower bound of the messages of a work queue or interest stream that no consumer has
-// received, by one sample. Only the leader of a consumer counts them. Sequences tell, too, if the stream
-// has stored every message since.
+// Returns a lower bound on the undelivered messages in one sample of a work queue or interest
+// stream. Only consumer leaders report pending counts. Sequence numbers give a second bound if the
+// stream has stored every message since the last delivery.
 std::uint64_t count_awaited(const nats::StreamDetail& stream) {
   Consumers consumers;
   for (const auto& consumer : stream.consumer_detail)
@@ -86,15 +86,15 @@ std::uint64_t count_awaited(const nats::StreamDetail& stream) {
   return std::max(count_pending(consumers), has_all ? undelivered : 0);
 }
 
-// The reasons for which replicas of a work queue or interest stream keep messages that others have removed.
+// Explains why a replica of a work queue or interest stream may keep messages that others removed.
 class KeptMessages {
  public:
   KeptMessages(const RaftGroups& groups, const RaftGroupView& stream, const RunKnowledge& run)
       : groups_(groups), stream_(stream), run_(run), config_(stream.replicas[0].stream->config) {}
 
-  // Replicas disagree on the messages that have reached max_deliver (observed on 2.9.10 and 2.10.27,
-  // without an upgrade). Returns how many of these there can be: those that the consumers count as
-  // redelivered, and those from before the run, which they may have forgotten.
+  // Returns an upper bound on the messages that have reached max_deliver: those that consumers
+  // count as redelivered, plus those delivered before the run, which they may no longer track.
+  // Replicas disagree on such messages (observed on 2.9.10 and 2.10.27, without an upgrade).
   std::uint64_t max_dead() const {
     if (config_.retention == "limits") return 0;
     std::uint64_t most = 0;
@@ -114,8 +114,9 @@ class KeptMessages {
     return most + (before == first()->streams.end() ? 0 : before->second.delivered);
   }
 
-  // When a consumer of an interest stream is deleted, each replica decides by itself which messages
-  // nobody needs anymore (observed on 2.15.1).
+  // Returns whether replicas may differ by any number of messages. For example, when a consumer of
+  // an interest stream is deleted, each replica decides independently which messages to remove
+  // (observed on 2.15.1).
   bool may_be_any_number() const {
     return config_.retention != "limits" &&
            ((run_.accepted && run_.accepted->covers(kAcknowledgedMessages.id, stream_.path())) ||
@@ -130,8 +131,8 @@ class KeptMessages {
     return at == run_.before->end() || !at->second.jetstream ? nullptr : &*at->second.jetstream;
   }
 
-  // Returns whether a stream mirrors or sources this one. Servers do not list the consumer that this
-  // takes, and only the leader removes what it has received.
+  // Returns whether another stream mirrors or sources this one. Servers do not list the internal
+  // consumer used for that, and only the leader removes the messages that it consumes.
   bool is_origin() const {
     return std::ranges::any_of(groups_, [&](const auto& entry) {
       const auto* leader = entry.second.leader();
@@ -146,7 +147,7 @@ class KeptMessages {
     });
   }
 
-  // Returns whether consumers have come or gone during the run, or are of a kind that does.
+  // Returns whether consumers were created or deleted during the run, or are short-lived by nature.
   bool has_changing_consumers() const {
     const auto is_new = [&](const RaftGroupView* consumer) {
       return consumer->is_ephemeral() ||
@@ -182,7 +183,7 @@ class KeptMessages {
                return consumer->delivered.stream_seq + state.messages >= state.last_seq;
              });
     };
-    // Messages that match no filter get a sequence, too.
+    // Messages that match no filter still use up a sequence number.
     const bool may_skip =
         std::ranges::all_of(stream_.replicas.front().stream->consumer_detail, has_filter);
     return std::ranges::any_of(stream_.replicas, keeps_acknowledged) &&
@@ -195,7 +196,7 @@ class KeptMessages {
   const nats::StreamSettings& config_;
 };
 
-// ---- one sample of two replicas
+// ---- Comparing two replicas in one sample
 
 // Returns whether expiry explains that `one` has removed more messages than `other`.
 bool may_have_expired_more(const GroupReplica& one, const GroupReplica& other) {
@@ -219,8 +220,8 @@ std::optional<std::uint64_t> count_missing_messages(const GroupReplica& one,
   return may_be_acknowledged ? 0 : lacking;
 }
 
-// Returns whether `other` has the last message of `one` at a higher sequence. Replicas share the times of
-// their messages, so `other` has then stored a message that `one` has rejected.
+// Returns whether `other` stores the last message of `one` at a higher sequence. A message has the
+// same timestamp on all replicas, so this means that `other` stored a message that `one` rejected.
 bool is_shifted(const GroupReplica& one, const GroupReplica& other) {
   // A stream that has not stored a message since its server's start reports a zero time.
   return counters(one).last_ts >= "2000" && counters(one).last_ts == counters(other).last_ts &&
@@ -249,7 +250,7 @@ bool is_complete_from(const GroupReplica& replica, std::uint64_t first) {
          (state.first_seq <= first && state.first_seq + state.messages > state.last_seq);
 }
 
-// ---- both samples of two replicas
+// ---- Comparing two replicas across both samples
 
 // Compares a stream's replicas pairwise. Each function checks whether `one` is missing messages
 // that `other` has.
@@ -288,7 +289,7 @@ class ReplicaComparer {
                       other.now.node,
                       counters(other.now).last_seq);
     }
-    // Under load this shows only if both servers were asked between the same two messages.
+    // Under load, a shift is visible only if no message arrived between the two servers' samples.
     if (is_shifted(one.now, other.now) && is_shifted(one.previous, other.previous)) {
       damage_.is_shifted = true;
       lacking = std::max(lacking, behind);
@@ -317,7 +318,8 @@ class ReplicaComparer {
     const auto now = count_missing_messages(one.now, other.now);
     if (before.value_or(across) > 0 && now.value_or(across) > 0)
       return std::max({across, before.value_or(0), now.value_or(0)});
-    // Limits remove the oldest messages, which `one` had lost before `other` was asked.
+    // Limits remove the oldest messages on all replicas, so a later sample of `other` should not
+    // start before an earlier sample of `one`.
     const bool starts_later = one.now.stream->config.retention == "limits" &&
                               one.previous.sample->taken < other.now.sample->requested &&
                               counters(one.previous).last_seq <= counters(other.now).last_seq &&
@@ -327,11 +329,13 @@ class ReplicaComparer {
     return starts_later && counters(one.previous).first_seq > counters(other.now).first_seq ? 1 : 0;
   }
 
-  // A replica that catches up is not current, or its leader knows its lag.
+  // Returns whether `one` is stuck behind `other`. A replica that is merely catching up is
+  // excluded: its leader reports it as not current, or with a matching lag.
   bool has_stopped_early(const ReplicaSamples& one, const ReplicaSamples& other) const {
     const auto behind = base::excess(counters(other.previous).last_seq, counters(one.now).last_seq);
     const auto* leader = stream_.leader();
-    // Servers with many streams are asked less often, so both samples of `one` may be the older ones.
+    // Servers with many streams are polled less often, so both samples of `one` may predate those
+    // of `other`.
     const bool was_asked_later = other.previous.sample->taken <= one.now.sample->requested;
     if (behind == 0 || !was_asked_later || !one.receives_nothing() || !leader ||
         counters(other.now).messages == 0)
@@ -353,7 +357,7 @@ class ReplicaComparer {
       return 0;
     const auto lacking = more.messages - own.messages;
     if (!is_queue_) return std::max<std::uint64_t>(lacking, 1);
-    // Each consumer's leader has counted what it waits for on its own replica.
+    // Each consumer leader counts pending messages on its own replica of the stream.
     if (count_pending(consumer_states(groups_, stream_)) > own.messages) return lacking;
     const bool may_be_cleared = more.first_seq < own.first_seq && more.first_seq <= ack_floor();
     if (may_be_cleared || kept_.may_be_any_number()) return 0;
@@ -362,16 +366,16 @@ class ReplicaComparer {
     return lacking > dead || own.messages < count_undelivered(*other.now.stream) ? lacking : 0;
   }
 
-  // Returns whether a replica keeps messages that `earlier`, another one, had removed before. This holds
-  // under load, too. Servers look for acknowledged messages every few minutes. See
-  // actions/lead_work_queues.cc.
+  // Returns whether `replica` keeps messages that were already removed in `earlier`, an older
+  // sample of another replica. This check also works under load. Servers clean up acked messages
+  // every few minutes. See actions/lead_work_queues.cc.
   bool keeps_removed_messages(const ReplicaSamples& replica, const GroupReplica& earlier) const {
     const auto& now = counters(replica.now);
     if (!is_queue_ || now.messages == 0 || earlier.sample->taken >= replica.now.sample->requested ||
         have_same_removals(replica.now, earlier))
       return false;
     const auto dead = kept_.max_dead();
-    // A dead message may be the first one on both.
+    // A dead letter may be the first message on both replicas, so compare removal counts instead.
     const auto progress = base::excess(count_removed(replica.now), count_removed(replica.previous));
     const bool keeps = dead == 0
                            ? counters(replica.previous).first_seq == now.first_seq &&
@@ -385,7 +389,7 @@ class ReplicaComparer {
     if (counters(other.now).messages == 0) return true;
     if (have_same_removals(one.previous, other.previous) && have_same_removals(one.now, other.now))
       return true;
-    // A busy bucket replaces its messages, and keeps their number.
+    // A busy key-value bucket overwrites messages, so its message count stays constant.
     const auto messages = counters(one.now).messages;
     if (!is_queue_ && counters(one.previous).messages == messages &&
         counters(other.previous).messages == messages && counters(other.now).messages == messages)

@@ -27,7 +27,7 @@ const findings::Kind kStaleReads(
 
 namespace {
 
-// Other durable consumers follow their stream.
+// Durable consumers without their own replica count inherit that of their stream.
 bool has_too_few_replicas(const RaftGroupView& group) {
   const auto* consumer = group.replicas.front().consumer;
   return group.expected_replicas() < kOnlineReplicas &&
@@ -46,7 +46,7 @@ bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) 
   return !selected || plan::matches_asset(*selected, group.account, group.stream, group.consumer);
 }
 
-// Returns why more replicas would cost more than they help.
+// Returns a reason not to scale the stream up, or an empty string if there is none.
 std::string find_drawback(const plan::Plan& plan,
                           const Snapshot& now,
                           const GroupReplica& replica) {
@@ -56,8 +56,9 @@ std::string find_drawback(const plan::Plan& plan,
     return fmt::format("the stream is larger than {} (policy.jetstream.keep_online_max_size)",
                        base::format_bytes(max_size));
   }
-  // The leader counts a message of a source as stored when it proposes it, and a scale-down drops the
-  // proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with 2.11.17 to 2.14.5.
+  // The leader counts a sourced message as stored once it is proposed, and a scale-down drops
+  // pending proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with
+  // 2.11.17 to 2.14.5.
   if (!stream.sources.empty())
     return "scaling the stream back down can skip a message from its sources";
   const auto pauses = [](const auto& node) {
@@ -68,7 +69,7 @@ std::string find_drawback(const plan::Plan& plan,
       !stream.consumer_detail.empty() && std::ranges::any_of(now.nodes, pauses))
     return "on 2.15, a work queue or interest stream accepts no messages for 10s when it is scaled "
            "up";
-  // A client recreates an ephemeral consumer without acknowledgments.
+  // Ephemeral consumers with ack policy "none" are safe, because clients recreate them.
   if (std::ranges::any_of(stream.consumer_detail, [](const nats::ConsumerDetail& consumer) {
         return consumer.config.durable_name.empty() && consumer.config.ack_policy != "none";
       }))
@@ -90,7 +91,7 @@ struct ScalingPriority {
   auto operator<=>(const ScalingPriority&) const = default;
 };
 
-// The average since the stream was created needs only one sample, and changes slowly.
+// Uses the average rate since creation, which needs only one sample and changes slowly.
 int rate_class_of(const RaftGroupView& group) {
   using Days = std::chrono::duration<double, std::chrono::days::period>;
   const auto& replica = group.replicas.front();
@@ -103,7 +104,7 @@ int rate_class_of(const RaftGroupView& group) {
   return std::ilogb(1 + static_cast<double>(messages) / age.count());
 }
 
-// Consumers that are scaled with their stream share its priority, and so stay behind it.
+// Consumers that are scaled with their stream share its priority, so they sort after it.
 void sort_by_priority(std::vector<const RaftGroupView*>& order,
                       const plan::Plan& plan,
                       const RaftGroups& groups) {
@@ -185,7 +186,8 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
     }
     return candidates;
   };
-  // Within the budget, the result does not depend on traffic.
+  // Sort by priority only if the budget is exceeded, so that traffic does not otherwise affect the
+  // result.
   if (auto candidates = select_in_order(); !exceeds_budget(candidates)) return candidates;
   sort_by_priority(order, plan, groups);
   return select_in_order();

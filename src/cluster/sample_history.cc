@@ -47,7 +47,7 @@ bool SampleHistory::needs_auth_results(const nats::Varz& varz, base::Time now) {
       !total_connections_)
     last_connection_ = now;
   if (std::exchange(connections_, varz.connections) != varz.connections) last_connection_ = now;
-  // It does not count leaf nodes.
+  // The connection counters do not include leaf nodes.
   return !logins_ || varz.leaf["port"].integer() != 0 ||
          now - last_connection_ <= kMaxLoginDuration;
 }

@@ -51,7 +51,7 @@ plan::NodeView make_node_view(const Sample* sample) {
   return view;
 }
 
-// Measured with the labs of the tests. A Pod is scheduled, and then has to pass its probes.
+// Estimates measured in the test labs. A Pod must be scheduled and then pass its probes.
 base::nanoseconds restart_time(const plan::Node& node) {
   using namespace std::chrono_literals;
   const auto traits = platform::traits_of(node.executor);
@@ -187,7 +187,7 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
       !accepts("cluster.name")) {
     return fmt::format("cluster name is '{}', expected '{}'", varz.cluster.name, cluster);
   }
-  // A container's port may be published as another one, and a Pod's port is that of a Service.
+  // The ports may differ for a container with a published port, or a Pod behind a Service.
   if (varz.port != node.client.port && !platform::traits_of(node.executor).has_own_network &&
       !accepts("listen")) {
     return fmt::format("the server at {} has client port {}, expected {}",

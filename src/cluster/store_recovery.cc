@@ -33,8 +33,8 @@ std::size_t count_file_streams_on(const std::string& node, const Snapshot& now) 
 
 }  // namespace
 
-// /healthz lists the listeners that are not open. A server that is shutting down has closed them
-// too, but it has had routes or clients.
+// During store recovery, /healthz reports that the listeners are not open. It does so during
+// shutdown too, but by then the server has had routes or clients.
 bool is_recovering_store(const Sample& sample) {
   if (!has_jetstream(sample) || !sample.healthz) return false;
   const auto& error = sample.healthz->error;

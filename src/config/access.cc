@@ -21,7 +21,7 @@ using nats::ConfigValue;
 
 namespace {
 
-// The keys at the top that define authentication and authorization.
+// The top-level keys that define authentication and authorization.
 constexpr auto kAccessKeys = std::to_array<std::string_view>({"accounts",
                                                               "allow_non_tls",
                                                               "authorization",
@@ -36,7 +36,7 @@ constexpr auto kAccessKeys = std::to_array<std::string_view>({"accounts",
                                                               "tls",
                                                               "trusted_keys"});
 
-// Keys within them that may differ between servers.
+// Keys nested in kAccessKeys that may differ between servers.
 constexpr auto kIgnoredKeys = std::to_array<std::string_view>({"timeout",
                                                                "cert_file",
                                                                "key_file",
@@ -55,8 +55,8 @@ std::string sort_key(const ConfigValue& value) {
   return nats::write_config(map);
 }
 
-// Returns the value of `key` with sorted keys and lists, a single subject as a list, and subjects
-// under `allow`.
+// Normalizes the value of `key` for comparison: sorts keys and lists, wraps a single subject in a
+// list, and moves bare subjects under `allow`.
 ConfigValue comparable(ConfigValue value, const std::string& key = {}) {
   if (value.is(ConfigValue::Kind::map)) {
     std::map<std::string, ConfigValue> fields;
@@ -98,7 +98,7 @@ NamedValues access_settings(const ServerConfig& config) {
   return settings;
 }
 
-// `block` is `authorization`, or `accounts`, whose fields have the users.
+// Collects the users of an `authorization` or `accounts` block.
 NamedValues users_by_label(const ConfigValue& block) {
   NamedValues users;
   for (const auto& user : value_at(block, "users").items())

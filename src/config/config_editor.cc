@@ -27,7 +27,7 @@ constexpr auto kPathKeys =
 constexpr auto kBlocksWithoutPaths =
     std::to_array<std::string_view>({"accounts", "mappings", "resolver_preload"});
 
-// Includes aliases, because the blocks that variables hold still have them.
+// Includes aliases, because keys are not normalized in blocks that are assigned to variables.
 constexpr auto kSecretKeys = std::to_array<std::string_view>({"password",
                                                               "pass",
                                                               "token",
@@ -71,7 +71,7 @@ nats::Url first_url_in(const ConfigValue& value) {
 
 // Returns a URL for each address, with the scheme and credentials of `url`.
 ConfigValue urls_like(nats::Url url, const Addresses& addresses) {
-  // nats-server would take the host from a scheme such as "//example.net/".
+  // Reset an invalid scheme such as "//example.net/", which nats-server would parse as the host.
   if (url.scheme != base::url_encode(url.scheme)) url.scheme = "nats";
   auto urls = ConfigValue::list();
   for (const auto& address : addresses) {
@@ -125,7 +125,7 @@ void remove_secret_values(ConfigValue& value, bool is_secret, std::set<std::stri
   value = ConfigValue::text(kept);
 }
 
-// Variables have names of the operator's choice.
+// Redacts variables by value, because their names do not show whether they hold a secret.
 void remove_secret_variables(ConfigValue& value, const std::set<std::string>& secrets) {
   for (auto& item : value.items())
     remove_secret_variables(item, secrets);
@@ -298,7 +298,7 @@ bool ConfigEditor::add_user(const std::string& account,
     return false;
   }
   auto user = make_user(name, password);
-  put(user, "permissions.publish", ">");  // whatever the default permissions are
+  put(user, "permissions.publish", ">");  // overrides the default permissions
   put(user, "permissions.subscribe", ">");
   append_item(*block, "users", std::move(user));
   if (has_key(tree_, "authorization.auth_callout.auth_users"))

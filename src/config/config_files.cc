@@ -21,7 +21,7 @@ namespace config {
 
 namespace {
 
-constexpr int kCannotExecuteStatus = 126;  // of a shell
+constexpr int kCannotExecuteStatus = 126;  // shell exit status
 
 // The cache key for the digest printed by the most recent config test, with any binary.
 platform::HostQuery digest_question(const plan::Node& node) {
@@ -34,8 +34,9 @@ base::Command test_command(const plan::Node& node, const plan::fs::path& binary)
           .as_server = true};
 }
 
-// The server's user may have no access to the directory of the plan's binary, so natsctl opens the file
-// for it. If the user may not run the file either, only the test of the staged copy remains.
+// Tests the config as the server's user. If that user cannot access the binary's directory, natsctl
+// opens the file on its behalf. If the user cannot execute it either, only the staged copy is
+// tested.
 base::Result<base::CommandResult> test_config(platform::Executor& executor,
                                               const plan::Node& node,
                                               const plan::fs::path& binary) {
@@ -90,8 +91,9 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   return reason_of(outcome);
 }
 
-// The paths in a config are absolute, so its files cannot be tested in another place as they are. The
-// binary gets one file instead, with the includes in place and with the paths of the new certificates.
+// New config files cannot be tested unchanged in a temporary directory, because they use absolute
+// paths. This tests a single file instead, with includes inlined and paths pointing to the new
+// certificates.
 base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::Node& node,
                                          const plan::fs::path& binary,

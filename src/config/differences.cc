@@ -27,11 +27,11 @@ rules::Edit classify_edit(const std::string& from, const std::string& to) {
   return before && after && *after > *before ? rules::Edit::increased : rules::Edit::changed;
 }
 
-// A value, and its counterpart in a tree without secrets and unknown keys.
+// A config value and its redacted copy, which has no secrets or unknown keys.
 struct Part {
   const ConfigValue* real = nullptr;
-  const ConfigValue* shown = nullptr;  // null: nothing of it may be shown
-  bool has_name = true;                // otherwise its text identifies it in its list
+  const ConfigValue* shown = nullptr;  // null if fully redacted
+  bool has_name = true;                // false for a list item identified by its value
 };
 
 std::string in_one_line(const ConfigValue* value) {
@@ -110,7 +110,7 @@ void compare(const std::string& key,
   }
 }
 
-// `jetstream` may be missing, a flag or a block, and its sizes may be texts such as "10G".
+// Normalizes `jetstream`, which may be missing, a flag or a block, with sizes such as "10G".
 ConfigValue normalized_tree(const ServerConfig& config) {
   auto tree = config.tree();
   const auto jetstream = config.jetstream();

@@ -64,8 +64,9 @@ struct Destination {
   std::int64_t weight;  // percent
 };
 
-// What the weights leave over goes to the subject itself, unless that is a destination: then it is
-// dropped. Source: nats-server server/accounts.go, AddWeightedMappings
+// If the weights total less than 100%, the remainder goes to the source subject. If that subject is
+// itself a destination, the remainder is dropped. Source: nats-server server/accounts.go,
+// AddWeightedMappings
 void add_mapping(Flows& flows,
                  const std::string& account,
                  const std::string& from,
@@ -146,7 +147,7 @@ Flows flows_of(const base::Json& account) {
   }
   for (const auto& [from, reported] : account["mappings"].fields()) {
     std::vector<Destination> destinations;
-    std::map<std::string, std::int64_t> total;  // the reported weights add up, by cluster
+    std::map<std::string, std::int64_t> total;  // by cluster; reported weights are cumulative
     for (const auto& one : reported.items()) {
       const auto cluster = one["cluster"].text();
       const auto weight = one["weight"].integer();

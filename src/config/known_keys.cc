@@ -20,8 +20,8 @@ using nats::ConfigValue;
 
 namespace {
 
-// The same word can be another key in another kind of block. Similar blocks share a kind, since
-// nats-server rejects or ignores a key that is in the wrong one.
+// The kinds of config block. A key's meaning depends on its block. Similar blocks share a kind,
+// since nats-server rejects or ignores misplaced keys.
 enum class Block {
   none,  // a value without keys
   server,
@@ -42,25 +42,25 @@ enum class Block {
   account_jetstream,
   sharing,  // imports, exports and message traces
   destination,
-  // The author of the config chooses the keys of these.
+  // Blocks with user-defined keys.
   accounts,
   mappings,
   names,
 };
 
-// What a key makes a server do on its host.
+// The host resources that a key makes the server access.
 enum class Reach {
   nothing,
-  tls_file,   // it reads the file
-  directory,  // it writes there
-  jwt,        // it reads a file, unless the value is a JWT
-  outside,    // it uses other files, devices, ports or services, unless the value is false
+  tls_file,   // reads the file
+  directory,  // writes to the directory
+  jwt,        // reads a file, unless the value is a JWT
+  outside,    // uses other files, devices, ports or services, unless the value is false
 };
 
 struct KeyRow {
   Block block;
   std::string_view keys;      // separated by spaces; "host|net" is a key with its alias
-  Block holds = Block::none;  // their value, or the items of their list
+  Block holds = Block::none;  // the block kind of the value, or of its list items
   Reach reach = Reach::nothing;
 };
 
@@ -238,7 +238,7 @@ const KnownKey* find_known_key(Block block, const std::string& word) {
   return found == by_word.end() ? nullptr : &found->second;
 }
 
-// Returns the kind of block that each field holds if the author chooses the keys of `block`.
+// For a block with user-defined keys, returns the block kind of its values.
 std::optional<Block> held_by_names(Block block) {
   if (block == Block::accounts) return Block::account;
   if (block == Block::mappings) return Block::destination;
@@ -262,7 +262,8 @@ ConfigValue accounts_from_names(const ConfigValue& names) {
   return accounts;
 }
 
-// nats-server reads both `leaf` and `leafnodes`. Other code must not see only the first of them.
+// Merges duplicate keys, so that a lookup sees all their settings. For example, nats-server applies
+// both `leaf` and `leafnodes`.
 void merge_equal_keys(ConfigValue& block) {
   std::map<std::string, std::size_t> positions;
   std::vector<ConfigField> merged;
@@ -327,7 +328,7 @@ class KeyFilter {
   }
 
  private:
-  // `path` is that of the block, with a final dot.
+  // `path` is the block's key path, with a trailing dot.
   void filter(ConfigValue& value, Block block, const std::string& path) {
     for (auto& item : value.items())
       filter(item, block, path);
@@ -335,7 +336,7 @@ class KeyFilter {
       const auto* key = find_known_key(block, field.key);
       const auto held = key ? key->holds : held_by_names(block);
       if (field.used_as_variable && (!held || block == Block::accounts)) continue;
-      // The name of an account is also that of its directory in the store.
+      // Account names become directory names in the store, so reject path traversal.
       const bool is_kept = key ? admits(key->reach, field.value)
                                : held && (block == Block::mappings || !leads_upwards(field.key));
       if (!is_kept) {
@@ -358,7 +359,7 @@ class KeyFilter {
     return true;
   }
 
-  // A server without a valid resolver asks the URL in the operator's JWT.
+  // Without a valid resolver, the server would fetch accounts from the URL in the operator JWT.
   void confine_resolver(ConfigValue& tree) {
     if (!has_key(tree, "resolver") && !has_key(tree, "operator")) return;
     const auto type = base::lower(text_at(tree, "resolver.type", text_at(tree, "resolver")));

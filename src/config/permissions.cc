@@ -32,7 +32,7 @@ SubjectPermission read_subject_permission(const ConfigValue& value) {
 Permissions read_permissions(const ConfigValue& block) {
   Permissions permissions{read_subject_permission(value_at(block, "publish")),
                           read_subject_permission(value_at(block, "subscribe"))};
-  // A user who may send responses may publish nothing else by default.
+  // With allow_responses, all other publishing is denied by default.
   const auto& responses = value_at(block, "allow_responses");
   if (!permissions.publish.allow &&
       (responses.as_boolean() || responses.is(ConfigValue::Kind::map)))

@@ -86,7 +86,8 @@ std::string destination_of(const std::string& name) {
   return name.starts_with("rootfs/") ? name.substr(name.find('/')) : name;
 }
 
-// A single file is the node's config. The files of a directory belong in the directory of that config.
+// Reads the files at `path`. A single file replaces the node's config. The files in a directory are
+// placed relative to the config's directory.
 base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const std::string& path) {
   constexpr std::size_t kMaxFiles = 1000;
   const auto mistake = [](std::string what) {
@@ -120,7 +121,7 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
 
 }  // namespace
 
-// The files of a node's host as they will be when those of a source are in place.
+// A view of the files on a node's host, overlaid with the new files from a FileSource.
 class NextFiles {
  public:
   NextFiles(const plan::Node& node, const playbook::FileSource& source, SuppliedFiles supplied)
@@ -135,7 +136,7 @@ class NextFiles {
     return *next;
   }
 
-  // Looks up the TLS files of the parsed config, and records in it what the source replaces.
+  // Looks up the config's TLS files, and records in `config` which files the source replaces.
   base::Result<void> complete(ServerConfig& config) {
     std::set<plan::fs::path> tls_files;
     for (const plan::fs::path file : config.tls_files())
@@ -154,7 +155,7 @@ class NextFiles {
   }
 
  private:
-  // Certificates often live outside the config directory. The end of their path identifies them.
+  // Matches TLS files by path suffix, since they are often stored outside the config directory.
   base::Result<void> match_by_name(const std::set<plan::fs::path>& tls_files) {
     for (const auto& [path, file] : SuppliedFiles(supplied_)) {
       if (file.name.empty() || destination_of(file.name) != file.name || used_.contains(path) ||
@@ -259,7 +260,7 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
   ServerConfig config(std::move(tree), arguments);
   ConfigEditor editor(config);
   editor.replace_paths([&](const std::string& path) { return process.absolute(path).string(); });
-  // Other servers may store the operator's file elsewhere.
+  // Inline the operator JWT, since its path may differ between servers.
   editor.replace_operators([&](const std::string& value) {
     if (value.starts_with(kJwtStart)) return value;
     const auto text = read(process.absolute(value));

@@ -67,7 +67,7 @@ bool takes_value(const std::string& name) {
 }
 
 struct Argument {
-  std::string name = {};  // empty for a word that is no flag
+  std::string name = {};  // empty for a positional argument
   std::string value = {};
   std::vector<std::string> words = {};
 

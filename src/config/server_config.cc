@@ -76,7 +76,7 @@ std::optional<TlsOptions> tls_in(const ConfigValue& block) {
   collect_files(tls, "cert_file", options.certificates);
   for (const auto* key : {"verify", "verify_and_map", "verify_cert_and_check_known_urls"})
     options.verifies = options.verifies || value_at(tls, key).as_boolean();
-  // A text is a fallback, such as "auto", with which the server accepts both orders.
+  // With a string value such as "auto", the server accepts both TLS-first and INFO-first clients.
   const auto& first = value_at(tls, "handshake_first");
   options.handshake_first = first.as_boolean() || !first.as_text().empty();
   return options;

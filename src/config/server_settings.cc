@@ -26,7 +26,7 @@ std::string sorted_names(std::vector<std::string> names) {
   return names.empty() ? "none" : base::join(names, ", ");
 }
 
-// A port chosen by the system is not comparable.
+// Skips a random port (-1), which cannot be compared.
 void set_address(Settings& settings, const std::string& key, nats::HostPort address) {
   if (address.host.empty()) address.host = nats::kDefaultHost;
   if (address.port >= 0) settings[key] = address.port == 0 ? kOff : address.text();
@@ -159,8 +159,9 @@ Settings settings_of(const cluster::Sample& sample) {
     if (!is_generated_cluster_name(cluster.name)) settings["cluster.name"] = cluster.name;
     settings["cluster.tls"] = on_or_off(cluster.tls_required);
     settings["cluster.routes"] = sorted_names(cluster.urls);
-    // A server that does not know other servers does not report this list. One that listens on all
-    // interfaces also has none if it may not list them, as with RestrictAddressFamilies= in its unit.
+    // An empty connect_urls does not always mean no_advertise. The server may have no peers, or may
+    // listen on all interfaces without permission to list them (systemd's
+    // RestrictAddressFamilies=).
     const bool knows_addresses =
         !varz.connect_urls.empty() || (varz.host != "0.0.0.0" && varz.host != "::");
     if (varz.remotes.value_or(0) > 0 && knows_addresses)
@@ -194,7 +195,7 @@ Settings settings_of(const cluster::Sample& sample) {
   settings["ping_interval"] = base::format_duration(varz.ping_interval);
   settings["write_deadline"] = base::format_duration(varz.write_deadline);
   settings["jetstream"] = on_or_off(cluster::has_jetstream(sample));
-  // /varz keeps the JetStream settings of its first request, which may have come too early.
+  // Use /jsz: /varz caches the JetStream settings at its first request, possibly during startup.
   if (!sample.jetstream || sample.jetstream->jsz.config.store_dir.empty()) return settings;
   const auto& config = sample.jetstream->jsz.config;
   settings["jetstream.store_dir"] = normalize_directory(store_of_server(config.store_dir));

@@ -63,7 +63,7 @@ bool opens_with_aes(const DerivedKey& key, Bytes sealed) {
          EVP_DecryptFinal_ex(cipher, seed, &length) == 1;
 }
 
-// Returns the contexts of key files, by their directories in the store.
+// Returns the key derivation context of each key file, by its directory in the store.
 std::map<std::string, std::string> key_files_of(const cluster::Sample& sample) {
   std::map<std::string, std::string> contexts;
   for (const auto& account : sample.jetstream->jsz.account_details) {

@@ -58,7 +58,8 @@ Json review_eviction(const std::string& name,
                                 : status.text()));
 }
 
-// A PodDisruptionBudget would do the same, but would block the drain of the last node for ever.
+// Keeps the last controller replica running while a NATS Pod is on the same node. A
+// PodDisruptionBudget would also do that, but would block the drain of the last node forever.
 Json review_own_eviction(const std::string& name, const Admission& admission) {
   const auto replicas = admission.find_replicas(name);
   const auto own = std::ranges::find(replicas, name, &platform::Pod::name);

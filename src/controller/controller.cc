@@ -132,7 +132,7 @@ class Endpoints {
   web::HttpResponse review(const web::HttpRequest& request) const {
     const auto body = base::Json::parse(request.body);
     if (!body) return {.status = 400, .body = "expected an AdmissionReview\n"};
-    // Kubernetes would admit the eviction if a slow API server delayed this response.
+    // Limit the review time: the webhook fails open if a slow API server delays this response.
     std::stop_source deadline;
     const base::Thread timer([&](const std::stop_token& stop) {
       if (base::current_clock().wait(kMaxReviewDuration, stop)) deadline.request_stop();
@@ -142,7 +142,8 @@ class Endpoints {
       const auto known = is_on_draining_node(kubectl_, pod);
       return known && *known;
     };
-    // The last step may be seconds old, in which a Pod can have been replaced or prepared.
+    // Refresh the workloads for an eviction: a Pod may have been replaced or drained since the last
+    // pass.
     const bool is_eviction = (*body)["request"]["subResource"].text() == "eviction";
     const auto latest = view();
     const auto is_its_set = [&](const auto& one) {

@@ -68,7 +68,8 @@ bool must_evict_first(const Workload& workload, const EvictionRequest& eviction)
   if (eviction.pod.empty() || !std::ranges::all_of(workload.pods, &platform::Pod::is_serving))
     return false;
   if (eviction.is_urgent) return true;
-  // An outdated Pod would restart with the stopped template, so the operator gets time to revert it.
+  // If the rollout has stopped, delay evicting an outdated Pod. It would restart with the new
+  // template, which the operator may want to revert first.
   const auto outdated = workload.outdated_pods();
   if (has_rollout_stopped(workload)) return !base::contains(outdated, eviction.pod);
   return outdated.empty() && (!workload.record || workload.record->playbook == playbook::kEviction);
@@ -79,7 +80,7 @@ Decision evict(const Workload& workload, const std::string& pod, Job job) {
   const auto& record = workload.record;
   job.evicted = pod;
   if (record) job.accept.push_back("unfinished-run:" + record->run);
-  // That erases the run record, so from then on only the state remembers a failure.
+  // The takeover erases the run record, so preserve a failure in the controller status.
   if (record && !record->failed_step.empty() && needs_operator(workload))
     return {failed, workload.status.reason, std::move(job)};
   if (has_rollout_stopped(workload))

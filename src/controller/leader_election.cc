@@ -8,7 +8,7 @@ namespace controller {
 
 base::Result<void> LeaderElection::write(const std::string& holder) {
   using base::Json;
-  // The API server demands exactly six decimals.
+  // The API server requires timestamps with exactly six decimal places.
   const auto time = base::replace_all(
       base::format_time(std::chrono::floor<std::chrono::seconds>(base::wall_now())),
       "Z",

@@ -60,7 +60,8 @@ bool has_failed_harmlessly(const RunOutput& output, const Workload& workload) {
          workload.record->failed_step.empty() && !output.has_recovered_server;
 }
 
-// A run that has taken over another reports a failed trial as a failed step.
+// Returns whether the run refused the change. After a takeover, a failed trial is reported as a
+// failed step, which also counts as a refusal.
 bool has_refused(const RunOutput& output, const Workload& workload) {
   return run::exit_code_of(output.reason) <= run::kRefused ||
          (has_failed_harmlessly(output, workload) && output.member.empty());
@@ -108,7 +109,8 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
   return workloads;
 }
 
-// A replica whose write is lost or overwritten repeats it in its next step.
+// Shares pending evictions between controller replicas through an annotation. A lost or overwritten
+// update is retried in the next pass.
 void Reconciler::share_evictions(const Workload& workload) {
   const auto text = workload.set.object["metadata"]["annotations"][kEvictionsAnnotation].text("{}");
   const auto stored = Json::parse(text);
@@ -151,21 +153,23 @@ void Reconciler::review_evictions(const Workload& workload) {
   }
 }
 
-// A drain comes before requests that may be forged. Otherwise the oldest is first.
+// Evictions from a node drain take priority over other requests, which may be forged. Otherwise the
+// oldest request goes first.
 const platform::Pod* Reconciler::next_eviction(const Workload& workload) const {
   const auto now = base::wall_now();
   std::map<std::tuple<bool, bool, base::WallTime>, const platform::Pod*> queue;
   for (const auto& pod : workload.pods) {
     const auto eviction = evictions_.pending(pod.uid, now);
     if (!eviction || pod.terminating) continue;
-    // The evictor of a Pod that has been prepared for a while is slow, or does not exist.
+    // Deprioritize requests that are no longer being retried: the client is slow or gone.
     const bool is_dormant = now - eviction->last > std::chrono::minutes(2);
     queue.emplace(std::tuple(!eviction->is_drain, is_dormant, eviction->first), &pod);
   }
   return queue.empty() ? nullptr : queue.begin()->second;
 }
 
-// A run does the same for the Pod that it is replacing, but a paused run also has a temporary Pod.
+// Unblocks members whose Pods cannot be created or scheduled. An active run does this for the Pod
+// that it is replacing, but the temporary Pod of a paused run can also block a member.
 void Reconciler::unblock_members(Workload& workload) {
   if (!workload.unmanaged_reason().empty()) return;
   for (auto& pod : workload.pods) {
@@ -174,7 +178,7 @@ void Reconciler::unblock_members(Workload& workload) {
   }
 }
 
-// The members are part of the status, so that a departure is noticed even if no controller was running.
+// Stores the members in the status, to detect Pod deletions even if no controller was running.
 void Reconciler::track_members(Workload& workload) {
   auto status = workload.status;
   const auto* output =
@@ -260,7 +264,8 @@ void Reconciler::reconcile(Workload& workload) {
   for (const auto& pod : workload.pods)
     input += " " + pod.uid;
   auto& attempts = attempts_[workload.set.name];
-  // A new leader may have missed the next request of a drain, which would reuse what the last eviction has left.
+  // Delay the cleanup after an eviction: a new leader may have missed the drain's next request,
+  // which would reuse the setup.
   const bool ends_drain =
       job->evicted.empty() && workload.record && workload.record->playbook == playbook::kEviction;
   if (attempts.input != input) attempts = {input, 0, ends_drain ? now + kFirstDelay : now};
@@ -285,7 +290,8 @@ void Reconciler::reconcile(Workload& workload) {
                          findings::value_that_accepts(attempts.risks, 3)),
              true);
   }
-  // The kubelet updates the mounted config of a Pod at once when an annotation changes, and otherwise within a minute or two.
+  // Changing an annotation makes the kubelet update a Pod's mounted config immediately, instead of
+  // within a minute or two.
   patch_reloadable_pods(
       workload,
       Json::object(
@@ -323,7 +329,8 @@ base::Result<void> Reconciler::start(const Workload& workload,
   return {};
 }
 
-// A refusal stands until a retry reaches its first server.
+// Updates the status from the active run. A `refused` status remains until a retry reaches its
+// first server.
 void Reconciler::follow(Workload& workload) {
   const auto& output = active_->child->output();
   const bool is_eviction = !active_->job.evicted.empty();
@@ -370,7 +377,7 @@ void Reconciler::finish(Workload& workload) {
   // A slow start is not the template's fault, so the next run may take over once the Pod is ready.
   if (output.reason == run::Reason::no_progress) status.run_revision.clear();
   if (output.reason == run::Reason::succeeded) {
-    // A rollout leaves out an outdated Pod only if its server has reloaded the config.
+    // A rollout skips an outdated Pod only if it has reloaded the config, so mark it as up to date.
     if (active_->job.evicted.empty())
       patch_reloadable_pods(
           workload,
@@ -404,7 +411,7 @@ void Reconciler::finish(Workload& workload) {
   set_status(workload, status);
 }
 
-// After a failed request, the next step finds the former status, and decides again.
+// If the patch fails, the next pass reads the previous status and decides again.
 void Reconciler::set_status(Workload& workload, const platform::ControllerStatus& status) {
   const auto before = std::exchange(workload.status, status);
   if (before == status) return;

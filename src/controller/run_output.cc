@@ -51,7 +51,7 @@ std::string RunOutput::add(const std::string& line) {
     reason = ending->reason;
     risks = ending->risks;
     auto sentences = ending->impact;
-    // A refusal has much the same line for each Pod.
+    // Keep only the first line of a refusal, which has a similar line for each Pod.
     const bool is_refusal = exit_code_of(reason) == run::kRefused;
     const auto cause =
         event->text.substr(0, is_refusal ? event->text.find('\n') : std::string::npos);

@@ -40,7 +40,7 @@ Workload read_workload(const base::Json& object,
         pod = platform::read_pod(one, container);
     }
   }
-  // A run says what is wrong with an invalid document (run/leases.h).
+  // Ignore an invalid annotation here, because the next run reports it (run/leases.h).
   const auto document =
       base::Json::parse(object["metadata"]["annotations"][platform::kRunAnnotation].text());
   if (!document) return workload;

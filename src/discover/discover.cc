@@ -188,8 +188,8 @@ class Discovery {
     return server.is_reported_only || server.varz.cluster.cluster_port > 0;
   }
 
-  // Sets the plan's cluster to that of the first server. Nodes of other clusters name theirs; a
-  // server without a cluster is standalone.
+  // Names the plan's cluster after that of the first clustered server. Nodes of other clusters get
+  // their own cluster name; a server without a cluster is standalone.
   void name_clusters() {
     const auto member = std::find_if(
         servers_.begin(), servers_.end(), [](const auto* server) { return is_clustered(*server); });
@@ -226,7 +226,8 @@ class Discovery {
     has_processes_ = program != servers.end();
     release.binary = options_.binary;
     release.image = options_.image;
-    // The binary and the image of another version follow from it: see release/complete_releases.h.
+    // For an explicit version, the binary and image are derived later; see
+    // release/complete_releases.h.
     if (!options_.version.empty()) return;
     if (image != servers.end()) release.image = (*image)->installation.image;
     if (has_processes_ && (*program)->installation.is_binary_trusted &&
@@ -263,7 +264,8 @@ class Discovery {
     return {host, port};
   }
 
-  // Returns whether a process on the host of the model can join the containers without their files.
+  // Returns whether a process on the copied member's host can join the containers' cluster without
+  // access to their files.
   bool can_join_containers() const {
     const auto& first = *servers_[model_];
     const auto& place = first.installation;
@@ -282,7 +284,7 @@ class Discovery {
       plan::place_temp_node(result_.plan);
       return;
     }
-    // It runs as a process next to the member.
+    // Otherwise the temporary node runs as a process, which needs a binary.
     const bool has_binary = has_processes_ || !result_.plan.release.binary.empty();
     if (!has_binary && !can_join_containers()) return;
     std::string name = plan::kTempNodeName;
@@ -368,7 +370,7 @@ class Discovery {
   const DiscoveredServer* running_temp_ = nullptr;
   std::vector<std::string> unmonitored_nodes_;  // nodes known only from other servers
   std::vector<std::string> nodes_without_process_;
-  bool can_watch_all_ = true;   // the process and the route address of each of those is known
+  bool can_watch_all_ = true;   // every unmonitored node has a known process and route address
   bool has_processes_ = false;  // some nodes are neither containers nor Pods
   DiscoveredPlan result_;
 };

@@ -27,7 +27,7 @@ bool is_route_to(const plan::Address& route, const DiscoveredServer& server) {
           route.host == "localhost");
 }
 
-// If the Pod nats-0 runs the server eu-nats-0, then nats-1 runs eu-nats-1.
+// Guesses a server name by analogy: if Pod nats-0 runs eu-nats-0, then nats-1 runs eu-nats-1.
 std::string name_like(const DiscoveredServer& model, const plan::ExecutorSpec& executor) {
   const auto place_of = [](const plan::ExecutorSpec& spec) {
     return platform::traits_of(spec).uses_images ? platform::service_name({.executor = spec})
@@ -61,7 +61,7 @@ bool may_all_be_recovering(const std::vector<DiscoveredServer>& servers) {
 std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& servers) {
   std::vector<std::string> absent;
   for (const auto& server : servers) {
-    // The group may then extend beyond the servers that were searched.
+    // With gateways or leaf nodes, the meta group may extend beyond the servers that were searched.
     if (!server.varz.gateway.fields().empty() || server.varz.leafnodes.value_or(0) > 0 ||
         server.varz.leaf.find("remotes"))
       return {};

@@ -31,7 +31,8 @@ bool knows(const DiscoveredServer& one, const DiscoveredServer& other) {
   const auto is_its_cluster = [&](const base::Json& gateway) {
     return gateway["name"].text() == cluster;
   };
-  // /varz does not say to which servers its leaf node connections lead.
+  // /varz does not identify leaf node peers, so assume that any two servers with leaf nodes are
+  // connected.
   const auto has_leaf_nodes = [](const nats::Varz& varz) {
     return varz.leafnodes.value_or(0) > 0 || !varz.leaf.fields().empty();
   };
@@ -63,7 +64,7 @@ std::map<std::string, int> count_sole_users(const UsersByPlace& places) {
   return counts;
 }
 
-// An address may name the host as ssh does.
+// Also accepts the ssh hostname as the host in `address`.
 bool listens_at(const platform::Candidate& candidate, plan::Address address) {
   const auto& place = candidate.installation;
   if (address.host == place.executor.host_name()) address.host = place.host;
@@ -149,7 +150,7 @@ std::set<std::string> server_users(const std::vector<platform::Candidate>& candi
 
 bool is_bystander(const DiscoveredServer& server, const std::vector<DiscoveredServer>& servers) {
   const auto& place = server.installation;
-  if (!platform::traits_of(place.executor).is_behind_ssh) return false;  // the operator named it
+  if (!platform::traits_of(place.executor).is_behind_ssh) return false;  // named explicitly
   const auto is_confirmed = [&](const DiscoveredServer& one) {
     return std::ranges::any_of(servers, [&](const DiscoveredServer& other) {
       return other.varz.server_id != one.varz.server_id && knows(other, one);

@@ -33,7 +33,8 @@ namespace discover {
 
 namespace {
 
-// A jump host drops connections if ten are logging in. Source: sshd_config(5), MaxStartups.
+// sshd on a jump host starts dropping connections at ten concurrent unauthenticated ones. Source:
+// sshd_config(5), MaxStartups.
 constexpr std::size_t kMaxThreads = 8;
 
 // Typical time for a process to restart, and for a container or Pod to be replaced.
@@ -51,7 +52,7 @@ using base::Result;
 // Collects errors, so that the operator sees all of them at once.
 class Errors {
  public:
-  // Returns whether there is a result.
+  // Records the error, if any. Returns true on success.
   template <class T>
   bool keep(const Result<T>& result) {
     if (result) return true;
@@ -181,7 +182,7 @@ class ClusterSearch {
     }
   }
 
-  // An empty host stands for a search without hosts.
+  // An empty host runs the search as given, without selecting an ssh host.
   std::vector<DiscoveredServer> search_hosts(const std::vector<std::string>& hosts,
                                              Errors& errors) {
     const auto search = [&](const std::string& host) {
@@ -204,7 +205,8 @@ class ClusterSearch {
     return identify(likely, users);
   }
 
-  // A host that only a server has named may belong to another cluster.
+  // Returns whether the operator specified this location. A host that was only reported by a server
+  // may belong to a different cluster.
   bool is_named(const platform::Installation& place) const {
     return platform::traits_of(place.executor).uses_images ||
            base::contains(search_.hosts, place.executor.host) ||
@@ -248,7 +250,7 @@ class ClusterSearch {
       ignore(candidate.name);
   }
 
-  // ---- what the operator has named
+  // ---- servers specified by the operator
 
   void add_searched_servers(Errors& errors) {
     const auto found =
@@ -261,7 +263,7 @@ class ClusterSearch {
       return !hosts.contains(host);
     });
     add(found);
-    // The operator has said that each container, Pod or host runs a member.
+    // Every container, Pod or host that the operator specified must run a member.
     auto needed = unidentified_;
     std::erase_if(needed, [&](const platform::Candidate& candidate) {
       const auto& executor = candidate.installation.executor;
@@ -359,8 +361,8 @@ class ClusterSearch {
     }
   }
 
-  // A server that is recovering its store has no routes yet, so only the configured routes lead to it,
-  // or from it to the other members.
+  // Searches the configured routes, because a server that is recovering its store has no route
+  // connections yet.
   void add_unrouted_members() {
     const auto is_member = [&](const nats::Varz& varz) {
       return is_unrouted_member(varz, servers());
@@ -422,7 +424,8 @@ class ClusterSearch {
     add(concurrently(missing, inspect));
   }
 
-  // A server without monitoring does not show its routes, but tells its clients of the other members.
+  // Finds members through connect_urls, because a server without monitoring does not report its
+  // routes.
   void add_advertised_members(const DiscoveredServer& server) {
     if (!server.is_reported_only) return;
     const auto is_member = [&](const nats::Varz& varz) {
@@ -441,7 +444,8 @@ class ClusterSearch {
     for (const auto& peer : missing_peers(servers())) {
       if (!net::is_own_host(peer.ip)) continue;
       const auto is_peer = [&](const nats::Varz& varz) { return varz.server_id == peer.remote_id; };
-      // Its user runs a member on this host, and so can read what that member receives.
+      // The process is trusted: its user already runs a member on this host, and can read whatever
+      // that member receives.
       if (auto server = find_local_process(peer.ip, Trust::member, is_peer))
         add(*std::move(server));
     }
@@ -494,8 +498,8 @@ class ClusterSearch {
     return wanted;
   }
 
-  // Looks for the processes of members over ssh. The user's ssh config and known hosts mostly have
-  // names, so the hosts of the route URLs and the server names are tried before bare addresses.
+  // Looks for member processes over ssh. Tries route hostnames and server names before IP
+  // addresses, because the ssh config and known_hosts usually list names.
   void add_over_ssh() {
     std::set<std::string> names;
     for (const auto& member : wanted_members()) {
@@ -528,7 +532,7 @@ class ClusterSearch {
   void try_hosts(const std::set<std::string>& hosts, bool reports_failures) {
     std::vector<std::string> destinations;
     for (const auto& host : hosts) {
-      // Servers report these names, and the ProxyCommand of ssh passes them to a shell.
+      // Validate the name: it comes from a server, and ssh's ProxyCommand passes it to a shell.
       if (!plan::parse_address(plan::Address{host, 1}.text())) continue;
       const auto destination = ssh_names_.destination(host);
       if (!base::contains(search_.hosts, destination) && tried_.insert(destination).second)
@@ -575,7 +579,7 @@ class ClusterSearch {
 
   // ---- members that are down
 
-  // Only the operator knows whose servers are meant.
+  // Returns an error that asks the operator to choose between the servers of different OS users.
   Error ask_for_url() const {
     std::string what = "cannot tell which user's servers you mean:";
     std::set<std::string> users;
@@ -615,13 +619,14 @@ class ClusterSearch {
         describe_down_member(place, config ? std::optional(*config) : std::nullopt, model);
     if (!server || is_temp_node(*server)) return;
     auto& varz = server->varz;
-    // In lame duck mode it still has routes. Before 2.10, these do not show its name.
+    // A server in lame duck mode still has routes, which give its ID. Before 2.10, they omit its
+    // name.
     for (const auto& peer : wanted_members()) {
       if (peer.remote_name.value_or(varz.server_name) == varz.server_name &&
           varz.server_name != varz.server_id)
         varz.server_id = peer.remote_id;
     }
-    // Its host may have several names.
+    // Skip a server that was already found under a different hostname.
     const auto has_its_name = [&](const DiscoveredServer& known) {
       return known.varz.server_name == varz.server_name && known.varz.server_id != varz.server_id;
     };
@@ -685,7 +690,7 @@ class ClusterSearch {
     const auto complete = [this](DiscoveredServer server) {
       if (server.installation.is_down) return std::pair(std::move(server), std::string());
       avoid_unreachable_host_name(server);
-      // A draft plan is then only missing the process details.
+      // Set up ssh access, so that a draft plan is only missing the process details.
       if (const auto& host = server.monitor.host;
           server.installation.command.empty() && server.monitor && !net::is_own_host(host))
         server.installation.executor = platform::ssh_access(search_, ssh_names_.destination(host));
@@ -711,7 +716,7 @@ class ClusterSearch {
   const plan::Auth& system_;
   const Purpose purpose_;
   const SshNames ssh_names_;
-  std::set<std::string> tried_;                                 // destinations of ssh
+  std::set<std::string> tried_;                                 // ssh destinations
   std::vector<plan::Address> named_;                            // in the operator's URLs
   std::map<std::string, std::set<std::string>> users_by_host_;  // of all candidates
   Candidates of_other_users_;                                   // see server_users()
@@ -735,7 +740,7 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
   Result<FoundServers> found = FoundServers();
   base::Wait wait{.timeout = kShortPatience, .interval = std::chrono::milliseconds(500)};
   const auto is_complete = [&] {
-    const base::ProgressScope silence([](const std::string&) {});  // about each command
+    const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
     ClusterSearch attempt(search, system, purpose);
     found = attempt.find(urls);
     const auto& awaited = attempt.awaited();
@@ -745,7 +750,7 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                 found ? base::first_few(awaited.names, kMaxNames) : "a server");
     return found ? awaited.names.empty() : found.error().code != ErrorCode::not_found;
   };
-  // A slow first search must not use up the time.
+  // Start the timeout after the first search, which may be slow.
   if (!is_complete()) TRY(base::wait_until(wait, is_complete));
   return found;
 }

@@ -41,7 +41,7 @@ Result<plan::Node> parse_monitoring_url(std::string text) {
   return node;
 }
 
-// Returns why a port does not answer as monitoring, with the remedy.
+// Explains why a port does not serve monitoring, and suggests a remedy.
 Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
   const auto& address = node.monitor;
   const auto usual = "http://" + plan::Address{address.host, kMonitorPort}.text();
@@ -82,7 +82,7 @@ Result<DiscoveredServer> inspect_monitoring(const plan::Node& node, const plan::
   return server;
 }
 
-// The system account reaches leaf nodes and hubs, too. They belong to a plan only if a URL names them.
+// Removes leaf nodes and hubs that the system account reaches but whose cluster no URL refers to.
 void keep_named_clusters(std::vector<DiscoveredServer>& servers,
                          const std::vector<std::string>& urls) {
   std::vector<nats::Varz> named;
@@ -148,7 +148,7 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const pl
 
 Result<std::vector<DiscoveredServer>> inspect_through_system_account(
     const std::vector<std::string>& urls, const plan::Auth& system) {
-  constexpr std::size_t kMaxServers = 10'000;  // the timeout ends the request
+  constexpr std::size_t kMaxServers = 10'000;  // in practice, the timeout ends the request
   cluster::SystemAccount account({.servers = urls, .auth = system});
   TRY(account.verify());
   std::vector<DiscoveredServer> result;
@@ -169,7 +169,7 @@ Result<std::vector<DiscoveredServer>> inspect_through_system_account(
         TRY(platform::inspect_local_server({is_wildcard ? address : host, server.varz.port}));
     if (const auto& routes = server.varz.cluster;
         server.installation.command.empty() && routes.cluster_port > 0) {
-      // Lame duck mode closes the client port.
+      // Try the route port, because lame duck mode closes the client port.
       server.installation =
           TRY(platform::inspect_local_server({is_wildcard ? address : host, routes.cluster_port}));
     }

@@ -7,8 +7,8 @@
 #include "config/temp_node_config.h"
 #include "gates/evaluation.h"
 
-// Compares the users of the temporary node with those of the members. With other ones, it would
-// reject clients or grant them wrong permissions.
+// Checks that the temporary node has the same users as the cluster members. If the users differed,
+// it would reject clients or grant them the wrong permissions.
 namespace gates {
 
 namespace {

@@ -10,9 +10,9 @@
 
 #include <fmt/core.h>
 
-// Checks that a node does not reject applications that could log in before the change. A release may
-// interpret users or credentials differently. Its server is healthy then, and its clients are
-// connected to other nodes, so no other condition detects it.
+// Checks that a node does not reject applications that could authenticate before the change. A new
+// version may interpret users or credentials differently. No other condition detects this, because
+// the server stays healthy and the rejected clients connect to other nodes.
 namespace gates {
 
 namespace {
@@ -47,7 +47,8 @@ void check_auth_failures(ConditionResults& results,
   const auto& instances = locked_out.instances;
   results.add(
       node.name, instances.size() <= locked_out.tolerated, describe_failures(instances), expected);
-  // Without an old server that accepts the application, its credentials may simply be wrong.
+  // Blame the change only if an old server accepts the application. Otherwise, its credentials may
+  // simply be wrong.
   if (instances.size() > locked_out.tolerated && locked_out.is_served_by_old_server)
     results.blame_change();
 }

@@ -11,7 +11,7 @@ namespace gates {
 
 namespace {
 
-// Returns the node's current number of clients, or that of the baseline if it does not respond.
+// Returns the node's current client count, or the baseline count if the node does not respond.
 int clients_to_move(const GateContext& context) {
   const auto now = fresh_sample(context, context.step.node);
   if (now) return cluster::client_count(*now.sample);

@@ -40,9 +40,9 @@ std::vector<ConditionResult> clients_drained(const GateContext& context) {
   return results.take();
 }
 
-// Returns whether a URL in connect_urls is the temporary node's. A server advertises the address
-// that it is bound to unless configured otherwise. If it listens on all interfaces, it advertises
-// every address of its host; then the port decides, provided that the server lists the URL itself.
+// Returns whether a URL in connect_urls belongs to the temporary node. By default, a server
+// advertises the address that it is bound to, or every address of its host if it listens on all
+// interfaces. A URL therefore also matches if it has the node's port and the node lists it too.
 bool is_temp_node_url(const std::string& url,
                       const plan::Node& temp,
                       const cluster::Sample* sample) {

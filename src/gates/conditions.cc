@@ -97,7 +97,7 @@ Cause main_cause(const std::vector<ConditionResult>& results) {
 
 base::Error with_risks(base::Error error, const std::vector<ConditionResult>& results) {
   findings::Acceptances needed;
-  // Damage ends a wait before the other conditions have had their time.
+  // Damage fails a gate early, so ignore other conditions that might have been met with more time.
   const bool has_damage = std::ranges::any_of(results, &ConditionResult::is_damage);
   for (const auto& result : results) {
     if (result.status == ConditionStatus::met) continue;

@@ -12,16 +12,30 @@
 
 #include <fmt/core.h>
 
+// A wait polls the cluster and evaluates every condition on each poll. Four timers determine the
+// outcome:
+//
+// - met_since_ starts when all conditions are met, and any unmet condition resets it. The gate
+//   passes when it reaches `stable_for`.
+// - last_progress_ restarts whenever a recovering server makes progress. The timeout is measured
+//   from here, because the time to recover depends on the amount of data.
+// - lasting_since_ runs while a condition reports a problem that is unlikely to clear. The gate
+//   fails when it reaches kPatience, without waiting for the timeout.
+// - blamed_since_ runs while a failure is attributed to the change. It never ends the wait, but
+//   determines whether a timeout counts as evidence against the change.
+//
+// /jsz is expensive on a server with many streams, so freshness_at() allows cached responses while
+// the outcome is open. Before the gate passes, confirm() refreshes the data that it depends on.
 namespace gates {
 
 namespace {
 
 constexpr base::nanoseconds kPollInterval = std::chrono::milliseconds(250);
-// While all conditions are met, an earlier sample cannot end the wait any sooner.
+// While all conditions are met, polling more often would not end the wait any sooner.
 constexpr base::nanoseconds kStablePollInterval = std::chrono::milliseconds(500);
 constexpr base::nanoseconds kMaxGapInBlame = std::chrono::seconds(5);
 
-// For /healthz, a server checks each of its streams and consumers.
+// Slows down polling for large servers, because /healthz checks every stream and consumer.
 base::nanoseconds min_poll_interval(const cluster::Snapshot& now) {
   std::uint64_t groups = 0;
   for (const auto& [node, sample] : now.nodes) {
@@ -68,7 +82,7 @@ base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   return with_risks(base::Error(code, sentence(gate)), results);
 }
 
-// One call of GateWaiter::wait().
+// The state of one call to GateWaiter::wait().
 class GateWaiter::Wait {
  public:
   Wait(const GateWaiter& waiter, const GateRequest& request) : waiter_(waiter), request_(request) {}
@@ -127,13 +141,14 @@ class GateWaiter::Wait {
     if (may_fail) return {};
     const bool is_waiting_for_progress = !met_since_ && !result_.results.empty();
     if (is_waiting_for_progress) return cluster::Freshness::paced(now_);
-    // In a stable period, confirm() renews /jsz at the end.
+    // During a stable period, cached /jsz data is enough: confirm() refreshes it at the end.
     const bool is_jsz_needed = !met_since_ && needs_fresh_jsz(gate_);
     return is_jsz_needed ? cluster::Freshness() : cluster::Freshness::health();
   }
 
-  // Repeats a passing poll that rests on old data. A lagging replica counts as current if it has
-  // reached the leader's previous position, so a quorum also needs a recent previous /jsz (I3).
+  // Polls again if the gate is about to pass on cached data. A lagging replica counts as current
+  // once it reaches the leader's position in the previous /jsz sample, so a quorum check needs that
+  // sample to be recent too (I3).
   void confirm(base::Time began) {
     if (cluster::jetstream_time(now_) < began) observe(waiter_.poll_({}));
     const bool is_previous_old = std::ranges::any_of(now_.nodes, [&](const auto& node) {
@@ -197,8 +212,8 @@ class GateWaiter::Wait {
     result_.store_recovery = recovery_.is_recovering_store() ? recovery_.describe() : "";
   }
 
-  // Every server is briefly without routes after it starts, so one sample proves nothing. Short
-  // gaps do not clear the blame, because a flapping route is connected most of the time.
+  // Blames the change only if a failure persists, since every server briefly has no routes after it
+  // starts. Short gaps do not reset the timer, because a flapping route is up most of the time.
   void observe_blame() {
     const auto& results = result_.results;
     const bool is_blamed =
@@ -215,7 +230,7 @@ class GateWaiter::Wait {
         is_blamed && time_ - *blamed_since_ >= std::min(kPatience, gate_.timeout / 2);
   }
 
-  // Returns since when the conditions have held continuously, according to earlier polls.
+  // Returns the start of the current stable period, based on polls from before this wait.
   base::Time recall_met_since() const {
     auto since = time_;
     while (waiter_.recall_ && time_ - since < gate_.stable_for) {

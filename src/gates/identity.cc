@@ -4,8 +4,8 @@
 
 #include <fmt/core.h>
 
-// Checks the identity and release of a server process. A server ID is new at every start, so a
-// changed ID proves a restart; a version or a health status does not. Source: nats-server
+// Checks the identity and version of a server process. A server generates a new ID at every start,
+// so a changed ID proves a restart, which a version or health status cannot. Source: nats-server
 // server/server.go, NewServer.
 namespace gates {
 
@@ -69,7 +69,7 @@ std::vector<ConditionResult> on_previous_version(const GateContext& context) {
   return results.take();
 }
 
-// A server started with the wrong config may be healthy, but have another identity.
+// A server started with the wrong config may be healthy but have a different identity.
 std::vector<ConditionResult> identity_matches_plan(const GateContext& context) {
   ConditionResults results("identity-matches-plan");
   const std::string expected =

@@ -8,6 +8,11 @@
 
 #include <fmt/core.h>
 
+// A snapshot is not atomic: each server answers /jsz at a different time, while applications keep
+// publishing. Comparing a replica with a later sample of its leader would show lag that does not
+// exist. leader_state_before() therefore uses the newest leader sample that was received before the
+// replica's sample was requested. Messages published between the two samples can then only put the
+// replica ahead.
 namespace gates {
 
 namespace {
@@ -15,7 +20,8 @@ namespace {
 // Max number of unhealthy groups reported by each condition.
 constexpr std::size_t kMaxReportedGroups = 5;
 
-// The max age of JetStream data is extended by its poll interval.
+// Returns why the sample's JetStream data is unusable, or an empty string. /jsz has its own poll
+// interval, which is added to the maximum sample age.
 std::string find_data_problem(const GateContext& context, const cluster::Sample& sample) {
   if (cluster::is_recovering_store(sample)) return "still recovering its store";
   if (!sample.jetstream)
@@ -50,7 +56,8 @@ void add_node(JetStreamContext& jetstream, const GateContext& context, const std
   }
 }
 
-// Uses only durations from the two servers, so their clocks need not agree.
+// Returns whether the peer has restarted since the leader last heard from it. Uses only durations
+// reported by the two servers, so their clocks need not agree.
 bool has_restarted_since_contact(const JetStreamContext& jetstream,
                                  const nats::RaftPeer& peer,
                                  const std::string& leader) {
@@ -178,7 +185,7 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
 bool may_be_incomplete(const JetStreamContext& jetstream, const std::string& key) {
   const auto& group = jetstream.groups->at(key);
   if (group.may_be_recreated() || group.is_forming()) return true;
-  // The servers are polled one after the other, so that some may still report a deleted group.
+  // Servers are polled at different times, so some may still report a deleted group.
   const auto previous = jetstream.before->find(key);
   return previous != jetstream.before->end() &&
          std::ranges::any_of(previous->second.replicas, [&](const cluster::GroupReplica& replica) {

@@ -11,16 +11,18 @@
 
 #include <fmt/core.h>
 
-// Checks that JetStream data is complete: cluster/replica_comparison.h compares the replicas, and
-// each stream and consumer is compared with the baseline.
+// Checks that no JetStream data was lost. Health checks cannot show this: a stream that lost its
+// only server may be recreated empty while all of them pass. Neither can the leader's "current"
+// flag, which was wrong by thousands of messages just after a restart on 2.10.27 and 2.15.1.
 //
-// Applications delete, purge and recreate streams and consumers during a run, so a changed count
-// proves nothing. The evidence is replicas that differ, sequences that decrease, and data that
-// disappears during a server restart (restart_losses.h).
+// Applications delete, purge and recreate streams and consumers during a run, so a changed message
+// count proves nothing either. The conditions use three comparisons instead:
 //
-// A leader's "current" is not sufficient: it was wrong by thousands of messages on 2.10.27 and
-// 2.15.1 just after a restart. A stream that lost its only server may be recreated empty while all
-// health checks succeed.
+// - Between the replicas of a stream (cluster/replica_comparison.h), to find one that has diverged.
+// - Between the leader and the baseline, to find a sequence or ack floor that has decreased. This
+//   works even if all replicas agree, or if there is only one.
+// - Between the states just before and after a restart (restart_losses.h), to find data that has
+//   disappeared although no application deleted it.
 namespace gates {
 
 namespace {
@@ -66,8 +68,8 @@ std::string find_lag(const JetStreamContext& jetstream,
                      stream_state(*earlier).last_seq);
 }
 
-// Only the replicas on the step's nodes must have caught up, and none may have stalled. All are
-// compared, because the step's node may be the leader.
+// Reports lagging and diverged replicas. Lag counts only on the step's nodes, or if the replica has
+// stalled. Contents are compared on all replicas, because the step's node may be the leader.
 void add_replica_differences(LimitedResults& problems,
                              const GateContext& context,
                              const JetStreamContext& jetstream,
@@ -113,7 +115,7 @@ void add_replica_differences(LimitedResults& problems,
   }
 }
 
-// A server that has just started does not report a stream before it has loaded it.
+// Checks that the node reports its replica. A starting server omits streams it has not loaded yet.
 void check_reported(LimitedResults& problems,
                     const RaftGroupView& stream,
                     const std::string& node) {
@@ -170,7 +172,7 @@ std::vector<ConditionResult> compare_with_baseline(const std::string& condition,
                          });
 }
 
-// Returns the group of the baseline with this key; nullptr if it was deleted or replaced.
+// Returns the current state of a baseline group, or nullptr if it was deleted or recreated.
 const RaftGroupView* find_same_group(const JetStreamContext& jetstream,
                                      const cluster::JetStreamBaseline& before,
                                      const std::string& key) {
@@ -179,8 +181,8 @@ const RaftGroupView* find_same_group(const JetStreamContext& jetstream,
                                                                               : &at->second;
 }
 
-// Returns whether the group is compared with its baseline, in which it had this storage. Other
-// conditions report a group without a leader.
+// Returns whether to compare the group with its baseline. `storage` is its storage in the baseline.
+// Leaderless groups are skipped, because other conditions report them.
 bool is_compared(const GateContext& context,
                  const std::string& key,
                  const RaftGroupView& group,
@@ -191,12 +193,13 @@ bool is_compared(const GateContext& context,
            cluster::is_new_since(context.before, key, group));
 }
 
-// Returns how the sequence of the stream went back; empty if it did not.
+// Describes how the stream's sequence was reset. Returns an empty string if it was not.
 std::string find_reset(const GroupReplica& leader, const cluster::StreamBaseline& baseline) {
   const auto& now = stream_state(leader);
   if (now.last_seq < baseline.last_seq)
     return fmt::format("ended at sequence {} and now ends at {}", baseline.last_seq, now.last_seq);
-  // Publishers may have filled it again. The second allows for the clocks of successive leaders.
+  // Publishers may have refilled a reset stream, so also look for an old sequence with a new
+  // timestamp. Allow one second of clock skew between successive leaders.
   const auto first = base::parse_time(now.first_ts);
   if (leader.stream->config.retention == "limits" && now.messages > 0 &&
       now.first_seq <= baseline.last_seq && first && baseline.last_time > base::WallTime() &&
@@ -205,7 +208,7 @@ std::string find_reset(const GroupReplica& leader, const cluster::StreamBaseline
   return {};
 }
 
-// Returns how deleted messages have reappeared; empty if none have.
+// Describes the evidence that deleted messages have reappeared, or returns an empty string.
 std::string find_reappeared(const nats::StreamState& now, const cluster::StreamBaseline& baseline) {
   if (now.messages > 0 && now.first_seq < baseline.first_seq)
     return fmt::format(
@@ -218,7 +221,7 @@ std::string find_reappeared(const nats::StreamState& now, const cluster::StreamB
                      now.messages);
 }
 
-// See the rule discard-new in rules/rules.yaml.
+// Reports replicas that stored rejected messages. See the discard-new rule in rules/rules.yaml.
 void check_limit(LimitedResults& problems,
                  const RaftGroupView& stream,
                  const cluster::StreamBaseline& baseline) {
@@ -244,7 +247,7 @@ void check_limit(LimitedResults& problems,
   }
 }
 
-// Returns whether the sequence of the stream went back.
+// Compares the stream with its baseline, and returns whether its sequence was reset.
 bool compare_stream(LimitedResults& problems,
                     const GateContext& context,
                     const JetStreamContext& jetstream,
@@ -257,7 +260,7 @@ bool compare_stream(LimitedResults& problems,
                  stream.path());
   };
   if (const auto reset = find_reset(leader, baseline); !reset.empty()) {
-    // A replica that has just started may claim the leadership for a moment.
+    // Require two samples, because a replica that has just started may briefly claim leadership.
     const auto* previous = find_previous_replica(jetstream, stream.stream_key(), leader.node);
     const bool is_confirmed = previous && previous->reported_leader() == leader.node &&
                               !find_reset(*previous, baseline).empty();
@@ -300,7 +303,8 @@ std::set<std::string> check_standalone_stores(LimitedResults& problems,
   return gone;
 }
 
-// Omits the streams in `reported`, so that one loss needs one acceptance.
+// Reports data lost in the node's restart. Skips the streams in `reported`, so that the operator
+// does not have to accept the same loss twice.
 void check_restart(LimitedResults& problems,
                    const GateContext& context,
                    const JetStreamContext& jetstream,
@@ -317,7 +321,7 @@ void check_restart(LimitedResults& problems,
   };
   const auto before = context.before.find(node);
   if (before == context.before.end()) return;
-  // Requests since the pause do not explain what was lost before it.
+  // Keep reporting losses found before the run paused. Later API requests cannot explain them.
   auto known = before->second.lost;
   for (const auto& [key, what] : find_restart_losses(context, jetstream, node)) {
     if (!reported.contains(key)) add(what, cluster::path_of(key));
@@ -358,8 +362,8 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
           const auto at = jetstream.groups->find(key);
           if (at == jetstream.groups->end() || !at->second.leader()) continue;
           const auto& leader = *at->second.leader();
-          // The ack floor alone may drop to a message that was given up (observed from 2.9.10 to
-          // 2.10.27). The others remain acked, since they are not pending.
+          // A lower ack floor alone is not a loss: it may drop to a message whose delivery was
+          // abandoned (observed from 2.9.10 to 2.10.27). Messages that are not pending stay acked.
           const auto& consumer = *leader.consumer;
           const auto& floor = consumer.ack_floor;
           if (floor.stream_seq >= baseline.ack_floor ||

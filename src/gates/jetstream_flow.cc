@@ -7,13 +7,13 @@
 
 #include <fmt/core.h>
 
-// Checks that messages flow as before from streams to their mirrors and to streams with sources. An
-// origin outside the plan is left out, since it may go offline by itself.
+// Checks that mirrors and sourcing streams still receive messages from their origins. Origins
+// outside the plan are skipped, since they may go offline for unrelated reasons.
 //
-// A leader and current replicas do not prove the flow: a
-// mirror that lost its delivery subscription has both, and reports "lag": 0 (observed on 2.9.10,
-// 2.10.27 and 2.15.1). Therefore the sequences of both streams are compared, and the last contact
-// with the source that the copying stream's leader reports; heartbeats are sent every second.
+// A leader and current replicas do not prove that messages flow: a mirror that lost its delivery
+// subscription has both, and reports "lag": 0 (observed on 2.9.10, 2.10.27 and 2.15.1). The
+// condition therefore compares a mirror's sequence with its origin's, and checks when the receiving
+// stream's leader last heard from the origin, which sends a heartbeat every second.
 namespace gates {
 
 namespace {
@@ -74,8 +74,8 @@ bool is_filtered(const cluster::GroupReplica& mirror) {
   return !config["filter_subject"].text().empty() || !config["subject_transforms"].items().empty();
 }
 
-// Returns why a mirror receives nothing although its origin has newer messages; empty if it does,
-// or if there are none. Sequences of a stream with sources are its own and cannot be compared.
+// Describes a mirror that is behind its origin and not advancing, or returns an empty string. A
+// sourcing stream assigns its own sequence numbers, so it cannot be compared this way.
 std::string find_missing_messages(const SourceLink& link,
                                   const std::string& origin,
                                   const cluster::JetStreamBaseline* before) {
@@ -105,7 +105,7 @@ void check_source(LimitedResults& problems,
                   const cluster::JetStreamBaseline* before) {
   const auto* origin = find_origin(link);
   if (!origin) return;
-  // A link that is new, or whose origin an application has replaced, may never work.
+  // Skip a link that is new or whose origin was recreated, because it may never become active.
   if (before && (!before->followed.contains(cluster::source_name(link.key, link.source)) ||
                  link.jetstream.groups->at(*origin).created() > before->taken))
     return;

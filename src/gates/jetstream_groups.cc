@@ -14,7 +14,7 @@ namespace {
 
 using cluster::RaftGroupView;
 
-// "B reports none, D reports A"
+// Lists the leader according to each replica, e.g. "B reports none, D reports A".
 std::string describe_reported_leaders(const RaftGroupView& group) {
   std::vector<std::string> reports;
   for (const auto& replica : group.replicas) {
@@ -35,7 +35,7 @@ using GroupEvaluator = GroupProblems (*)(const JetStreamContext&,
                                          const std::string& key,
                                          const RaftGroupView&);
 
-// Looks for an excuse only if a group has a problem, since that costs more than the evaluation.
+// Evaluates every group. Exemptions are expensive to check, so only failing groups are checked.
 std::vector<ConditionResult> check_groups(const std::string& condition,
                                           const GateContext& context,
                                           const std::string& expected,

@@ -112,7 +112,7 @@ std::string peer_mismatch_hints(const Names& members, const nats::MetaCluster& m
   return base::join(hints, "; ");
 }
 
-// Detects a temporary node with JetStream, also one that was stopped without a peer removal.
+// Also detects a temporary node that joined the meta group, even if it has since been stopped.
 std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
   return check_domains(
       "meta-peers-match",

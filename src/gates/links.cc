@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <set>
 
-// Checks gateways and leaf node connections, which /healthz does not cover. A link needs both of its
-// ends, so it is expected only if the other end is known to be there. The gate of restart-node must
-// not have these conditions: a network between two sites is no reason to revert a server.
+// Checks gateways and leaf node connections, which /healthz does not cover. A connection is
+// expected only if its remote end is known to be up. The restart-node gate must not use these
+// conditions, because a network failure between two sites is no reason to roll back a server.
 //
-// A server has one outbound gateway connection to any server of each other cluster.
-// Source: /gatewayz and /leafz of 2.9.10, 2.10.27 and 2.15.1.
+// A server has one outbound gateway connection per remote cluster, to any of that cluster's
+// servers. Source: /gatewayz and /leafz of 2.9.10, 2.10.27 and 2.15.1.
 namespace gates {
 
 namespace {
@@ -98,7 +98,7 @@ Condition for_every_server(const std::string& name,
 
 void check_links(ConditionResults& results, const GateContext& context, const plan::Node& node) {
   check_gateways(results, context, node);
-  // The server of the step may be the only hub, and down.
+  // Skip the hub check while the step's server is down, because it may be the only hub.
   const auto* changed = context.now.find(context.step.node);
   if (changed == nullptr || (changed->healthz && serves_clients(*changed->healthz)))
     check_hub(results, context, node);

@@ -66,8 +66,8 @@ bool is_transient_error(const nats::Healthz& health, const cluster::Sample& samp
           are_forming(find_unhealthy_assets(health), sample));
 }
 
-// A replica that is only behind recovers by itself; the server does not distinguish it from a
-// broken one.
+// Returns a repair hint for the first asset that has one. The repair may be unnecessary: /healthz
+// does not distinguish a broken replica from a lagging one, which recovers on its own.
 std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
   for (const auto& asset : assets) {
     if (auto repair = repair_hint_for(asset); !repair.empty())
@@ -78,14 +78,14 @@ std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
   return {};
 }
 
-// A started server cannot find a meta leader while too many others are down. That is not its fault.
+// Returns whether a missing meta leader can be explained by other servers being down.
 bool lacks_other_servers(const GateContext& context, const nats::Healthz& health) {
   return health.error.find("meta leader") != std::string::npos &&
          responsive_nodes(context).size() < expected_nodes(context).size();
 }
 
-// A monitoring address can lead to another server, for example through a load balancer. If that is
-// the server that is about to stop, its health and its routes would pass for those of the node.
+// Checks that the node's monitoring address does not reach a different server, e.g. through a load
+// balancer. The health of the server that is about to stop could be mistaken for the node's.
 void check_distinct_server(ConditionResults& results,
                            const GateContext& context,
                            const plan::Node& node) {
@@ -132,7 +132,7 @@ void check_health(ConditionResults& results,
   for (const auto& asset : assets)
     risks.push_back(findings::entry_for(cluster::kStreamUnhealthy.at(asset, {})));
   results.not_accepted(node.name, actual, "healthz ok", risks, unhealthy_asset_hint(assets));
-  // Unlike an election or a catch-up, an account or stream that failed to load needs no time.
+  // Unlike an election or a catch-up, a failure to load an account or stream is not temporary.
   const bool is_changed = context.step.node.empty() || context.step.node == node.name;
   if (is_changed && !assets.empty() && !is_catching_up(health)) results.blame_change();
 }
@@ -140,7 +140,7 @@ void check_health(ConditionResults& results,
 std::vector<ConditionResult> full_mesh(const GateContext& context) {
   ConditionResults results("full-mesh");
   auto nodes = responsive_nodes(context);
-  // Both ends report a missing route, and the first report is shown as the cause.
+  // Check the step's node first: both ends report a missing route, and the first report is shown.
   std::stable_partition(nodes.begin(), nodes.end(), [&](const auto* node) {
     return node->name == context.step.node;
   });
@@ -171,9 +171,8 @@ std::vector<ConditionResult> healthz_ok_or_catching_up(const GateContext& contex
   return results.take();
 }
 
-// Checks that the other nodes form a complete, healthy cluster, so that the step's node can be
-// stopped.
-// A single sample may show a flapping route in a moment when it is connected.
+// Reports routes that have connected since the previous poll. A flapping route can look healthy in
+// a single sample.
 void check_no_new_routes(ConditionResults& results,
                          const GateContext& context,
                          const plan::Node& node,
@@ -190,6 +189,7 @@ void check_no_new_routes(ConditionResults& results,
   }
 }
 
+// Checks that the other nodes form a complete, healthy cluster, so the step's node can be stopped.
 std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
   ConditionResults results("other-nodes-healthy");
   auto others = expected_nodes(context);

@@ -6,9 +6,16 @@
 
 #include <fmt/core.h>
 
-// Checks that the step's node can be stopped: the remaining peers of each Raft group keep the
-// quorum, and data without another replica may be unavailable. A node that is already stopped is
-// evaluated by what the other nodes report.
+// Checks that the step's node is safe to stop (invariant I3). If the node is already stopped, the
+// conditions use what the other nodes report.
+//
+// A Raft group of n peers needs n/2 + 1 of them to elect a leader and commit writes. A stopped
+// server still counts toward n. Of the remaining peers, only healthy ones count toward the quorum
+// (jetstream_context.h), because a lagging peer cannot ack new entries until it has caught up. Each
+// group has its own peers, so a quorum in the meta group says nothing about a given stream.
+//
+// A group of one or two peers loses its quorum whenever one stops, so waiting cannot help. The
+// operator must instead accept the downtime, or the loss of data that is stored only in memory.
 namespace gates {
 
 namespace {
@@ -51,7 +58,7 @@ const std::vector<std::string>* find_domain_members(const JetStreamContext& jets
   return nullptr;
 }
 
-// Each member knows the size of its meta group, also while the group has no leader.
+// Returns whether the meta group has at most two peers. Members know its size even with no leader.
 bool is_meta_pair(const JetStreamContext& jetstream, const std::vector<std::string>& members) {
   return std::ranges::all_of(members, [&](const std::string& member) {
     const auto* sample = jetstream.samples.find(member);
@@ -165,7 +172,7 @@ std::string describe_outage(const RaftGroupView& group, const std::string& node)
       "{} stores its acks only in memory on {} and would lose them", group.name(), node);
 }
 
-// What applications create during a run does not stop it, unless messages would be lost.
+// A group created during the run needs no accepted risk, unless messages would be lost.
 bool needs_acceptance(const GateContext& context,
                       const std::string& key,
                       const RaftGroupView& group) {
@@ -175,7 +182,7 @@ bool needs_acceptance(const GateContext& context,
   return loses_messages || !cluster::is_new_since(context.before, key, group);
 }
 
-// Reports the groups of the step's node that have this risk without its acceptance.
+// Reports the groups on the step's node that have this risk, unless the operator has accepted it.
 StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context) {
   return [&](ConditionResults& results, const JetStreamContext& jetstream) {
     const auto& node = context.step.node;

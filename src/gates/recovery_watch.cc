@@ -41,7 +41,7 @@ bool is_behind(const JetStreamContext& jetstream,
   return earlier && !cluster::has_reached(*replica, *earlier);
 }
 
-// A leader that has never heard from a peer reports no time of contact.
+// A leader reports `active` as zero for a peer that it has never heard from.
 bool is_out_of_contact(const nats::RaftPeer& peer) {
   return peer.offline || peer.active >= kPatience ||
          (!peer.current && peer.active == base::nanoseconds());
@@ -123,7 +123,8 @@ bool RecoveryWatch::observe(const GateContext& context) {
   return observe_replicas(context) || has_restored;
 }
 
-// The start and the end of a recovery count as steps, like each stream and consumer.
+// Returns whether store recovery has advanced on any server. Starting, restoring a stream or
+// consumer, and finishing each count as progress.
 bool RecoveryWatch::observe_stores(const GateContext& context) {
   bool has_progressed = false;
   store_recovery_.clear();
@@ -170,14 +171,14 @@ bool RecoveryWatch::update(Server& server, Replicas lagging) const {
   bool has_progressed = false;
   for (const auto& [name, before] : server.lagging) {
     if (!is_lasting(before)) continue;
-    // A replica that is missing nothing is still one step away from being reported as current.
+    // Add 1, so that becoming current counts as progress even if no entries were missing.
     const auto now = lagging.find(name);
     const auto distance = now == lagging.end() ? 0 : now->second.missing + 1;
     const auto distance_before = before.missing + 1;
     if (distance < distance_before || now->second.stored != before.stored)
       server.last_movement = sample_time_;
 
-    // A much larger distance starts a new copy, for example after the replica was reset.
+    // Twice the initial distance indicates a new catch-up, e.g. after the replica was reset.
     auto& record = server.records[name];
     if (distance_before / 2 >= record.first) record = {distance_before, distance_before};
     has_progressed |= distance < record.best;

@@ -10,6 +10,10 @@
 
 #include <fmt/core.h>
 
+// The comparison first collects everything that is missing since the stop, and then discards what
+// an application could have deleted. It relies on the API request counters in /jsz, which show how
+// many requests a server has handled but not what they did. Ambiguous differences are discarded: a
+// reported loss fails the gate immediately, and routine deletes must not stop an upgrade.
 namespace gates {
 
 namespace {
@@ -17,10 +21,10 @@ namespace {
 using cluster::JetStreamBaseline;
 using cluster::RaftGroups;
 
-// A server that starts later was not stopped at the recorded time.
+// If the server started this long after the pre-stop baseline, the baseline is too old to use.
 constexpr auto kMaxRestartTime = std::chrono::minutes(15);
 
-// Returns the key of the stream of a consumer, or of the account of a stream.
+// Returns the stream key for a consumer, or the account key for a stream.
 std::string parent_of(const std::string& key) {
   return key.substr(0, key.rfind('/'));
 }
@@ -72,7 +76,7 @@ class RestartComparison {
   }
 
  private:
-  // Returns the losses of single replicas that the server had when it had recovered.
+  // Keeps only the losses of R1 data that were already visible when the server finished recovery.
   std::vector<RestartLoss> find_losses_of_node(std::vector<RestartLoss> losses) const {
     auto only_recovered = cluster::Snapshot{{{node_, jetstream_.samples.nodes.at(node_)}}};
     only_recovered.nodes.at(node_).jetstream = recovered_;
@@ -80,7 +84,7 @@ class RestartComparison {
     std::erase_if(losses, [&](const RestartLoss& loss) {
       return !is_only_here(loss.key) || describe(loss.key, recovered).empty();
     });
-    // A request concerns one stream.
+    // Each successful API request can explain the losses of at most one stream.
     std::set<std::string> streams;
     for (const auto& loss : losses)
       streams.insert(stream_of(loss.key));
@@ -90,7 +94,8 @@ class RestartComparison {
     return losses;
   }
 
-  // Only the leader of a stream answers a request that removes messages, and counts it.
+  // Returns whether the stream still exists and was led by a different server at the stop. Only the
+  // leader handles and counts requests that remove messages.
   bool was_led_elsewhere(const std::string& key) const {
     const auto held = held_.streams.find(key);
     const auto now = jetstream_.groups->find(key);
@@ -113,7 +118,8 @@ class RestartComparison {
     return std::ranges::any_of(jetstream_.samples.nodes, has_answered);
   }
 
-  // In a cluster, the meta group can delete a stream or consumer while its server is down.
+  // Returns whether this node has the only replica. A clustered group that is gone does not
+  // qualify, because the meta group can delete it while its server is down.
   bool is_only_here(const std::string& key) const {
     const auto stream = held_.streams.find(stream_of(key));
     if (stream != held_.streams.end() && stream->second.standalone == node_) return true;
@@ -136,7 +142,7 @@ class RestartComparison {
     const auto is_accepted = [&](const findings::Kind& risk) {
       return plan_.policy.accept.covers(risk.id, path);
     };
-    // The condition loss-accepted has decided about what is only in memory.
+    // Memory-only data is covered by the loss-accepted condition.
     return storage != cluster::Storage::one_memory &&
            !cluster::is_loss_expected(plan_, path, storage) && !is_accepted(cluster::kDataLost) &&
            !is_accepted(cluster::kStreamDamaged) && !is_accepted(cluster::kStreamUnhealthy);
@@ -196,7 +202,7 @@ class RestartComparison {
     const auto is_behind = [&](const cluster::GroupReplica& replica) {
       return replica.consumer->ack_floor.stream_seq < held.ack_floor;
     };
-    // The condition no-consumer-state-lost compares those that were not created again.
+    // Consumers that were not recreated are covered by no-consumer-state-lost.
     return std::ranges::all_of(now->replicas, is_behind) && now->created() > held_.taken
                ? "consumer " + key + " has lost its acks"
                : "";
@@ -205,7 +211,7 @@ class RestartComparison {
   const plan::Plan& plan_;
   const JetStreamContext& jetstream_;
   const std::string& node_;
-  const JetStreamBaseline& first_;  // of the run
+  const JetStreamBaseline& first_;  // at the start of the run
   const JetStreamBaseline& held_;   // directly before the stop
   const std::shared_ptr<const cluster::JetStreamSample> recovered_;
   const std::set<std::string> changing_parents_ = find_changing_parents(first_, held_);
@@ -222,7 +228,8 @@ std::vector<RestartLoss> find_restart_losses(const GateContext& context,
   if (!first || before == context.before.end() || !before->second.at_stop || !sample ||
       !jetstream.disabled.empty())
     return {};
-  // A server that has passed the gate of its restart may stay unhealthy for an accepted reason.
+  // The server may never report healthy if the operator has accepted the cause. After the restart
+  // gate, fall back to the latest sample.
   auto recovered = sample->jetstream_first;
   if (!recovered && !context.step.type().restarts_member()) recovered = sample->jetstream;
   const auto& held = *before->second.at_stop;

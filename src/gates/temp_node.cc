@@ -58,8 +58,9 @@ bool is_temp_node_route(const nats::RoutePeer& peer, const GateContext& context)
       });
 }
 
-// Returns whether a server of another cluster still has a gateway connection to the temporary node,
-// which is a server of its cluster that is not a member.
+// Returns whether a server in another cluster still has a gateway connection to the temporary node.
+// Any remote server in the temporary node's cluster that is not a member is assumed to be that
+// node.
 bool has_gateway_to_temp_node(const cluster::Sample& sample, const GateContext& context) {
   const auto& cluster = context.plan.cluster_of(context.plan.temp_node->node.name);
   const auto& outbound = sample.gatewayz->outbound;
@@ -73,7 +74,7 @@ bool has_gateway_to_temp_node(const cluster::Sample& sample, const GateContext& 
   });
 }
 
-// For a member of the temporary node's cluster.
+// Checks that a cluster member has no route to the temporary node and no longer advertises it.
 void check_same_cluster(ConditionResults& results,
                         const GateContext& context,
                         const std::string& member) {
@@ -95,7 +96,7 @@ void check_same_cluster(ConditionResults& results,
   results.add(member, !has_route && !is_advertised, text, expected);
 }
 
-// For a server of another cluster; adds no result for one without gateways.
+// Checks that a server in another cluster has no gateway connection to the temporary node.
 void check_other_cluster(ConditionResults& results,
                          const GateContext& context,
                          const std::string& node) {

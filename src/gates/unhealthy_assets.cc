@@ -26,7 +26,7 @@ const findings::Kind kAccountUnhealthy(
 
 namespace {
 
-// Returns the path of what an entry of `errors` is about; empty if it concerns the whole server.
+// Returns the path of the asset in a /healthz `errors` entry; empty for a server-wide error.
 std::string asset_of(const base::Json& error) {
   std::vector<std::string> words;
   for (const auto* key : {"account", "stream", "consumer"}) {
@@ -35,7 +35,8 @@ std::string asset_of(const base::Json& error) {
   return base::join(words, "/");
 }
 
-// The same for a response without details. Source: nats-server server/monitor.go, healthz:
+// Parses the asset path from the error text of a /healthz response without details. Source:
+// nats-server server/monitor.go, healthz:
 //   JetStream consumer 'APP > ORDERS > DUR' is not current
 //   JetStream can not lookup account "APP": account expired
 std::string asset_in(const std::string& error) {

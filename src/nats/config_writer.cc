@@ -59,8 +59,8 @@ bool is_one_word(const std::string& key) {
 }
 
 // Quoted keys do not support escapes, so this uses the kind of quote that the key does not contain.
-// A key that contains both and is no single word cannot be written. It loses its double quotes,
-// because its parts would otherwise be read as further keys.
+// If a key contains both and cannot be written unquoted, its double quotes become single quotes, so
+// that it is not parsed as several keys.
 std::string written_key(const std::string& key) {
   if (plain_key(key)) return key;
   for (const char quote : {'"', '\''}) {

@@ -16,7 +16,7 @@ std::vector<std::string> route_messages(const std::string& log) {
   constexpr std::string_view kSeparator = " - ";
   std::vector<std::string> messages;
   for (const auto& line : base::split(log, '\n')) {
-    // Clients choose later parts of their own log lines, so only the first separator counts.
+    // Match only the first separator, since clients can inject text later in a log line.
     const auto id = line.find(kSeparator);
     if (id == std::string::npos || id != line.find(" - rid:")) continue;
     if (const auto at = line.find(kSeparator, id + 1); at != std::string::npos)

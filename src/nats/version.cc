@@ -23,7 +23,7 @@ std::strong_ordering compare_identifiers(const std::string& a, const std::string
 }
 
 std::strong_ordering compare_suffixes(const std::string& a, const std::string& b) {
-  if (a.empty() || b.empty()) return a.empty() <=> b.empty();  // a release follows its pre-releases
+  if (a.empty() || b.empty()) return a.empty() <=> b.empty();  // pre-releases sort first
   const auto left = base::split(a, '.');
   const auto right = base::split(b, '.');
   for (std::size_t i = 0; i < std::min(left.size(), right.size()); ++i) {
@@ -33,7 +33,7 @@ std::strong_ordering compare_suffixes(const std::string& a, const std::string& b
   return left.size() <=> right.size();
 }
 
-// A version becomes part of paths, URLs and commands.
+// Restricts the character set, because versions are used in paths, URLs and commands.
 bool has_only_version_characters(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '+' || c == '_';

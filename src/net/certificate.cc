@@ -63,8 +63,8 @@ std::vector<X509*> to_vector(const STACK_OF(X509) * list) {
   return certificates;
 }
 
-// Returns the certificate and its issuers among `others`, without a root: peers do not trust a root
-// because a server sends it.
+// Returns the certificate and its issuers among `others`. Omits root CAs, because peers do not
+// trust a root just because a server sends it.
 std::vector<X509*> chain_of(X509* certificate, std::vector<X509*> others) {
   std::erase_if(others, [](X509* other) { return X509_check_issued(other, other) == X509_V_OK; });
   std::vector<X509*> chain{certificate};
@@ -142,7 +142,7 @@ std::optional<std::string> read_tls_line(SSL* session, base::Time deadline) {
 
 bool use_identity(SSL* session, const std::string& identity) {
   const BioOwner text(BIO_new_mem_buf(identity.data(), static_cast<int>(identity.size())));
-  char no_passphrase = 0;  // OpenSSL would ask at the terminal
+  char no_passphrase = 0;  // keeps OpenSSL from prompting
   const std::unique_ptr<EVP_PKEY, Deleter<EVP_PKEY, EVP_PKEY_free>> key(
       PEM_read_bio_PrivateKey(text.get(), nullptr, nullptr, &no_passphrase));
   const auto chain = certificates_in(identity);

@@ -61,7 +61,7 @@ void add_extension(X509* certificate, int kind, const char* value) {
   X509_EXTENSION_free(extension);
 }
 
-// The alternative names of the original, then those of this host.
+// Adds the SANs of the original certificate, followed by those of the local host.
 void add_names(X509* certificate, const X509* original) {
   AlternativeNames names(original ? static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(
                                         original, NID_subject_alt_name, nullptr, nullptr))

@@ -29,7 +29,7 @@ constexpr char kZoneSeparator = '%';
 constexpr base::nanoseconds kMaxAddressAge = std::chrono::seconds(1);
 // Limits the name lookup and the direct attempt if there is a tunnel to try next.
 constexpr base::nanoseconds kDirectTimeout = std::chrono::seconds(1);
-// A failure that no later attempt has confirmed is forgotten.
+// A failure expires after this time unless it recurs.
 constexpr base::nanoseconds kMaxFailureAge = std::chrono::seconds(10);
 
 bool is_answer(const Result<Descriptor>& result) {
@@ -104,10 +104,10 @@ class RoutedHost {
 
  private:
   struct Memory {
-    std::set<int> direct_ports;  // their last connection was a direct one
+    std::set<int> direct_ports;  // ports last reached without the tunnel
     bool needs_tunnel = false;   // the tunnel succeeded where a direct attempt failed
-    int failures = 0;            // of the tunnel
-    std::string failure;         // why it has failed since `first_failure`
+    int failures = 0;            // number of tunnel failures
+    std::string failure;         // why the tunnel has been failing since `first_failure`
     base::Time first_failure{};
     base::Time last_failure{};
   };
@@ -178,7 +178,7 @@ std::shared_ptr<RoutedHost> find_routed_host(const std::string& host) {
 
 plan::Address qualified(const plan::Address& address, const plan::ExecutorSpec& executor) {
   if (!executor.is_local_to_remote_host(address)) return address;
-  // The result is also the host of a URL.
+  // Sanitize the zone, because the result is also used as the host in URLs.
   auto zone = executor.host.substr(executor.host.rfind('@') + 1);
   std::ranges::replace_if(
       zone, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '-');

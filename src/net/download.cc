@@ -142,7 +142,7 @@ bool is_loopback(const std::string& host) {
   return base::lower(host) == "localhost" || host == "::1" || is_in_network(host, "127.0.0.0/8");
 }
 
-// Returns whether nobody on a network can change the response.
+// Returns whether the response is safe from tampering on the network.
 bool is_protected(const Url& url) {
   return url.is_tls() || (is_loopback(url.host) && proxy_for(url).empty());
 }
@@ -186,7 +186,8 @@ Result<base::Descriptor> connect_to_proxy(const Url& proxy, const Url& url) {
   return Error(ErrorCode::io, fmt::format("{} responded with status {}", name, status));
 }
 
-// Nothing interrupts a name lookup. So it has a thread of its own, which a canceled wait leaves behind.
+// Connects in a detached thread, because a DNS lookup cannot be interrupted. Cancellation abandons
+// the thread.
 Result<base::Descriptor> connect_for(const Url& url, const Url& proxy, base::nanoseconds timeout) {
   constexpr base::milliseconds kMaxCancelDelay(50);
   std::packaged_task<Result<base::Descriptor>()> task([url, proxy] {

@@ -34,8 +34,8 @@ using Failure = HttpResponse::Failure;
 constexpr std::size_t kChunkBytes = 1024 * 1024;  // chunk size of file uploads
 constexpr base::milliseconds kWatchInterval(25);
 
-// Ends a request that is canceled or late, by shutting down its socket.
-// One thread checks all watchdogs, because a poll of 100 servers makes hundreds of requests.
+// Aborts a canceled or timed-out request by shutting down its socket. One thread checks all
+// watchdogs, because polling 100 servers makes hundreds of requests.
 class Watchdog {
  public:
   // Watches the request that this thread makes.
@@ -58,7 +58,7 @@ class Watchdog {
     socket_.reset(::fcntl(socket, F_DUPFD_CLOEXEC, 0));
   }
 
-  // Why the watchdog has ended the request, if it has.
+  // Returns why the request was aborted, or Failure::none.
   Failure failure() const { return failure_; }
 
  private:
@@ -214,7 +214,7 @@ void HttpClient::create_client() {
     client_ = std::make_unique<DialingClient<httplib::ClientImpl>>(
         without_zone(host.host), host.port, next_socket_);
   }
-  // A small compressed response may expand to a large one.
+  // Disable compression, because a small response could expand to a huge one.
   client_->set_default_headers({{"Accept-Encoding", "identity"}, {"User-Agent", "natsctl"}});
   client_->set_decompress(false);
   client_->set_keep_alive(true);
@@ -230,7 +230,7 @@ base::Result<base::Descriptor> HttpClient::connect() const {
 
 HttpResponse HttpClient::attempt(const HttpRequest& request) {
   if (auto* network = base::Injected<Network>::get()) return network->request(address(), request);
-  // The time that it takes to open a tunnel does not count for the request.
+  // Connect first, so that opening a tunnel does not count toward the request timeout.
   auto socket = client_->is_socket_open() != 0 ? base::Descriptor() : connect();
   if (!socket) return not_dialed(socket.error());
   const BlockedPipeSignal no_signal;
@@ -238,12 +238,12 @@ HttpResponse HttpClient::attempt(const HttpRequest& request) {
                                                      : kMaxTimeoutFactor * request.timeout);
   if (client_->is_socket_open() != 0) watchdog.set_socket(client_->socket());
   next_socket_ = [&] {
-    if (socket && !*socket) socket = connect();  // the server has closed the kept connection
+    if (socket && !*socket) socket = connect();  // the server closed the keep-alive connection
     if (!socket) return -1;
     watchdog.set_socket(**socket);
     return socket->release();
   };
-  client_->set_connection_timeout(request.timeout);  // of the TLS handshake
+  client_->set_connection_timeout(request.timeout);  // limits the TLS handshake
   client_->set_read_timeout(request.timeout);
   client_->set_write_timeout(request.timeout);
   client_->set_path_encode(!request.is_path_encoded);
@@ -251,7 +251,7 @@ HttpResponse HttpClient::attempt(const HttpRequest& request) {
       send(*client_, request, std::max(server_.max_response_bytes, request.max_response_bytes));
   next_socket_ = nullptr;
   if (!socket) return not_dialed(socket.error());
-  // A response without a length looks complete when the watchdog has cut it off.
+  // A response without a Content-Length looks complete even if the watchdog truncated it.
   if (watchdog.failure() != Failure::none)
     return failed(watchdog.failure(), httplib::Error::Canceled);
   return response;
@@ -278,7 +278,7 @@ HttpResponse HttpClient::request(const HttpRequest& request) {
         "the certificate is not trusted; specify the CA that signed it with --tlsca FILE "
         "(`auth.ca` in a plan)";
   }
-  // These are the commands for a container engine or the Kubernetes API proxy.
+  // Log writes to a container engine or the Kubernetes API proxy at info level.
   const bool is_command = request.method != "GET" && !server_.socket.empty();
   base::log::write(
       is_command ? base::log::Level::info : base::log::Level::debug,

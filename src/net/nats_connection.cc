@@ -79,7 +79,7 @@ std::string random_token() {
   return base::to_base64url(base::random_bytes(kRandomBytes));
 }
 
-// Why the dialer has failed last in this thread, unless the port was closed. libnats keeps no cause.
+// The last dial error in this thread, other than "connection refused". libnats discards the cause.
 thread_local std::string dial_failure;
 
 using Options = std::unique_ptr<natsOptions, decltype(&natsOptions_Destroy)>;
@@ -139,17 +139,17 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
 
 // Returns whether a failed attempt may be due to the wrong order of INFO and the TLS handshake.
 bool may_need_other_handshake(natsStatus status, Handshake tried, std::size_t server_count) {
-  // Of several servers, libnats reports only the last one, which may be down.
+  // With several servers, libnats reports only the error of the last one, which may be down.
   if (status == NATS_NO_SERVER) return server_count > 1;
   if (status == NATS_SSL_ERROR) return tried == Handshake::first && !has_rejected_certificate();
-  // The server waits for the handshake, and then closes the connection.
+  // A TLS-first server sends no INFO. It waits for the handshake and eventually disconnects.
   return status == NATS_TIMEOUT || status == NATS_CONNECTION_CLOSED || status == NATS_IO_ERROR;
 }
 
 }  // namespace
 
-// Called by libnats for each connection, see cmake/patches. `tls_name` is from
-// malloc(), or null for the host.
+// Called by libnats for each connection; see cmake/patches. `*tls_name` is allocated with malloc(),
+// or is null to verify against `host`.
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" natsStatus nats_Dial(
     const char* host, int port, std::int64_t timeout_ms, int* socket, char** tls_name) {
@@ -159,7 +159,7 @@ extern "C" natsStatus nats_Dial(
     if (dialed.error().code != ErrorCode::refused) dial_failure = dialed.error().what;
     return NATS_NO_SERVER;
   }
-  // As libnats does for its own sockets: a closed connection leaves no port in TIME_WAIT.
+  // Reset on close, as libnats does for its own sockets, so that no port is left in TIME_WAIT.
   const linger reset{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(**dialed, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
   *socket = dialed->release();
@@ -207,7 +207,7 @@ struct LibnatsConnection::State {
 
   struct PendingRequest {
     std::vector<Message> responses;
-    bool has_no_responders = false;  // no responders
+    bool has_no_responders = false;
   };
 
   natsConnection* connection = nullptr;
@@ -333,7 +333,8 @@ struct LibnatsConnection::State {
     return natsConnection_Connect(&connection, options.get());
   }
 
-  // Like attempt(), and again if a tunnel shows the names of the servers. Fails if they are wrong.
+  // Calls attempt(). After a TLS hostname mismatch, retries if the servers' names can be learned
+  // through a tunnel. Fails if the mismatch remains.
   Result<natsStatus> connect(const ConnectSettings& settings, Handshake handshake) {
     auto status = TRY(attempt(settings, handshake));
     const auto has_wrong_name = [&] { return status == NATS_SSL_ERROR && has_rejected_name(); };
@@ -359,7 +360,8 @@ Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettin
   base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
   auto state = std::make_unique<State>();
   state->events = settings.events;
-  // The servers of a cluster mostly agree, so only the first connection waits for an INFO in vain.
+  // Try the handshake order that worked last. Servers in a cluster usually use the same one, so
+  // only the first connection times out waiting for INFO.
   static std::atomic<Handshake> last_working = Handshake::after_info;
   const auto usual = last_working.load();
   const auto status = TRY(state->connect(settings, usual));

@@ -11,7 +11,7 @@ using base::ErrorCode;
 
 namespace {
 
-// "(conn.c:733): SSL handshake error: 18:self-signed certificate: …" -> from "SSL" on.
+// Returns the last libnats error without its source location prefix, such as "(conn.c:733): ".
 std::string last_libnats_error() {
   const char* message = nats_GetLastError(nullptr);
   const std::string text = message == nullptr ? "" : message;

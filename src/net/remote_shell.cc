@@ -24,13 +24,13 @@ namespace net {
 namespace {
 
 constexpr std::size_t kMinScriptBytes = 8 * 1024;
-constexpr std::size_t kMaxShellOutput = 1024 * 1024;  // as of base::run_command()
+constexpr std::size_t kMaxShellOutput = 1024 * 1024;  // same limit as base::run_command()
 constexpr std::size_t kMarkerBytes = 18;
 constexpr int kShellPollMillis = 50;
 
-// Runs the command {1} with the input {0}, and ends both outputs with the marker {2} and the status.
-// The descriptors 3 and 5 carry stdout, and 4 carries the status. Because of the outer parentheses,
-// nothing runs of a request that is cut off.
+// Runs command {1} with input {0}, and appends marker {2} and the exit status to stdout and stderr.
+// Descriptors 3 and 5 carry stdout, and 4 carries the status. The outer parentheses prevent a
+// truncated request from running partially.
 constexpr auto kShellRequest =
     "( status=$( ( ( (printf %s {0} 2>&- | (exec {1}) 3>&- 4>&- 5>&-; echo $? >&4) 2>&1 >&3 | cat "
     ">&2) "
@@ -38,7 +38,7 @@ constexpr auto kShellRequest =
 
 // The stdout or stderr of one command.
 struct MarkedOutput {
-  int pipe;  // -1 after its end
+  int pipe;  // -1 after EOF
   std::string text = {};
   std::optional<int> status = {};
 
@@ -83,7 +83,8 @@ RemoteShell::RemoteShell(base::PipedProcess process, base::Descriptor errors)
 
 RemoteShell::~RemoteShell() {
   if (process_.pid == 0) return;
-  // The group may contain the ProxyCommand of a connection that others share.
+  // Kill the whole process group only if a command is unfinished, because the group may contain the
+  // ProxyCommand of a shared connection.
   ::kill(is_complete_ ? process_.pid : -process_.pid, SIGKILL);
   while (::waitpid(process_.pid, nullptr, 0) < 0 && errno == EINTR) {
   }
@@ -149,7 +150,7 @@ base::Result<base::CommandResult> RemoteShell::run(const base::Command& command)
                                    last));
   }
   is_complete_ = process_.pid != 0;
-  // A shell that ends early has not succeeded. ssh reports a lost connection as 255.
+  // An early exit of the shell is always a failure. ssh reports a lost connection as 255.
   constexpr int kLost = 255;
   status = WIFEXITED(status) && WEXITSTATUS(status) != 0 ? WEXITSTATUS(status) : kLost;
   return base::CommandResult{

@@ -25,7 +25,7 @@ LearnedNames& learned_names() {
   return all;
 }
 
-// DNS names come first.
+// Returns the certificate's hosts, DNS names first.
 std::vector<std::string> names_in(const base::Result<ServedTls>& served) {
   std::vector<std::string> names;
   if (!served) return names;
@@ -34,7 +34,7 @@ std::vector<std::string> names_in(const base::Result<ServedTls>& served) {
   return names;
 }
 
-// A wildcard stands for any one label.
+// Returns a hostname that matches `name`, replacing a wildcard with an arbitrary label.
 std::string name_matching(const std::string& name) {
   return name.starts_with("*.") ? "nats" + name.substr(1) : name;
 }

@@ -23,7 +23,7 @@ using base::Result;
 
 constexpr int kStreamSocket = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
 
-// Returns 0 or the number of the error.
+// Returns 0 or an errno value.
 int connect_socket(int socket, const addrinfo& address, base::nanoseconds timeout) {
   if (socket >= 0 && ::connect(socket, address.ai_addr, address.ai_addrlen) == 0) return 0;
   int error = errno;

@@ -54,7 +54,7 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection 
   std::vector<std::string> settings = {
       "BatchMode=yes",          // fail instead of prompting
       "ConnectTimeout=10",      // seconds, as below
-      "ServerAliveInterval=5",  // a host without power is detected after three of these
+      "ServerAliveInterval=5",  // a dead host is detected after three intervals
       "ServerAliveCountMax=3",
       "LogLevel=ERROR",
   };

@@ -21,7 +21,7 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr base::nanoseconds kOpenTimeout = std::chrono::minutes(1);
-// precedes the answer; earlier output is the login shell's
+// Separates the response from any earlier output of the login shell.
 constexpr const char* kSocketMarker = "natsctl-socket";
 
 plan::fs::path path_or_none(const Result<plan::fs::path>& path) {
@@ -68,7 +68,7 @@ Result<void> SshSocket::open() {
   const std::lock_guard guard(mutex_);
   if (ssh_ && ssh_->is_alive()) return {};
   ssh_.reset();
-  if (local_path_.empty()) TRY(private_socket());  // says why
+  if (local_path_.empty()) TRY(private_socket());  // reports why there is no path
   auto argv = ssh_command(spec_, Connection::separate);
   const auto forward = local_path_.string() + ":" + destination_;
   argv.insert(argv.end(),
@@ -81,7 +81,7 @@ Result<void> SshSocket::open() {
                "--",
                spec_.host,
                base::shell_line({"sh", "-c", remote_command(destination_)})});
-  // Without keep_alive, because the renewal of a lease may need this socket, whose mutex is held.
+  // Disable keep_alive, because renewing a lease may need this socket, whose mutex is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});
   auto started = base::ScopedProcess::start(argv, kSocketMarker, kOpenTimeout);
   if (!started) {

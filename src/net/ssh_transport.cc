@@ -26,12 +26,12 @@ using base::Result;
 
 constexpr int kSshFailed = 255;  // Source: ssh(1), EXIT STATUS
 
-// The shells that wait for their next command. Thread-safe.
+// A pool of idle remote shells. Thread-safe.
 class IdleShells {
  public:
   using Argv = std::vector<std::string>;
 
-  // Returns a shell that `argv` has started, now or earlier.
+  // Returns an idle shell that was started with `argv`, or starts a new one.
   Result<std::unique_ptr<RemoteShell>> take(const Argv& argv) {
     std::unique_lock lock(mutex_);
     shells_.remove_if([](const Entry& entry) { return !entry.second->is_ready(); });

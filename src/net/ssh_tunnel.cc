@@ -29,7 +29,7 @@ constexpr base::nanoseconds kChannelTimeout = std::chrono::seconds(3);
 TunnelProcess::Program ssh_program(const plan::ExecutorSpec& spec) {
   const auto command = [spec](const plan::fs::path& socket) {
     auto argv = ssh_command(spec, Connection::separate);
-    // Only this level says why a connection failed. The first value of an option applies.
+    // ssh logs why a connection failed only at INFO level. The first value of an option wins.
     argv.insert(argv.begin() + 1, {"-o", "LogLevel=INFO"});
     const auto script = fmt::format("echo {}; exec cat >/dev/null", kTunnelMarker);
     argv.insert(argv.end(),
@@ -44,7 +44,8 @@ TunnelProcess::Program ssh_program(const plan::ExecutorSpec& spec) {
   return {"ssh to " + spec.host, command, kTunnelMarker, explain};
 }
 
-// ssh answers a request only if the remote host has connected. Otherwise it closes the socket.
+// ssh replies to a SOCKS request only if the remote connection succeeds. Otherwise it closes the
+// socket.
 Result<void> request_socks_connection(int socket, const plan::Address& address) {
   using namespace std::string_literals;
   constexpr std::size_t kMethodBytes = 2;

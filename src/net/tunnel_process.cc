@@ -26,21 +26,21 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr base::nanoseconds kFirstStartTimeout = std::chrono::seconds(15);  // ssh gives up after 10
+constexpr base::nanoseconds kFirstStartTimeout = std::chrono::seconds(15);  // ssh times out at 10s
 constexpr base::nanoseconds kRestartTimeout = std::chrono::seconds(2);
 constexpr base::nanoseconds kStartPollInterval = std::chrono::milliseconds(10);
 constexpr base::nanoseconds kRestartDelay = std::chrono::seconds(1);
 // Hosts may ban a client after repeated authentication failures.
 constexpr base::nanoseconds kRestartDelayAfterDenial = std::chrono::seconds(30);
 
-// Runs a command next to a watcher. At the end of stdin, which is a pipe from natsctl, the watcher
-// removes the socket ($0) and ends the process group.
+// Runs a command with a background watcher. When natsctl closes stdin, the watcher removes the
+// socket ($0) and kills the process group.
 constexpr const char* kWatchedCommand =
     R"(exec 3<&0; { cat <&3; rm -f "$0"; kill 0; } >/dev/null 2>&1 & exec "$@")";
 
 }  // namespace
 
-// A file never blocks the program, even if nothing reads it.
+// stderr goes to a memfd, because an unread pipe would block the process.
 TunnelProcess::TunnelProcess(Program program)
     : program_(std::move(program)), errors_(::memfd_create("errors", MFD_CLOEXEC)) {}
 
@@ -107,7 +107,7 @@ Result<plan::fs::path> TunnelProcess::open() {
     socket = socket_;
     return ready;
   };
-  // Without keep_alive, because the renewal of a lease may need this tunnel.
+  // Disable keep_alive, because renewing a lease may need this tunnel.
   if (TRY(base::wait_until(
           {"", timeout, kStartPollInterval}, poll, {.stop = base::wait_context().stop})))
     return socket;

@@ -16,7 +16,8 @@ namespace output {
 
 namespace {
 
-// The kernel suspends a background job that reads from its terminal, and its leases would expire.
+// Returns whether natsctl is the foreground job. A background job that reads from the terminal is
+// suspended, and its leases would expire.
 bool owns_terminal() {
   const auto foreground = ::tcgetpgrp(STDIN_FILENO);
   return can_ask() && (foreground < 0 || foreground == ::getpgrp());
@@ -42,7 +43,7 @@ void ApprovalPrompt::poll() {
   if (::poll(&input, 1, 0) <= 0) return;
   std::array<char, 256> line{};
   const auto size = ::read(STDIN_FILENO, line.data(), line.size());
-  if (size <= 0) return close();  // Ctrl-D: the answer has to come from elsewhere
+  if (size <= 0) return close();  // Ctrl-D: wait for approval from another process
   is_shown_ = false;
   const auto reply = base::lower(base::trim({line.data(), static_cast<std::size_t>(size)}));
   const bool is_yes = reply == "y" || reply == "yes";

@@ -96,7 +96,7 @@ int ask_to_confirm(std::string question,
   auto reply = ask();
   while (rehearse && (reply == "r" || reply == "R")) {
     if (const int exit_code = rehearse(question)) return exit_code;
-    ::tcflush(STDIN_FILENO, TCIFLUSH);  // an answer must follow the result
+    ::tcflush(STDIN_FILENO, TCIFLUSH);  // discard input typed during the rehearsal
     reply = ask();
   }
   if (!reply) print("\n");

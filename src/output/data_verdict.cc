@@ -20,7 +20,7 @@ namespace output {
 
 namespace {
 
-// Returns the accepted risk for which the gates have overlooked a loss; nullptr if there is none.
+// Returns the accepted risk that made the gates tolerate data loss, or nullptr.
 const findings::Kind* find_accepted_loss(const findings::Acceptances& accepted,
                                          const std::string& key,
                                          cluster::Storage storage,
@@ -43,7 +43,7 @@ std::string describe_acceptance(const findings::Kind* risk) {
   return risk ? " was not verified because " + risk->id + " was accepted" : "";
 }
 
-// Returns the rest of a sentence about the stream; empty if it is complete.
+// Describes how the stream changed, as text to append to its name. Empty if the stream is intact.
 std::string find_stream_difference(const findings::Acceptances& accepted,
                                    const std::string& key,
                                    const cluster::JetStreamBaseline& start,
@@ -131,7 +131,7 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
       verdict.differences.push_back(fmt::format("stream {}{}", key, difference));
     }
   }
-  // No running server had the streams of a removed peer at the start.
+  // Streams that existed only on a removed peer are missing from the baseline.
   for (const auto& [key, now] : end.streams) {
     if (start.streams.contains(key) ||
         !playbook::has_effect(state.steps, playbook::Effect::removes_peers))

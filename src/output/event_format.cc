@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kMaxNotes = 3;
 
-// Returns the text of an event; empty: it has none.
+// Formats an event. Returns an empty string for events that are not printed.
 struct EventText {
   const run::Event& event;
   const Terminal& terminal;
@@ -44,7 +44,7 @@ struct EventText {
     return "accepted: " + base::join(accepted.entries, ", ");
   }
 
-  // An error or a risk stops the run, whose ending then describes it.
+  // Prints only notes. Errors and risks stop the run and appear in its summary.
   std::string operator()(const run::FindingsRecorded& recorded) const {
     std::vector<std::string> lines;
     for (const auto& finding : recorded.findings) {

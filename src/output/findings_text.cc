@@ -85,7 +85,7 @@ std::string heading_of(const Block& block, const Terminal& terminal) {
   return with_subjects(count) + "\n";
 }
 
-// Says what differs between the subjects first, and what they have in common once.
+// Lists the sentences specific to each subject first, then the shared ones once.
 std::vector<std::string> sentences_of(const Block& block) {
   std::vector<std::string> sentences;
   const auto add = [&](const std::string& sentence) {

@@ -30,7 +30,7 @@ std::string step_case(const StepResult& step, const std::string& suite) {
                             escaped(step.reason));
 }
 
-// Returns why the traffic probe failed; empty: it did not.
+// Returns why the traffic probe failed, or an empty string.
 std::string traffic_error(const RunResult& result) {
   if (!result.traffic) return {};
   if (result.traffic->handover.lost > 0)

@@ -14,8 +14,8 @@ namespace output {
 
 namespace {
 
-constexpr std::size_t kMaxChatBytes = 600;              // of one piece of a message
-constexpr std::string_view kZeroWidthSpace = "\u200b";  // ends a mention or a link
+constexpr std::size_t kMaxChatBytes = 600;              // per value inserted into a message
+constexpr std::string_view kZeroWidthSpace = "\u200b";  // breaks up mentions and links
 
 std::string escape_markup(std::string_view text) {
   std::string result;
@@ -35,7 +35,7 @@ std::string escape_markup(std::string_view text) {
   return base::printable(result);
 }
 
-// Returns whether the character between these two is part of "@all", "](url)", "a://b" or "a.com".
+// Returns whether `c` forms a mention or a link, as in "@all", "](url)", "a://b" or "a.com".
 bool is_active_markup(unsigned char before, char c, unsigned char after) {
   constexpr unsigned char kFirstNonAscii = 0x80;
   if (c == '@') return std::isalnum(before) == 0;

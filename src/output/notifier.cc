@@ -19,10 +19,10 @@ namespace {
 
 constexpr base::milliseconds kNotifierInterval(100);
 constexpr base::nanoseconds kMaxPause = std::chrono::seconds(15);
-// A post that the webhook will never take must not block the later ones.
+// Drop a notification after this many rejections, so that it does not block the queue.
 constexpr int kMaxRejections = 5;
 
-// 408 and 429 ask for another attempt.
+// 408 and 429 are retryable.
 bool is_rejection(int status) {
   return status < 500 && status != 408 && status != 429;
 }
@@ -32,11 +32,11 @@ bool is_rejection(int status) {
 Notifier::Notifier(std::string url, const run::fs::path& journal, Timing timing)
     : url_(std::move(url)), timing_(timing), reader_(journal) {
   read_journal();
-  waiting_.clear();  // of earlier processes
+  waiting_.clear();  // skip events from earlier processes
   thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
 }
 
-// The view of the run reports a journal that cannot be read.
+// Queues notifications for new events. Ignores read errors, which RunView reports.
 void Notifier::read_journal() {
   const auto events = reader_.read();
   if (!events) return;
@@ -45,7 +45,7 @@ void Notifier::read_journal() {
   }
 }
 
-// Returns false if the post has to be repeated.
+// Posts the oldest queued notification. Returns false if it must be retried.
 bool Notifier::post_first() {
   const auto status = net::post_json(url_, waiting_.front(), timing_.post);
   if (!status || *status / 100 != 2) {

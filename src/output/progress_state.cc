@@ -16,7 +16,7 @@ namespace output {
 namespace {
 
 constexpr int kWaitIndent = 4;
-constexpr std::size_t kMaxResults = 6;  // of a gate; more would push the table off a small terminal
+constexpr std::size_t kMaxResults = 6;  // per gate, so that the table fits a small terminal
 
 base::nanoseconds whole_seconds(base::nanoseconds duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration);
@@ -42,7 +42,7 @@ std::string head_line(const ProgressState& progress, const Terminal& terminal) {
 
 std::string time_line(const ProgressState& progress, base::WallTime now, const Terminal& terminal) {
   const auto& state = progress.state;
-  if (state.request) return name_of(*state.request) + " in progress";  // it has no forecast
+  if (state.request) return name_of(*state.request) + " in progress";  // no forecast available
   const auto all = state.steps.list.size();
   const auto done = all - state.remaining_steps().size();
   const auto spent = base::format_duration(whole_seconds(now - state.started));
@@ -135,15 +135,16 @@ std::vector<std::string> shown_servers(const ProgressState& progress) {
   return servers;
 }
 
-// Steps of the same kind do the same work: those at the same place in the sequence of each node, and
-// those of the cluster with the same action.
+// Returns a key shared by steps that do the same work: the action for a cluster step, or the ID
+// without the node name for a node step.
 std::string kind_of(const playbook::Step& step) {
   return step.node.empty() ? step.action
                            : step.id.substr(std::min(step.id.find('/'), step.id.size()));
 }
 
-// The forecast of a step is about as wrong for the next ones of its kind as it was for this one. After
-// the first one, half of the error counts, so that one slow server does not decide.
+// Adjusts the forecast of the remaining steps of the same kind by this step's forecast error. The
+// first measurement applies in full. Later ones apply by half, so that one slow server does not
+// dominate.
 void correct_forecast(ProgressState& progress, const run::Event& finished) {
   const auto& state = progress.state;
   if (progress.is_step_skipped || state.request || !state.find(finished.step)) return;
@@ -158,7 +159,7 @@ void correct_forecast(ProgressState& progress, const run::Event& finished) {
   }
 }
 
-// /healthz fails in every start, until JetStream has caught up.
+// Shows a starting server as "not ready", since /healthz always fails until JetStream catches up.
 void excuse_starting_server(ProgressState& progress) {
   const auto* step =
       progress.state.current ? progress.state.find(*progress.state.current) : nullptr;

@@ -45,7 +45,7 @@ void apply_event(RunResult& result, const run::Event& event) {
       result.jetstream = baseline.jetstream;
   }
   auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
-  // These name the step that comes next, and an earlier attempt at it is over.
+  // Approval and hold events refer to the next step, so they must not update an earlier attempt.
   if (step == nullptr || event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;
   step->took = event.time - step->started_at;
   step->reason = event.is<run::StepStarted>() ? "" : event.text;

@@ -27,7 +27,7 @@ std::string rounded(base::nanoseconds duration) {
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
 
-// Returns "✓ nats3 24s   ✗ nats2" for the nodes whose turn has come.
+// Returns "✓ nats3 24s   ✗ nats2" for the nodes that have finished or failed.
 std::string node_marks(const ProgressState& progress, const Terminal& terminal) {
   const auto& state = progress.state;
   const auto nodes = playbook::members_of(state.steps);
@@ -162,7 +162,7 @@ std::string summary_text(const ProgressState& progress,
 std::string follow_ups_text(const run::RunState& state, int width) {
   std::string text;
   for (const auto& line : base::split(base::join(state.left, "\n"), '\n')) {
-    // An indented line is a command. It stays whole, so that it can be copied.
+    // Indented lines are commands. Do not wrap them, so that they can be copied.
     if (!line.empty()) text += line.starts_with("  ") ? line + "\n" : wrap(line, width);
   }
   return text;
@@ -176,7 +176,7 @@ std::string recovery_options_text(const run::RunState& state, const Terminal& te
     width = std::max(width, way.purpose.size() + 2);
     longest = std::max(longest, columns(way.command));
   }
-  // A command is never broken, so that it can be copied.
+  // Commands are never wrapped, so that they can be copied.
   const bool fits = std::cmp_less_equal(width + longest, terminal.width);
   std::string text;
   for (const auto& way : ways) {

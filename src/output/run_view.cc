@@ -16,7 +16,7 @@ namespace {
 
 constexpr base::milliseconds kFollowInterval{100};
 constexpr std::chrono::seconds kMaxSilence{
-    10};  // of a waiting step, in a log without the live view
+    10};  // between log lines for a waiting step, without the live view
 
 std::string describe_way_to_safe_point(const run::RunState& state) {
   if (state.request) return "Finishing the " + std::string(name_of(*state.request)) + ".";
@@ -54,7 +54,7 @@ void RunView::show(const run::Event& event) {
   if (prompt_ && asks) print_question();
   if (prompt_ && has_news && progress_.state.question) prompt_->open();
   if (event.is<run::ClusterSampled>() && health != health_to_approve()) {
-    // The answer may come hours after the question.
+    // Show the current health, since the operator may answer hours later.
     if (prompt_) prompt_->close();
     print_server_to_approve();
     if (prompt_) prompt_->open();
@@ -84,7 +84,7 @@ void RunView::print_question() {
 bool RunView::should_print(const run::Event& event) const {
   const auto& terminal = printer_.terminal();
   if (event.is<run::StepWaiting>()) {
-    if (terminal.smart) return false;  // the block shows it
+    if (terminal.smart) return false;  // shown in the live view
     return terminal.verbose ||
            event.time - std::max(last_line_, progress_.step_started) >= kMaxSilence;
   }
@@ -107,7 +107,7 @@ void RunView::print_text(const run::Event& event) {
     text = "\n" + summary_text(progress_, *ending, terminal);
   } else if (const auto line = should_print(event) ? format_event(event, terminal) : std::nullopt) {
     last_line_ = event.time;
-    // The summary has the whole cause of a failure.
+    // Truncate a failure to one line, since the summary prints it in full.
     const bool is_repeated =
         event.is<run::StepFailed>() && !terminal.verbose && !progress_.state.request;
     const auto time = line->substr(0, line->find("  ") + 2);
@@ -123,7 +123,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
                                    const std::function<bool()>& is_active) {
   const auto& terminal = printer_.terminal();
   const auto& state = progress_.state;
-  std::optional<run::Event> unsaid;  // a wait whose text does not change has no later event
+  std::optional<run::Event> unsaid;  // a wait not yet printed; it is journaled only on change
   for (;;) {
     const bool is_last_read = stop.stop_requested() || !is_active();
     const auto events = reader.read();
@@ -146,7 +146,7 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
       print_error(describe_way_to_safe_point(state) + " " + base::Interrupt::kHowToStop);
     }
     if (prompt_) prompt_->poll();
-    const bool is_asking = prompt_ && state.question;  // the block would overwrite the answer
+    const bool is_asking = prompt_ && state.question;  // a redraw would erase the input
     if (format_ == Output::text && terminal.smart && !state.run.empty() && !state.reason &&
         !is_asking)
       printer_.show(render(progress_, clock.wall(), terminal));

@@ -15,7 +15,7 @@ base::Json schema_of(const char* type) {
   return base::Json::object({{"type", type}});
 }
 
-// The inverse of Source::text(). The YAML reader drops a final line end, so that gets a second one.
+// The inverse of Source::text(). Doubles a trailing newline, because the YAML reader drops one.
 base::Json literal(const std::string& text) {
   return escape_variables(text.ends_with('\n') ? text + '\n' : text);
 }

@@ -81,7 +81,7 @@ base::Problems check_files(const Plan& plan, const FieldLocations& locations) {
   FileCheck check(locations, problems);
   check.binary("release.binary", plan.release.binary, plan.release.sha256);
   for (std::size_t i = 0; i < plan.nodes.size(); ++i) {
-    // `check` reads those on a remote host, and those that may need sudo.
+    // Configs that are remote or may need sudo are left to `natsctl check`.
     if (plan.nodes[i].executor.has_own_files() || plan.nodes[i].executor.sudo) continue;
     check.file(fmt::format("nodes[{}].config", i),
                plan.nodes[i].config,

@@ -34,7 +34,7 @@ std::string image_with_version(const std::string& image, const std::string& vers
     if (variant.starts_with(number == 0 ? known : "-" + known))
       return repository + ":" + version + "-" + known;
   }
-  // The revisions of each version begin at r0.
+  // Bitnami image revisions restart at r0 for each version.
   static const std::regex bitnami(R"((-debian-\d+)(-r\d+)?)");
   if (std::smatch match; std::regex_match(variant, match, bitnami))
     return repository + ":" + version + match.str(1) + "-r0";

@@ -35,7 +35,7 @@ base::Result<Address> parse_address(std::string_view text) {
   const bool bracketed = host.starts_with('[') && host.ends_with(']');
   if (bracketed) host = host.substr(1, host.size() - 2);
   if (!bracketed && host.find(':') != std::string_view::npos) return bad();
-  // Servers report addresses, and these become arguments of ssh and words of printed commands.
+  // Restrict the characters: addresses reported by servers end up in ssh and shell commands.
   const auto is_allowed = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == ':' || c == '%';
   };

@@ -177,7 +177,7 @@ std::optional<Plan> read_plan(const fs::path& file,
   if (result.plan) {
     const auto read_problems = problems;
     for (auto& problem : check_files(*result.plan, result.locations)) {
-      // A path with an unknown variable, for example, is one mistake, not two.
+      // Report one problem per location. A path with an unknown variable is also a missing file.
       const bool is_consequence =
           std::any_of(read_problems.begin(), read_problems.end(), [&](const base::Problem& known) {
             return known.line != 0 && known.line == problem.line && known.column == problem.column;

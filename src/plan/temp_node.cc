@@ -18,7 +18,8 @@ bool has_port(const Plan& plan, int port) {
          (plan.temp_node && uses_it(plan.temp_node->node));
 }
 
-// Uses the route host, which the other servers can reach. The client host may be a load balancer.
+// Places the temporary node on the host of `model`. Uses the route host, which the other servers
+// can reach, because the client host may be a load balancer.
 void place_process(const Plan& plan, Node& temp, const Node& model) {
   temp.executor = process_on_host_of(model.executor);
   temp.executor.dir = model.executor.dir.parent_path() / temp.name;
@@ -33,7 +34,8 @@ void place_process(const Plan& plan, Node& temp, const Node& model) {
   if (model.monitor && !temp.monitor) temp.monitor = next_to(model.monitor);
 }
 
-// Next to nats-0.nats-headless.shop.svc is natsctl-nats.shop.svc, which is the name of its own Service.
+// Places the temporary node in a Pod with its own Service. For nats-0.nats-headless.shop.svc, its
+// host name is natsctl-nats-temp.shop.svc.
 void place_pod(Node& temp, const Node& model) {
   const auto& pod = model.executor.pod;
   temp.executor = model.executor;

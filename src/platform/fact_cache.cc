@@ -19,7 +19,7 @@ constexpr auto kMaxAgeOfAnswer = std::chrono::seconds(10);
 struct FactCache {
   struct Answer {
     std::string text;
-    std::chrono::system_clock::time_point given;  // that clock advances while a laptop sleeps
+    std::chrono::system_clock::time_point given;  // system_clock advances during suspend
   };
 
   using Place = std::tuple<std::string, plan::fs::path, bool>;

@@ -10,8 +10,8 @@ namespace platform {
 
 namespace {
 
-// Limit for local work and programs such as kubectl, which take tens of MiB and CPU time each. High
-// enough to hide their waiting times.
+// Limit for local work and tools such as kubectl, which each use CPU time and tens of MiB. High
+// enough to hide their latency.
 constexpr std::size_t kMaxLocalThreads = 32;
 
 // Limit for remote hosts, which do the work themselves: a waiting ssh client takes one or two MiB

@@ -10,9 +10,9 @@ namespace platform {
 
 namespace {
 
-// Prints the times of the file, and of each symbolic link in its path. Uses the time of the last
-// status change too, since mv, cp -p and rsync -t keep an older modification time. A directory of
-// the path counts if its status changed later than its entries, as when it is moved into place.
+// Prints the timestamps of the file and of each symlink in its path. Includes the ctime, because
+// mv, cp -p and rsync -t preserve the mtime. A parent directory counts if its ctime differs from
+// its mtime, as when it was moved into place.
 constexpr const char* kChangeTimesScript = R"sh(export TZ=UTC0; at=$1
 until [ -e "$at" ] || [ "$at" = . ]; do at=$(dirname -- "$at"); done
 if [ "$at" != "$1" ]; then

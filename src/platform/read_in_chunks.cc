@@ -13,9 +13,9 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-// A part in base64 fits into CommandResult::output.
+// Small enough to fit into CommandResult::output after base64 encoding.
 constexpr std::size_t kPart = 512 * 1024;
-constexpr std::string_view kMarker = "natsctl-part\n";  // after the output of a login shell
+constexpr std::string_view kMarker = "natsctl-part\n";  // marks the end of login shell output
 
 }  // namespace
 

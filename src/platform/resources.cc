@@ -10,8 +10,8 @@ namespace platform {
 namespace {
 
 // Arguments: PID DIRECTORY OTHER. Uses the server's root directory, /proc/PID/root, if it is
-// accessible. For a missing directory, uses its nearest existing parent. The search for an encryption
-// key skips the Raft logs of consumers, of which there may be thousands.
+// accessible. For a missing directory, uses its nearest existing parent. The search for an
+// encryption key skips the Raft logs of consumers, of which there may be thousands.
 constexpr const char* kResourcesScript = R"sh(
 existing() { at=$1; while [ ! -e "$at" ]; do at=$(dirname "$at"); done; echo "$at"; }
 case $2 in
@@ -40,7 +40,7 @@ done 2>/dev/null <"/proc/$1/cgroup"
 :
 )sh";
 
-// reported by cgroups v1 instead of "max"
+// cgroups v1 reports a value above this instead of "max".
 constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 60U;
 
 }  // namespace

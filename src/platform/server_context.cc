@@ -20,7 +20,7 @@ constexpr std::string_view kDirectory = "directory ";
 constexpr std::string_view kArgument = "argument ";
 constexpr std::string_view kEnvironment = "environment\n";
 
-// Variables of natsctl that any program may need.
+// Variables from natsctl's environment that any process may need.
 constexpr auto kCommonVariables = std::to_array<const char*>(
     {"PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LC_ALL", "TZ", "TMPDIR"});
 
@@ -70,7 +70,7 @@ std::string pass_other_variables(const std::map<std::string, std::string>& envir
     names.push_back(name);
   }
   if (names.empty()) return {};
-  // Exported functions of bash, which only another bash would use.
+  // Do not report exported bash functions as lost, because only bash uses them.
   std::erase_if(names, [](const auto& name) { return name.starts_with("BASH_FUNC_"); });
   const auto fallback =
       names.empty()
@@ -81,12 +81,14 @@ std::string pass_other_variables(const std::map<std::string, std::string>& envir
          options + " -S '" + words + "' \"$@\"\nelse " + fallback + "\nfi\n";
 }
 
-// Carries the second part of a start script, which has secrets, to the shell of the server's user.
+// Passes the unprivileged part of a start script, which contains secrets, to the shell of the
+// server's user.
 constexpr const char* kScriptVariable = "NATSCTL_START";
 
 enum class Opener { root, server };
 
-// Returns script lines that append stdout and stderr to their files, if those are still the same.
+// Returns script lines that append stdout and stderr to their original files, unless those were
+// replaced.
 std::string open_outputs(const ServerContext& context, Output output, Opener opener) {
   std::string script;
   for (const int stream : {1, 2}) {
@@ -239,7 +241,8 @@ std::map<std::string, std::string> new_environment(
   return result;
 }
 
-// A shell cannot export every variable; env can, and reads the values from variables.
+// Uses `env -S`, because a shell cannot export every variable name. The values are passed in
+// variables to keep them off the command line.
 constexpr const char* kImportEnvironment =
     R"(s=--; while IFS= read -rd "" v; do export "V$((++n))=$v"; s+=" \${V$n}"; done; )"
     R"(exec env -i -S "$s" "$@" </dev/null)";

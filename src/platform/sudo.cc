@@ -25,7 +25,7 @@ as_root "$@")sh";
 // Ignore cached sudo credentials, because they may expire during the run.
 constexpr const char* kTrySudoScript = R"sh([ "$(id -u)" = 0 ] || LC_ALL=C sudo -n -k true)sh";
 
-// The second wording is that of sudo-rs.
+// "authentication is required" is the message from sudo-rs.
 Result<bool> asks_for_password(net::Transport& transport) {
   const auto result =
       TRY(transport.run({.argv = {"sh", "-c", kTrySudoScript}, .separate_stderr = true}));

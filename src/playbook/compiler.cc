@@ -145,7 +145,7 @@ class StepListBuilder {
     if (!plan::is_watched_through_temp_node(plan_)) final_step_ = std::move(step);
   }
 
-  // Adds the steps after the restart of a node that another run has restarted, but not verified.
+  // Adds the post-restart steps for a node that an earlier run restarted but did not verify.
   void add_left_over_steps(const Phase& phase) {
     const auto& node = left_over_.node_in_progress;
     const auto restart = std::ranges::find_if(
@@ -165,7 +165,7 @@ class StepListBuilder {
     return plan_.find(node)->executor.host_name();
   }
 
-  // A host with several servers reboots with the last of them, so their order must not change.
+  // A host with several servers reboots in the last server's turn, so their order is fixed.
   void add_step_of_turn(Step step, std::size_t turn) {
     const auto seen = view_.nodes.find(step.node);
     const bool runs_release = seen != view_.nodes.end() && seen->second.reachable &&
@@ -202,8 +202,8 @@ class StepListBuilder {
     }
   }
 
-  // Adds the canary steps of the playbook, held for the plan's soak time; without such steps only
-  // the soak.
+  // Adds the playbook's canary steps, held for the plan's soak time. If the playbook has none, adds
+  // only the soak.
   void add_canary_steps() {
     if (playbook_.canary.empty()) return add_soak();
     for (const auto& from : playbook_.canary) {
@@ -246,7 +246,7 @@ class StepListBuilder {
               .node = node,
               .args = {},
               .gate = {}};
-    // Preflight compares the plan's release with this.
+    // Preflight checks that the plan makes the kind of version change the playbook allows.
     if (from.action == kPreflight && playbook_.release != ReleaseChange::any)
       step.args["release"] = release_change_name(playbook_.release);
     for (const auto& [name, value] : from.args)

@@ -32,23 +32,23 @@ constexpr nanoseconds kBatchCheck = 100ms;  // until monitoring shows the client
 constexpr nanoseconds kRequestsPerClient = 2ms;  // one to notify it and one to disconnect it
 constexpr nanoseconds kFinalCheckAndExit = 1s;
 constexpr nanoseconds kRebalance = 2s;  // about four rounds; see actions/rebalance_clients.cc
-constexpr nanoseconds kRampUp = 30s;    // of a drain by rate; see clients/disconnect_rate.h
+constexpr nanoseconds kRampUp = 30s;    // for a rate-based drain; see clients/disconnect_rate.h
 constexpr int kHopsPerMove = 2;         // most clients try a restarted server last
 // Measured by `make bench SUITE=disruption`, with three servers on one host with two cores.
-constexpr nanoseconds kLeaderTransfer = 1s;     // for which lame duck mode waits
-constexpr nanoseconds kRaftContact = 1s;        // until a started server has had its heartbeats
+constexpr nanoseconds kLeaderTransfer = 1s;     // lame duck mode waits this long
+constexpr nanoseconds kRaftContact = 1s;        // until a started server receives heartbeats
 constexpr nanoseconds kRestartPerGroup = 10ms;  // elections, recovery and catch-up
 constexpr nanoseconds kScalingPerGroup = 5ms;   // in each direction
-// If a hundred groups are scaled up together, one repeats its election in every other run.
+// When 100 groups are scaled up together, one needs a second election in about half of the runs.
 constexpr nanoseconds kRepeatedElection = 3s;
-// Among fifty streams with publishers, a few always do (measured on 2.12.15).
+// Among 50 streams with publishers, a few always repeat their election (measured on 2.12.15).
 constexpr nanoseconds kRepeatedStreamElections = 9s;
 // Before 2.11, each round returns half of the leaders to their server.
 constexpr nanoseconds kLeaderRound = 1s;
 constexpr std::uint64_t kLoadedBytesPerSecond = 2'000'000'000;  // a start reads only an index
 constexpr std::uint64_t kCopiedBytesPerSecond = 40'000'000;     // messages of 1 kB
-// Each replica has to become the leader, and each message takes a round trip. Measured with 1 to 400
-// streams of three replicas.
+// Content verification makes each replica the leader in turn, and takes one round trip per message.
+// Measured with 1 to 400 R3 streams.
 constexpr int kVerifyLeaderChanges = 2;
 constexpr nanoseconds kVerifyPerReplica = 4ms;
 constexpr nanoseconds kVerifyPerMessage = 100us;
@@ -220,8 +220,8 @@ class Simulation {
     return at == versions_.end() ? plan_.release.version : at->second;
   }
 
-  // Distributes the node's clients evenly over its cluster; without other servers they wait for its
-  // return. Returns their number.
+  // Spreads the node's clients evenly over the rest of its cluster, and returns their number. If
+  // there is no other server, they wait for the restart.
   double stop_server(const std::string& node) {
     const auto at = load_.find(node);
     if (at == load_.end()) return 0;

@@ -70,7 +70,7 @@ NodeOrder order_nodes(const plan::Plan& plan,
     return word == "cluster-by-cluster" ? cluster_ranks.at(plan.cluster_of(name))
                                         : rank(word, view_of(name));
   };
-  // "plan-order" is a total order, so later words have no effect.
+  // "plan-order" is a total order, so later criteria have no effect.
   const auto words =
       std::vector<std::string>(order.begin(), std::find(order.begin(), order.end(), "plan-order"));
   std::stable_sort(

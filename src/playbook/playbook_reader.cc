@@ -49,7 +49,8 @@ bool precedes_changes(const char* action, Iterator phase, Iterator end) {
   return false;
 }
 
-// Exit code 0 means the same with every playbook (I5, I14).
+// Adds the preflight and verify steps if they are missing, so that exit code 0 gives the same
+// guarantees with every playbook (I5, I14).
 void add_mandatory_steps(std::vector<Phase>& phases) {
   const auto phase_of = [](const char* action) {
     StepTemplate step;

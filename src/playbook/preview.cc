@@ -36,7 +36,7 @@ Preview make_preview(const plan::Plan& plan,
                      const plan::ClusterView& view) {
   Preview result;
   const auto* temp_step = find_temp_step(playbook);
-  // The clients of a temporary node would go down with its host.
+  // Host maintenance would also take down the temporary node, so it must not take clients.
   const bool may_take_clients =
       temp_step && !temp_step->args.contains(kOnlyFor) && !maintains(playbook);
   const bool access_only = temp_step && only_gives_access(plan, view, may_take_clients);

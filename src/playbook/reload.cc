@@ -11,7 +11,7 @@ namespace playbook {
 
 namespace {
 
-// Arguments of the preflight, which every run has.
+// Stored as arguments of the preflight step, because every run has one.
 constexpr const char* kSourcePath = "config";
 constexpr const char* kRestoredChange = "restores";
 constexpr const char* kChangeId = "change";

@@ -28,7 +28,7 @@ std::vector<NodeSteps> group_by_node(const std::vector<Step>& list) {
   return groups;
 }
 
-// A smaller difference does not justify a deviation from the order that the operator has seen.
+// The minimum difference in client count that justifies changing the order shown to the operator.
 constexpr int kMinClientDifference = 10;
 
 bool is_ordered_by(const Steps& steps, const std::string& word) {
@@ -36,8 +36,8 @@ bool is_ordered_by(const Steps& steps, const std::string& word) {
   return std::find(steps.order.begin(), end, word) != end;
 }
 
-// Moves the node with the fewest clients to the front, among those that no other word of an order
-// distinguishes from the first one. Returns whether the order has changed.
+// Moves the node with the fewest clients to the front, among those that tie with the first node on
+// all other ordering criteria. Returns whether the order changed.
 bool put_fewest_clients_first(std::vector<std::string>& nodes, const plan::ClusterView& view) {
   const auto& first = view.nodes.at(nodes.front());
   const auto clients_of = [&](const std::string& name) {
@@ -76,7 +76,7 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
       const auto end = std::find_if(at, nodes.end(), [&](const std::string& later) {
         return stays_in_cluster && view.nodes.at(later).cluster != view.nodes.at(node).cluster;
       });
-      // Leaders of several domains would overtake each other for ever.
+      // With several domains, the meta leaders would otherwise swap places forever.
       if (std::all_of(at, end, [&](const auto& one) { return view.nodes.at(one).meta_leader; }))
         continue;
       std::rotate(at, at + 1, end);

@@ -35,7 +35,7 @@ bool RepairOptions::names_stream(const std::string& stream_path) const {
                              [&](const auto& one) { return is_for_stream(one, stream_path); });
 }
 
-// Neither streams nor servers have spaces in their names.
+// Lists are space-separated, since stream and server names cannot contain spaces.
 void add_arguments(Playbook& playbook, const RepairOptions& options) {
   for (auto& phase : playbook.phases) {
     for (auto& step : phase.steps) {

@@ -33,7 +33,7 @@ std::string Replacement::names() const {
 
 void set_leaving_servers(Replacement& replacement, const std::string& names) {
   auto list = list_of(names);
-  // The names of Pods differ only in their numbers.
+  // Sort Pods by descending ordinal. Their names are otherwise identical.
   std::ranges::sort(
       list, std::greater(), [](const auto& name) { return std::pair(name.size(), name); });
   list.erase(std::unique(list.begin(), list.end()), list.end());

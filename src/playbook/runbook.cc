@@ -27,7 +27,7 @@ using Texts = std::vector<std::string>;
 
 constexpr std::size_t kMaxNamedInRunbook = 9;
 constexpr const char* kRollbackHeading = "Rolling back";
-constexpr const char* kEndpoint = "xendpointx";  // stands for the parameter of `get`
+constexpr const char* kEndpoint = "xendpointx";  // placeholder for the argument of `get`
 
 // ---- The first page
 
@@ -61,7 +61,7 @@ std::string describe_purpose(const RunbookInput& input) {
   return text;
 }
 
-// Each drain by hand takes the whole lame duck period, which natsctl may shorten.
+// A manual drain takes the full lame duck duration, whereas natsctl may finish sooner.
 std::string describe_duration(const RunbookInput& input) {
   const auto& steps = input.preview.steps.list;
   const auto drains =
@@ -229,8 +229,8 @@ std::string title_of(const Step& step) {
   return title != kTitles.end() ? title->second : "This step " + step.type().meaning;
 }
 
-// Returns where the commands take effect: "on `$HOST`", "on this host". Checks only read, and
-// an indented line continues a command.
+// Returns where the commands take effect: "on `$HOST`", "on this host". Ignores read-only checks
+// and indented continuation lines.
 std::string hosts_of(const std::string& script) {
   static const std::regex remote(R"(^(?:ssh |\w+ --host ssh://)([^ ]+))");
   static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|#| |fi$))");
@@ -244,7 +244,7 @@ std::string hosts_of(const std::string& script) {
   return "on " + (hosts.empty() ? "this host" : base::join(hosts, " and "));
 }
 
-// A quoted value may have several lines, of which none must end the block.
+// Wraps the script in a Markdown code fence that is longer than any run of backticks inside it.
 std::string fenced(const std::string& script) {
   std::string fence = "```";
   while (script.find(fence) != std::string::npos)
@@ -288,8 +288,8 @@ struct Part {
       {};  // a server, or "", and its steps
 };
 
-// Splits the steps. A step for the cluster between two servers, such as the wait after a canary,
-// belongs to the turn of the first one. Each pass of the playbook over the servers is a part.
+// Splits the steps into parts, one for each pass over the servers. A cluster step between two
+// servers, such as the canary soak, is grouped with the preceding server.
 std::vector<Part> parts_of(const RunbookInput& input) {
   const auto& steps = input.preview.steps;
   const auto is_of_member = [&](const Step& step) { return input.plan.is_member(step.node); };
@@ -301,7 +301,7 @@ std::vector<Part> parts_of(const RunbookInput& input) {
         step->action == kPreflight || step->type().effect == Effect::stages_release;
     if (is_preparation && step->node.empty()) {
       for (auto& [server, own] : parts[0].turns)
-        own.insert(own.begin(), *step)->node = server;  // the test needs the staged release
+        own.insert(own.begin(), *step)->node = server;  // staging must precede the config test
       continue;
     }
     const auto next = std::find_if(step, steps.list.end(), is_of_member);
@@ -348,7 +348,7 @@ class Procedure {
           "additional steps: {}.\n",
           base::join(omitted_, ", "));
     }
-    return setup() + steps;  // the setup has the variables that the steps use
+    return setup() + steps;  // built last, once the variables in use are known
   }
 
  private:
@@ -413,7 +413,7 @@ class Procedure {
     return fmt::format("## {}\n\n{}{}", part.heading, introduction, text);
   }
 
-  // Each server must have a route to every other member. The temporary node is none of them.
+  // Each server must have a route to every other member, not counting the temporary node.
   std::string health_check(const plan::Node& node) const {
     const auto& plan = input_.plan;
     const auto& steps = input_.preview.steps.list;

@@ -18,10 +18,10 @@ namespace playbook {
 namespace {
 
 using Variable = ScriptMerger::Variable;
-using Group = std::vector<std::size_t>;       // servers
-using Rests = std::vector<std::string_view>;  // of the scripts of a group
+using Group = std::vector<std::size_t>;       // server indexes
+using Rests = std::vector<std::string_view>;  // the unconsumed part of each script in a group
 
-// They enclose the name of a variable until its quoting is known.
+// Markers that enclose a variable name until its quoting context is known.
 constexpr char kNameStart = '\x01';
 constexpr char kNameEnd = '\x02';
 
@@ -32,7 +32,8 @@ bool starts_with_alnum(std::string_view text) {
   return !text.empty() && std::isalnum(static_cast<unsigned char>(text.front())) != 0;
 }
 
-// A value that needs no quotes means the same inside and outside of them.
+// Returns whether the variable can replace the start of every remaining script. Its values must not
+// need quoting, so that they are valid both inside and outside quotes.
 bool starts_all(const Variable& variable, const Group& group, const Rests& rests) {
   bool differs = variable.is_parameter;
   for (std::size_t i = 0; i < group.size(); ++i) {
@@ -45,7 +46,7 @@ bool starts_all(const Variable& variable, const Group& group, const Rests& rests
   return differs;
 }
 
-// Returns the variable with the longest value that all scripts continue with, or null.
+// Returns the variable with the longest value that matches the start of all `rests`, or null.
 Variable* find_variable(std::vector<Variable>& variables, const Group& group, const Rests& rests) {
   Variable* best = nullptr;
   const auto first = group.front();
@@ -57,7 +58,7 @@ Variable* find_variable(std::vector<Variable>& variables, const Group& group, co
   return best;
 }
 
-// Adds a variable for the words that the scripts continue with. Returns null if one has no word.
+// Adds a variable for the next word of each script. Returns null if any script has no next word.
 Variable* add_variable(std::vector<Variable>& variables, const Group& group, const Rests& rests) {
   const auto is_unnamed = [](const Variable& one) { return one.name.starts_with("VALUE"); };
   Variable added{fmt::format("VALUE{}", std::ranges::count_if(variables, is_unnamed) + 1),
@@ -74,7 +75,8 @@ std::string_view next_token(std::string_view text) {
   return text.substr(0, std::max<std::size_t>(text.find_first_not_of(kWordCharacters), 1));
 }
 
-// Returns the common text of the group's scripts with the names of variables; nothing if there is none.
+// Merges the group's scripts into one, with variables where they differ. Returns nullopt if they
+// cannot be merged.
 std::optional<std::string> common_text(const ScriptMerger::Scripts& scripts,
                                        const Group& group,
                                        std::vector<Variable>& variables) {
@@ -82,7 +84,7 @@ std::optional<std::string> common_text(const ScriptMerger::Scripts& scripts,
   for (const auto server : group)
     rests.emplace_back(scripts.at(server));
   std::string text;
-  bool has_document = false;  // the shell may expand nothing in a here-document
+  bool has_document = false;  // a here-document may disable expansion
   while (!std::ranges::all_of(rests, &std::string_view::empty)) {
     has_document = has_document || text.ends_with("<<");
     const bool can_expand =
@@ -103,7 +105,7 @@ std::optional<std::string> common_text(const ScriptMerger::Scripts& scripts,
   return text;
 }
 
-// Quotes what was in single quotes so that the shell expands its variables.
+// Requotes the content of a single-quoted string so that the shell expands the inserted variables.
 std::string requote(const std::string& content) {
   if (content.find(kNameStart) == std::string::npos) return "'" + content + "'";
   if (content.find_first_of("$`\\\"!") == std::string::npos) return '"' + content + '"';
@@ -113,7 +115,7 @@ std::string requote(const std::string& content) {
 
 std::string with_expansions(const std::string& text) {
   std::string result;
-  std::string open;  // the double quotes and parentheses around the position
+  std::string open;  // stack of open double quotes and parentheses
   for (std::size_t at = 0, end = 0; at < text.size(); at = end) {
     const char c = text[at];
     const char before = at == 0 ? ' ' : text[at - 1];
@@ -159,7 +161,7 @@ std::vector<Group> group_servers(const ScriptMerger::Scripts& scripts,
 std::string ScriptMerger::merge(const Scripts& raw_scripts) {
   Scripts scripts;
   for (const auto& [server, script] : raw_scripts)
-    scripts[server] = base::printable(script);  // no value can pose as the name of a variable
+    scripts[server] = base::printable(script);  // so that no value can contain kNameStart
   std::string branches;
   for (const auto& group : group_servers(scripts, variables_)) {
     auto script = with_expansions(*common_text(scripts, group, variables_));

@@ -65,12 +65,13 @@ bool only_gives_access(const plan::Plan& plan,
   if (temp.use != plan::TempNode::Use::automatic ||
       plan.nodes_of_cluster(plan.cluster_of(temp.node.name)).size() == 1)
     return false;
-  // If it cannot do both, the access is worth more: the clients then move gently and end up balanced.
+  // If the node cannot both take clients and provide system account access, prefer access, which
+  // enables gradual drains and rebalancing.
   if (may_take_clients && choose_temp_node(plan, view).use &&
       (view.can_share_temp_node || plan.system_auth))
     return false;
   return std::any_of(view.nodes.begin(), view.nodes.end(), [&](const auto& node) {
-    // A user of the system account can move clients, but cannot reach the streams of other accounts.
+    // A system account user can move clients, but cannot access other accounts' streams.
     return node.second.jetstream || (node.second.clients > 0 && !plan.system_auth);
   });
 }

@@ -86,8 +86,8 @@ void HandoverSubscriber::maintain() {
     return !listener.link.is_usable() || listener.link.server != selector_.home();
   };
   if (listeners_.size() > kListeners) {
-    // A connection to a leaving server is closed once two others exist; a working one once the
-    // newest has received a message.
+    // Close a connection to a leaving server once two others exist. Close a working connection only
+    // after the newest one has received a message.
     auto replaced =
         std::find_if(listeners_.begin(), listeners_.end(), [](const Listener& listener) {
           return !listener.link.is_usable();

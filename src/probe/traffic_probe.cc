@@ -22,7 +22,7 @@ constexpr auto kMaintainInterval = std::chrono::milliseconds(20);
 constexpr auto kMeshTimeout = std::chrono::seconds(10);         // routes are dialed every second
 constexpr auto kConfirmationTimeout = std::chrono::seconds(5);  // for the last confirmations
 constexpr auto kArrivalTimeout = std::chrono::seconds(2);
-// The time that the dialer may take to notice a broken tunnel, and the clients to return afterwards.
+// Time allowed for the dialer to detect a broken tunnel, and for clients to reconnect afterwards.
 constexpr auto kTunnelMargin = std::chrono::seconds(10);
 
 // Schedule of one of `count` clients that share a rate, offset so that all together send evenly.
@@ -89,7 +89,7 @@ struct TrafficProbe::State {
     return {};
   }
 
-  // Sends one message per interval; after a delay, all that are due.
+  // Sends one message per interval, and catches up after a delay.
   void send_at_rate(ConfirmedPublisher& publisher,
                     const Schedule& schedule,
                     const std::stop_token& stop) {
@@ -108,7 +108,7 @@ struct TrafficProbe::State {
     return std::max<base::nanoseconds>(next - now, std::chrono::milliseconds(1));
   }
 
-  // Waits for outstanding confirmations; what is unconfirmed afterwards stays so.
+  // Waits for outstanding confirmations, and gives up after kConfirmationTimeout.
   void drain(ConfirmedPublisher& publisher) {
     const auto is_confirmed = [&] {
       publisher.send(0);
@@ -118,7 +118,7 @@ struct TrafficProbe::State {
         {"", kConfirmationTimeout, kMaintainInterval}, is_confirmed, {.clock = &clock}));
   }
 
-  // A broken tunnel cuts off the probe's own clients, which says nothing about the cluster (I12).
+  // Records tunnel outages, so that the resulting losses are not blamed on the cluster (I12).
   void watch_tunnels(const std::stop_token& stop) {
     auto seen = net::tunnel_status(settings.servers).interruptions;
     while (clock.wait(kMaintainInterval, stop)) {

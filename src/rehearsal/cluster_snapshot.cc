@@ -69,7 +69,7 @@ constexpr auto kVolatile = std::to_array<std::string_view>({"now",
                                                             "trusted_operators_jwt",
                                                             "trusted_operators_claim"});
 
-// The same, but only in one kind of object, because configs have fields with some of these names.
+// Volatile fields qualified by their parent, because configs use some of the same names.
 constexpr auto kVolatileIn = std::to_array<std::string_view>({"api.errors",
                                                               "api.inflight",
                                                               "api.total",
@@ -95,7 +95,7 @@ constexpr auto kVolatileIn = std::to_array<std::string_view>({"api.errors",
                                                               "state.first_seq",
                                                               "state.last_seq"});
 
-// Counters that are rounded, so that a file changes only with the size of a cluster.
+// Counters that are rounded, so that small fluctuations do not change the snapshot file.
 constexpr auto kRounded = std::to_array<std::string_view>({"messages",
                                                            "bytes",
                                                            "connections",
@@ -117,7 +117,7 @@ std::int64_t rounded(std::int64_t value) {
   return static_cast<std::int64_t>(std::round(static_cast<double>(value) / unit) * unit);
 }
 
-// `name`: the key of the value, or of the list that it is in.
+// Removes volatile fields and rounds counters. `name` is the key of the value or of its list.
 Json stable(const Json& value, const std::string& name = {}) {
   if (value.is_array()) {
     auto list = Json::array();
@@ -168,7 +168,7 @@ Json request_options(MonitoringEndpoint endpoint) {
                        {"limit", kAllAccounts}});
 }
 
-// A PEM file may contain the private key, too.
+// Keeps only the certificates, since a PEM file may also contain a private key.
 std::string only_certificates(const std::string& pem) {
   std::string kept;
   bool is_certificate = false;
@@ -181,7 +181,7 @@ std::string only_certificates(const std::string& pem) {
   return kept;
 }
 
-// Operator mode: adds the JWTs of all accounts to the config, wherever the server has them from.
+// In operator mode, preloads all account JWTs in the config, whichever resolver the server uses.
 Result<void> preload_accounts(config::ServerConfig& config,
                               const plan::Node& node,
                               const cluster::Poller& poller) {
@@ -220,7 +220,7 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
   return snapshot;
 }
 
-// One line of the config is one string, so that a change shows as one line.
+// Returns the redacted config as an array of lines, so that snapshots have readable diffs.
 Json lines_of(config::ServerConfig config) {
   config::ConfigEditor(config).remove_secrets();
   const auto text = config.text();
@@ -271,7 +271,7 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
   return node;
 }
 
-// A server that gives its recorded responses.
+// Replays a server's recorded monitoring responses.
 class RecordedServer final : public cluster::MonitoringClient {
  public:
   explicit RecordedServer(const NodeSnapshot& node) : node_(node) {}

@@ -35,7 +35,8 @@ void add_consumers(StreamModel& stream, const Json& details) {
     const auto& config = detail["config"];
     const auto name = config["durable_name"].text();
     if (name.empty()) continue;  // an ephemeral consumer, which its client creates
-    // Since 2.14, a stream that copies from a work queue creates one. Source: nats-server server/stream.go.
+    // Since 2.14, mirrors and sources of a work queue create their own durable consumers. Source:
+    // nats-server server/stream.go.
     if (name.starts_with("JS_SRC_") || name.starts_with("JS_MIRROR_")) continue;
     const bool known =
         std::any_of(stream.consumers.begin(), stream.consumers.end(), [&](const Json& consumer) {

@@ -36,11 +36,11 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kMaxMessages = 50'000;  // of all streams together
 constexpr std::uint64_t kMinSize = 32;
-constexpr std::uint64_t kMaxSize = 512 * 1024;  // below max_payload, also in base64
+constexpr std::uint64_t kMaxSize = 512 * 1024;  // below max_payload, even in base64
 
 constexpr std::size_t kWindow = 256;    // unanswered requests of one kind
-constexpr auto kProgressTimeout = 3s;   // afterwards the missing answers are not expected any more
-constexpr auto kApiRetryTimeout = 40s;  // JetStream is not ready at once after a start
+constexpr auto kProgressTimeout = 3s;   // how long to wait for outstanding responses
+constexpr auto kApiRetryTimeout = 40s;  // JetStream takes time to become ready
 constexpr auto kApiTimeout = 2s;
 // Error code of the JetStream API: servers without statistics of their peers cannot place a stream.
 constexpr std::int64_t kNoPeers = 10005;
@@ -49,7 +49,7 @@ constexpr auto kTick = 10ms;           // one message is published per tick
 constexpr auto kPullInterval = 200ms;  // by each consumer
 constexpr int kPullBatch = 5;
 constexpr std::uint64_t kWritesPerRejection = 4;
-constexpr auto kTimerMargin = 10s;  // a server expires and schedules nothing during an election
+constexpr auto kTimerMargin = 10s;  // TTLs and schedules do not fire during an election
 
 constexpr auto kCatchUpTimeout = 60s;  // time for replicas and mirrors to catch up at the end
 
@@ -66,7 +66,7 @@ std::optional<std::uint64_t> value_of_counter(const Json& json) {
   return value ? std::optional(static_cast<std::uint64_t>(*value)) : std::nullopt;
 }
 
-// Returns whether the stream keeps every message, and has none but those that were sent to it.
+// Returns whether the stream never removes messages and never generates its own.
 bool keeps_everything(const Json& config) {
   const auto has = [&](const char* key) {
     return config[key].integer() > 0 || config[key].boolean();
@@ -96,14 +96,14 @@ struct Stream {
   std::uint64_t wanted = 0;  // messages to fill it with
   std::size_t size = kMinSize;
   std::uint64_t sent = 0;                              // also the next message number
-  std::uint64_t answered = 0;                          // confirmed, rejected or given up
-  std::string rejected = {};                           // the latest reason
+  std::uint64_t answered = 0;                          // acked, rejected or timed out
+  std::string rejected = {};                           // the latest rejection reason
   std::map<std::uint64_t, PendingWrite> pending = {};  // by number
   std::optional<std::uint64_t> to_repeat = {};  // the number of a message that was just stored
   std::uint64_t rightly_rejected = 0;
   std::vector<std::uint64_t> wrongly_stored = {};          // sequences
-  std::map<std::uint64_t, base::WallTime> expiring = {};   // by sequence: when it is gone
-  std::map<std::uint64_t, base::WallTime> scheduled = {};  // by number: when it is stored
+  std::map<std::uint64_t, base::WallTime> expiring = {};   // expiry time, by sequence
+  std::map<std::uint64_t, base::WallTime> scheduled = {};  // due time, by message number
 
   Stream(StreamModel its_model, std::size_t its_client, const StreamFilters& readers)
       : model(std::move(its_model)),
@@ -199,13 +199,13 @@ std::optional<Delivery> delivery_in(const std::string& reply) {
 struct JetStreamLoad::State {
   const plan::Plan& sandbox;
   std::deque<Client> clients;   // constant once there are subscriptions
-  std::vector<Stream> streams;  // protected by mutex, as everything below
+  std::vector<Stream> streams;  // mutex guards this and all fields below
   std::mutex mutex;
   std::condition_variable changed;
   std::size_t reading = 0;             // the stream whose messages are compared
   std::map<std::uint64_t, Json> read;  // its answers, by sequence
   steady_clock::time_point started = steady_clock::now();
-  std::uint64_t publishes = 0;  // by the traffic
+  std::uint64_t publishes = 0;  // by the traffic thread
   std::uint64_t pending_before_traffic = 0;
   bool sends_duplicates = true;
   bool confirms_early = false;  // see has_early_confirmations()
@@ -220,11 +220,11 @@ struct JetStreamLoad::State {
       traffic.request_stop();
       traffic.join();
     }
-    // Their threads use the other members.
+    // Close the connections first, because their callbacks use the other members.
     clients.clear();
   }
 
-  // ---- Answers of the servers, on threads of libnats.
+  // ---- Response handlers, called on libnats threads
 
   static void on_stored(Stream& stream, std::uint64_t number, const net::Message& message) {
     const auto answer = Json::parse(message.data);
@@ -399,7 +399,7 @@ struct JetStreamLoad::State {
     }
   }
 
-  // The caller of these holds the mutex.
+  // Callers of send(), publish(), publish_traffic() and count_unconfirmed() must hold the mutex.
   void send(std::size_t index, const Write& write, std::string_view purpose, std::uint64_t number) {
     const auto& client = clients[streams[index].client];
     for (const auto& message : write.messages) {
@@ -536,8 +536,8 @@ struct JetStreamLoad::State {
     }
   }
 
-  // Requests the messages of a stream and returns those that are missing, changed, or still there.
-  // `expected`: the content by sequence; nothing if the message must be gone.
+  // Fetches a stream's messages, and reports those that are missing, altered or not expired.
+  // `expected` maps sequences to content, or to nullopt if the message must have been removed.
   Result<std::vector<std::string>> compare_messages(
       std::size_t index,
       const std::map<std::uint64_t, std::optional<std::uint64_t>>& expected,
@@ -755,7 +755,7 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
   return differences;
 }
 
-// Returns whether the running or the planned release confirms an acknowledgment before it is replicated.
+// Returns whether the running or the target version confirms an ack before replicating it.
 bool has_early_confirmations(const plan::Plan& sandbox) {
   const auto& change = rules::kAcknowledgmentIsReplicated;
   cluster::Poller poller(base::current_clock());
@@ -796,7 +796,7 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
   gates::GateWaiter waiter(*clock, [&](const auto& freshness) { return poller.fetch(freshness); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
-  // An acknowledgment may remove the wrong messages, so the comparison comes after the last one.
+  // Wait for all mirror and source acks before comparing, as an ack may remove the wrong messages.
   static_cast<void>(base::wait_until({.timeout = kTimerMargin},
                                      [&] { return have_copies_acknowledged(poller.fetch()); },
                                      {.stop = stop}));
@@ -805,7 +805,7 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
     differences = replica_differences(poller.fetch());
     return differences.empty();
   };
-  // However the wait ends, the last differences are the result.
+  // On timeout or cancellation, return the differences from the last poll.
   static_cast<void>(base::wait_until({.timeout = kCatchUpTimeout}, are_equal, {.stop = stop}));
   return differences;
 }
@@ -857,7 +857,7 @@ void JetStreamLoad::allow_additional_replicas() {
 void JetStreamLoad::resume() {
   for (auto& stream : state_->streams) {
     const std::lock_guard lock(state_->mutex);
-    stream.to_repeat.reset();  // its server may have forgotten it
+    stream.to_repeat.reset();  // the server may no longer detect it as a duplicate
   }
   state_->traffic =
       std::jthread([raw = state_.get()](const std::stop_token& end) { raw->run(end); });

@@ -24,7 +24,7 @@ Json without(const Json& config, std::initializer_list<std::string_view> keys) {
   return kept;
 }
 
-// Of a consumer, a mirror or a source. Empty: it takes every message.
+// Returns the subject filters of a consumer, mirror or source. Empty if it is unfiltered.
 std::vector<std::string> filters_in(const Json& reader) {
   auto filters = reader["filter_subjects"].texts();
   filters.push_back(reader["filter_subject"].text());
@@ -82,7 +82,7 @@ Json consumer_to_create(Json config) {
 LoadSubjects::LoadSubjects(const Json& stream_config, const std::vector<std::string>& filters) {
   if (stream_config["mirror"].is_object() || stream_config["no_ack"].boolean()) return;
   patterns_ = stream_config["subjects"].texts();
-  // A repeated subject would remove earlier messages.
+  // Reuse subjects only if that does not remove earlier messages.
   if (stream_config["max_msgs_per_subject"].integer() <= 0 &&
       !stream_config["allow_msg_schedules"].boolean())
     variety_ = kVariety;
@@ -98,7 +98,7 @@ LoadSubjects::LoadSubjects(const Json& stream_config, const std::vector<std::str
 const std::string& LoadSubjects::pattern_of(std::uint64_t number) const {
   constexpr std::uint64_t kPeriod = 8;
   constexpr std::uint64_t kTurnOfFilters =
-      6;  // see LoadWrites: it is no feature, and is not repeated
+      6;  // a slot in which LoadWrites sends a plain message and no duplicate
   if (filters_.empty() || number % kPeriod != kTurnOfFilters)
     return patterns_[number % patterns_.size()];
   return filters_[number / kPeriod % filters_.size()];

@@ -17,11 +17,11 @@ constexpr std::uint64_t kWritesPerFeature = 4;
 constexpr auto kFeatureDelay = std::chrono::seconds(2);
 constexpr std::string_view kDistantSchedule = "distant schedule";
 constexpr std::chrono::seconds kDistantDelay = std::chrono::hours(24);
-// A shorter limit may remove a message before it is repeated.
+// With a shorter time limit, the stream may forget a message before its duplicate is sent.
 constexpr base::nanoseconds kMinMemoryOfStream = std::chrono::minutes(1);
 
-// Returns a batch of the two messages. In an atomic one the headers have the protocol, and in a fast one
-// the reply subject: ID, flow, gap mode, sequence and operation.
+// Returns a batch of two messages. An atomic batch is controlled by headers. A fast batch uses the
+// reply subject: ID, flow, gap mode, sequence and operation.
 Write batch_of(Write::Message first, Write::Message last, const std::string& id, bool is_atomic) {
   if (is_atomic) {
     first.headers = {{"Nats-Batch-Id", id}, {"Nats-Batch-Sequence", "1"}};

@@ -78,11 +78,11 @@ bool follows(const cluster::Sample& sample, const nats::MetaCluster& leading) {
          });
 }
 
-// Returns a member that is missing from JetStream's meta group. It may know no leader, or all
-// servers may report themselves healthy in a group of two, which cannot place a stream with three
-// replicas. Observed with nats-server 2.10.27 on a busy host in one of fifteen starts; lost_raft_responses.h
-// describes a cause. If a majority is affected, there is no leader who could tell which servers
-// these are. Then each `attempt` returns another member.
+// Returns a member that is missing from the meta group. It may have no leader, or all servers may
+// report healthy in a group of two, which cannot place an R3 stream. Observed with nats-server
+// 2.10.27 on a busy host in one of fifteen starts; lost_raft_responses.h describes a cause. If a
+// majority is affected, there is no leader to identify them, so each `attempt` returns a different
+// member.
 const plan::Node* find_isolated_node(const LocalCluster& cluster, std::size_t attempt) {
   const auto now = cluster.poller.latest();
   std::vector<std::pair<const plan::Node*, const cluster::Sample*>> members;
@@ -121,7 +121,7 @@ const plan::Node* find_node_without_route(const plan::Plan& plan,
 }
 
 Result<void> wait_for_mesh(LocalCluster& cluster) {
-  constexpr std::size_t kMaxRestarts = 3;  // a restart can be affected, too
+  constexpr std::size_t kMaxRestarts = 3;  // the problem can recur after a restart
   playbook::Step step{.id = "cluster/up", .action = "up", .node = {}, .args = {}, .gate = {}};
   step.gate = playbook::Gate{.name = "cluster-up",
                              .conditions = {"full-mesh",
@@ -161,7 +161,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
 Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
   LocalContext local(cluster, node.name);
   auto* executor = TRY(actions::executor_of(local.context, node.name));
-  // The restart of a run that was killed would start the server again, so it is completed first.
+  // Finish any restart left pending by a killed run, or it would start the server again.
   if (const auto facts = TRY(executor->facts()); facts.is_restarting) {
     if (facts.running) TRY(actions::stop_with_escalation(local.context, node, facts.running->id));
     if (const auto next = executor->start(platform::start_spec(node)))

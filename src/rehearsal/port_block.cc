@@ -18,8 +18,8 @@ namespace {
 constexpr int kFirstPort = 25000;
 constexpr int kLastPort = 32767;
 
-// The UDP port of the same number is the lock: servers do not use it, it needs no file, and it is
-// released however the process ends.
+// Locks a TCP port by binding the UDP port with the same number. Servers do not use UDP, no lock
+// file is needed, and the lock is released even if the process crashes.
 base::Descriptor lock_port(int port) {
   base::Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   sockaddr_in address{};
@@ -40,7 +40,7 @@ base::Result<std::vector<PortBlock>> PortBlock::reserve(std::size_t count) {
   std::vector<PortBlock> blocks;
   for (int first = kFirstPort; first + kSize <= kLastPort && blocks.size() < count;
        first += kSize) {
-    // A lease may be that of a real server that is being restarted.
+    // Skip leased ports too, since they may belong to a real server that is restarting.
     if (used.lower_bound(first) != used.lower_bound(first + kSize) ||
         !platform::local_record_directories(first).empty())
       continue;

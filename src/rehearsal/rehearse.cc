@@ -69,7 +69,7 @@ upgrade::NewRun make_run(const plan::Plan& after,
           .findings = std::move(omissions)};
 }
 
-// What every sandbox of a rehearsal is made from.
+// The inputs from which a sandbox is built.
 struct Model {
   const plan::Plan& plan;
   const playbook::Playbook& playbook;
@@ -215,7 +215,7 @@ upgrade::RunSummary run_path(upgrade::Session& session,
   return last;
 }
 
-// The error says why the sandbox has not started.
+// Runs the rehearsal. Returns an error if the sandbox fails to start.
 base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
                                           const Options& options,
                                           const Model& model,
@@ -240,7 +240,7 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
   const auto omitted = omitted_parts(model, running.sandbox);
   Verdict verdict{.run = run_path(session, options, model, omitted, progress), .omitted = omitted};
 
-  // Otherwise the run says nothing about the data.
+  // Skip the data comparison if the run was interrupted or refused.
   if (running.load && verdict.run.reason != run::Reason::interrupted &&
       verdict.run.exit_code() != run::kRefused)
     compare_data(session, *running.load, verdict);
@@ -295,7 +295,8 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
   return input;
 }
 
-// The plan may name files that only the host of the upgrade has.
+// Loads the plan and snapshot. Does not check the files that the plan references, since they may
+// exist only on the host that runs the upgrade.
 Input read_recorded_cluster(const upgrade::Settings& settings, const Options& options) {
   Input input{.failed = run::kUsageError};
   if (!options.source.is_file()) {
@@ -326,7 +327,7 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
 }
 
 int prepare_and_rehearse(const upgrade::Settings& settings, const Options& options) {
-  // Ctrl-C also ends the reader in `natsctl rehearse | tee`; the sandbox must still be removed.
+  // In `natsctl rehearse | tee`, Ctrl-C also stops tee. Ignore SIGPIPE to still remove the sandbox.
   std::signal(SIGPIPE, SIG_IGN);
   if (!options.deadline.empty() && !upgrade::duration_option("--deadline", options.deadline))
     return run::kUsageError;
@@ -432,7 +433,7 @@ upgrade::RehearsalResult rehearse_review(const upgrade::Session& session,
 
 int rehearse(const upgrade::Settings& settings, const Options& options) {
   const int code = prepare_and_rehearse(settings, options);
-  // Whatever is being prepared fails when it is interrupted.
+  // An interrupt makes the preparation fail. Report that as an interruption, not a refusal.
   const bool interrupted = code == run::kRefused && settings.graceful().stop_requested();
   return interrupted ? int{run::kPaused} : code;
 }

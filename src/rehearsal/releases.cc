@@ -37,7 +37,7 @@ const findings::Kind kForeignBinary(
          "binary from one of the servers. That file is controlled by another host, container or "
          "user, so it could contain anything."});
 
-// Returns the name that releases have for an architecture; empty for others.
+// Returns the architecture name used by nats-server releases, or an empty string if unknown.
 std::string architecture_name(std::uint16_t machine) {
   switch (machine) {
     case EM_X86_64:
@@ -59,7 +59,7 @@ Result<void> check_architecture(const fs::path& binary) {
   Elf64_Ehdr header{};
   file.read(reinterpret_cast<char*>(&header), sizeof header);
   if (!file || std::string_view(reinterpret_cast<char*>(header.e_ident), SELFMAG) != ELFMAG)
-    return {};  // a script, or unreadable, which its start reports
+    return {};  // a script or unreadable; running it reports any error
   utsname host{};
   ::uname(&host);
   const auto own = platform::go_arch(host.machine);
@@ -77,7 +77,7 @@ bool is_own_server(platform::Executor& executor, const plan::Node& node) {
   if (platform::traits_of(node.executor).has_foreign_paths) return false;
   const auto facts = executor.facts();
   if (!facts || !facts->running) return false;
-  // The files of a process that has changed its user belong to root, but its directory does not.
+  // Check /proc/PID itself: after a process changes its user, root owns the files inside.
   struct stat process = {};
   return ::stat(fmt::format("/proc/{}", facts->running->id.pid).c_str(), &process) == 0 &&
          process.st_uid == ::geteuid();
@@ -115,8 +115,8 @@ Result<fs::path> download(const plan::Release& release,
       .binary;
 }
 
-// Finds the binary of a release that some nodes run. If that needs an acceptance, it adds to `risks`
-// and returns an empty release.
+// Finds a binary for the version that `nodes` run. If that requires accepting a risk, adds the risk
+// to `risks` and returns an empty release.
 Result<plan::Release> find_release(const plan::Plan& plan,
                                    const std::string& version,
                                    const std::vector<const plan::Node*>& nodes,

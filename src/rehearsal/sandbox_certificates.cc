@@ -14,7 +14,7 @@ namespace {
 namespace fs = std::filesystem;
 using base::Result;
 
-// Issues one certificate for each original, however often it is named.
+// Issues one replacement for each original certificate, even if it is referenced several times.
 class Replacements {
  public:
   Replacements(fs::path directory, net::CertificateAuthority authority)
@@ -22,8 +22,8 @@ class Replacements {
 
   fs::path authority_file() const { return directory_ / "ca.pem"; }
 
-  // Returns the path of the new certificate without its extension. `owner`: the node or client that
-  // uses it, since paths are those of different hosts.
+  // Returns the path of the new certificate without its extension. `owner` is the node or client
+  // that uses it, and distinguishes identical paths on different hosts.
   Result<fs::path> replacement(const std::string& path,
                                const std::string& pem,
                                const std::string& owner) {

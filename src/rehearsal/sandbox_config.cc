@@ -22,7 +22,7 @@ std::filesystem::path sandbox_of(const plan::Node& node) {
   return node.executor.dir.parent_path().parent_path();
 }
 
-// Returns whether another config means this server's leaf node port by the address.
+// Returns whether `address`, taken from another config, refers to this server's leaf node port.
 bool accepts_leaf_nodes_at(const SandboxServer& server, const nats::HostPort& address) {
   const auto bound = server.original_config.address(Listener::leafnodes);
   if (bound.port == 0) return false;
@@ -53,7 +53,7 @@ class Relocation {
       move_listener(Listener::leafnodes, own_.leaf_port);
     else
       editor_.stop_listening(
-          Listener::leafnodes);  // the server may see a port where natsctl sees none
+          Listener::leafnodes);  // in case nats-server parses a port that natsctl missed
     editor_.redirect_leaf_remotes([this](const auto& hubs) { return find_hubs(hubs); });
     editor_.set_store(store_directory(own_.node).string(), own_.jetstream_limits);
     editor_.set_account_directory((own_.node.executor.dir / "accounts").string());

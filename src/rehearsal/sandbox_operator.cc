@@ -54,7 +54,7 @@ Result<std::string> adopt_account(const std::string& jwt,
   return sign(std::move(claims), own_operator);
 }
 
-// The system account may be named by the operator only.
+// Keeps the original system account, which may be set only in the operator JWT.
 Json operator_claims(const config::ServerConfig& config) {
   auto own = Json::object({{"type", "operator"}, {"version", kClaimsVersion}});
   const auto claims = claims_in(config.operator_jwt());

@@ -180,10 +180,10 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   plan.excluded_servers.clear();
   plan.excluded_nodes.clear();
   shorten(plan.policy);
-  // It was checked for the real publishers. Those of the sandbox repeat no messages.
+  // This risk was checked for the real publishers. Sandbox publishers do not retry messages.
   plan.policy.accept.add("duplicate-messages");
   if (!plan.probe) plan.probe.emplace();
-  // The limit of the plan is meant for the real hosts. All servers of the sandbox share this one.
+  // Relax the plan's limit, because all sandbox servers share one host.
   plan.probe->max_gap = std::max<base::nanoseconds>(plan.probe->max_gap, kMaxGap);
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;
@@ -207,7 +207,7 @@ void remove_sandbox(const fs::path& directory) {
       ::kill(pid, SIGKILL);
     return left.empty();
   };
-  // Nothing cancels this, because no server of a sandbox may remain.
+  // This wait cannot be canceled, so that no sandbox server is left running.
   static_cast<void>(base::wait_until({.interval = kPause}, are_gone, {}));
   std::error_code failure;
   fs::remove_all(directory, failure);

@@ -73,7 +73,7 @@ upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
     if (const auto* recorded = snapshot.find(node.name))
       configs.emplace(node.name, recorded->config);
   }
-  // The sandbox gets the releases by itself.
+  // Skip the per-release checks, since the sandbox obtains its own binaries.
   return upgrade::choose_path(plan,
                               checks::version_facts(plan, monitoring_of(snapshot), configs),
                               [](const plan::Release&) { return findings::Findings(); });

@@ -19,8 +19,8 @@ using base::Json;
 constexpr std::string_view kLetters =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-// A stream within this part of its max_bytes may have removed messages: the server counts more than
-// their text.
+// A stream above this fraction of max_bytes may have discarded messages, because the server counts
+// storage overhead as well as payloads.
 constexpr double kNearLimit = 0.9;
 
 }  // namespace
@@ -61,7 +61,8 @@ bool StreamLedger::Consumer::has_finished(std::uint64_t sequence) const {
   return at != deliveries.end() && (!acknowledges() || at->second != Delivery::delivered);
 }
 
-// A gap may be a delivery that did not arrive, which the server counts as unacknowledged.
+// Returns the expected ack floor. Stops at a gap, which may be a lost delivery that the server
+// still counts as unacknowledged.
 std::uint64_t StreamLedger::Consumer::floor() const {
   std::uint64_t floor = 0;
   for (const auto& [sequence, delivery] : deliveries) {
@@ -141,9 +142,9 @@ std::uint64_t StreamLedger::confirmed_count() const {
   return count;
 }
 
-// A work queue removes a message that its consumer acknowledged, or that another stream copied; a stream with interest retention
-// one that all consumers acknowledged. Whether a filter matches is not evaluated: such a consumer
-// never requires a message.
+// A work queue removes a message once its consumer acks it or another stream copies it. An interest
+// stream removes it once all consumers ack it. Consumer filters are not evaluated, so a filtered
+// consumer is assumed not to need the message.
 bool StreamLedger::may_be_removed(std::uint64_t sequence) const {
   const auto retention = config_["retention"].text();
   const auto finished = [&](const auto& each) { return each.second.has_finished(sequence); };

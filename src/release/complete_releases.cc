@@ -55,7 +55,8 @@ std::vector<plan::Node*> nodes_with_release(plan::Plan& plan, ReleaseFor who) {
   return nodes;
 }
 
-// Returns the name of the running image. If that has only a digest, the files of the image show its variant.
+// Returns the name of the running image. If it has a digest but no tag, detects the Alpine variant
+// from its files.
 std::string name_with_variant(platform::Executor& executor, const platform::Facts& facts) {
   if (!facts.running) return {};
   const auto& image = facts.running->image;
@@ -66,7 +67,8 @@ std::string name_with_variant(platform::Executor& executor, const platform::Fact
   return alpine.error().code == ErrorCode::not_found ? name.repository : image;
 }
 
-// Sets the image of a node from the one that it runs. A stopped container keeps its staged release.
+// Derives a node's target image from its running image. A stopped container keeps its staged
+// release.
 void complete_image(plan::Node& node,
                     plan::Release release,
                     const std::string& running,
@@ -85,8 +87,8 @@ void complete_image(plan::Node& node,
   node.release = std::move(release);
 }
 
-// Returns the release of a server on another host: from monitoring, or else from its image, which
-// the engine runs there.
+// Returns the version of a remote server, from monitoring or else by running its image on that
+// host.
 Result<std::string> remote_version(platform::Executor& executor,
                                    const platform::RunningServer& server,
                                    const cluster::Sample* sample) {
@@ -97,8 +99,8 @@ Result<std::string> remote_version(platform::Executor& executor,
   return version;
 }
 
-// Copies the binary of the member's running image into the cache. The copy from another host is
-// only uploaded to that host again. It must not run here (I30), so it is not executable.
+// Copies the binary of the member's running image into the cache. A binary from a remote host is
+// only uploaded back to that host. It must not run locally (I30), so it is not executable.
 Result<plan::Release> copy_from_image(platform::Executor& executor,
                                       const plan::Node& member,
                                       const cluster::Snapshot& now) {
@@ -119,8 +121,8 @@ Result<plan::Release> copy_from_image(platform::Executor& executor,
   return release;
 }
 
-// A temporary process runs the binary of a container of its own host, so that an upgrade of images
-// needs no download. If there is none, it gets the official binary like any other process.
+// Gives a temporary node that runs as a process the binary of a container on the same host, so that
+// an image upgrade needs no download. Without such a container, it uses the official binary.
 void complete_temp_binary(plan::Plan& plan,
                           const cluster::Snapshot& now,
                           platform::Executors& executors) {
@@ -154,7 +156,7 @@ bool can_borrow_binary(const plan::Plan& plan,
   if (!neighbor || !plan.release.sha256.empty()) return false;
   const auto* own = now.find(temp.name);
   const auto* sample = now.find(neighbor->name);
-  if (!sample || !sample->varz) return true;  // its host reboots
+  if (!sample || !sample->varz) return true;  // the neighbor's host may be rebooting
   return (own && own->varz) || sample->varz->version == plan.release.version;
 }
 
@@ -218,7 +220,7 @@ findings::Findings complete_releases(plan::Plan& plan,
     auto& executor = *executors.at(node.name);
     const auto facts = executor.facts();
     if (!facts) return;
-    // A checksum asks for one particular binary.
+    // A checksum pins a specific binary, so do not look for a package.
     const auto package =
         plan.release.sha256.empty() ? executor.find_package(plan.release.version) : std::string();
     const auto image = name_with_variant(executor, *facts);

@@ -34,7 +34,7 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr const char* kChecksums = "SHA256SUMS";
-// Git's list of the tags. Unlike GitHub's API, it has no pages and no rate limit.
+// Git's tag listing. Unlike the GitHub API, it is neither paginated nor rate-limited.
 // Source: gitprotocol-http(5).
 constexpr const char* kOfficialTags =
     "https://github.com/nats-io/nats-server.git/info/refs?service=git-upload-pack";
@@ -66,7 +66,7 @@ struct ReleaseFiles {
   fs::path digest_file() const { return directory / (binary + ".sha256"); }
 };
 
-// A version is part of paths and URLs.
+// Returns whether the version is safe to use in paths and URLs.
 bool is_version(const std::string& version) {
   return !version.empty() && version.front() != '.' &&
          std::all_of(version.begin(), version.end(), [](unsigned char letter) {
@@ -83,7 +83,7 @@ std::string digest_in(const std::string& checksums, const std::string& file) {
     const auto space = text.find(' ');
     if (space == std::string_view::npos) continue;
     auto name = base::trim(text.substr(space));
-    if (name.starts_with('*')) name.remove_prefix(1);  // read in binary mode
+    if (name.starts_with('*')) name.remove_prefix(1);  // sha256sum's marker for binary mode
     if (name == file) return base::lower(text.substr(0, space));
   }
   return {};
@@ -300,7 +300,7 @@ class Fetch {
     return ReleaseBinary{file, digest};
   }
 
-  // Binaries for other platforms report their version on their node.
+  // A binary for a different platform cannot run here, so its version is checked on the node.
   Result<void> check_version(const fs::path& file) const {
     if (platform_ != this_platform()) return {};
     const auto result = TRY(base::run_command({{file.string(), "-v"}, std::chrono::seconds(10)}));
@@ -369,7 +369,8 @@ Result<fs::path> cache_directory_of(const std::string& version, const DownloadOp
   const auto base_url = TRY(base_url_of(options));
   if (base_url == kOfficialReleases) return cache_directory() / ("v" + version);
   auto name = base::sha256(base_url).substr(0, kNameLength);
-  // Otherwise one acceptance would also hold for all later commands.
+  // Cache unencrypted downloads separately, so that accepting the risk once does not carry over to
+  // later commands.
   if (base_url.starts_with("http://") && may_use_plain_http(options)) name += "-unencrypted";
   return cache_directory() / "mirrors" / name / ("v" + version);
 }

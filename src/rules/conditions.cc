@@ -69,8 +69,8 @@ Matches leaf_nodes(const ConditionInput& input) {
 
 // ---- settings
 
-// Returns nothing if the settings do not match the argument of a condition. Otherwise returns what a
-// finding should add to the name of their owner: the keys that matched, if the argument is a list.
+// Returns nullopt if the settings do not match the condition's argument. Otherwise returns details
+// for the finding: the matching keys if the argument is a list, or an empty string.
 std::optional<std::string> match_settings(const Json& settings, const Json& argument) {
   if (argument.is_text()) return match_settings(settings, Json::object({{argument.text(), "set"}}));
   if (argument.is_object())
@@ -85,7 +85,7 @@ std::optional<std::string> match_settings(const Json& settings, const Json& argu
   return keys ? std::optional(base::join(*keys, ", ")) : std::nullopt;
 }
 
-// An unreadable config is a separate finding, and has no keys here.
+// Treats an unreadable config as empty, since it is reported separately.
 Matches config_matches(const ConditionInput& input) {
   std::vector<std::string> matches;
   for (const auto& server : input.facts.servers) {
@@ -151,7 +151,7 @@ Matches consumer_matches(const ConditionInput& input) {
       streams.insert(asset.name);
   }
   auto own = input.argument;
-  if (!of_stream.is_null()) own.set("stream", "!set");  // which holds for every consumer
+  if (!of_stream.is_null()) own.set("stream", "!set");  // matches every consumer
   return match_assets(input, [&](const AssetFacts& asset) {
     const bool is_candidate =
         of_stream.is_null() ? !asset.stream.empty() : streams.contains(asset.stream);

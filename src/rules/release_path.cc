@@ -42,7 +42,7 @@ std::string recommended_path_text(const Rules& rules, const Facts& facts) {
 }  // namespace
 
 bool has_clustered_jetstream(const Facts& facts) {
-  // A server that does not respond may have it, too.
+  // Assume that an unresponsive server has JetStream enabled.
   const auto may_have_it = [](const auto& server) { return server.jetstream.value_or(true); };
   return std::ranges::count_if(facts.servers, may_have_it) > 1;
 }

@@ -15,7 +15,7 @@ namespace {
 constexpr base::milliseconds kConsumerPollInterval{200};
 constexpr base::nanoseconds kCensusInterval = std::chrono::seconds(1);
 constexpr int kCensusIdleFactor =
-    10;  // times its duration, for many subscriptions or a slow network
+    10;  // idle time as a multiple of the census duration, to throttle slow censuses
 constexpr int kMaxClientsInCensus = 1024;
 
 bool fits_census(const cluster::Sample& sample) {
@@ -110,7 +110,7 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
         client.node,
         kicked ? "done" : kicked.error().what);
     const std::lock_guard lock(mutex_);
-    // A repeated request cannot hit the client's next connection, which has another ID.
+    // Retrying after a timeout is safe: a client that has reconnected has a different ID.
     if (!kicked && kicked.error().code == base::ErrorCode::timeout) return;
     for (const auto& other : stalled) {
       if (other.node == client.node && other.cid == client.cid)

@@ -210,7 +210,7 @@ struct JsonWriter {
     return actions::scaled_groups_to_json(value);
   }
 
-  // An array, because the journal has one for each server every few seconds.
+  // Uses a compact array, because the journal stores each server's status every few seconds.
   static Json write(const cluster::ServerStatus& value) {
     Json json = Json::Array{value.state,
                             value.version,

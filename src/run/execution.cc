@@ -35,7 +35,7 @@ using playbook::Step;
 namespace {
 
 constexpr auto kWatchInterval = std::chrono::seconds(2);
-constexpr int kMaxDisturbances = 10;  // of one step
+constexpr int kMaxDisturbances = 10;  // attempts per step
 
 // Calls `work` for the executor of each member, and returns one of the errors.
 Result<void> for_each_member(RunnerContext& context,
@@ -110,7 +110,7 @@ Result<void> Execution::hold_lease() {
 Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome) {
   const base::CleanupScope cleanup;
   std::optional record = record_of(state());
-  // A slow server is no reason to keep someone else from finishing the run.
+  // Do not record a slow server as a failure, so that another operator can finish the run.
   if (outcome.reason == Reason::no_progress) record->failed_step.clear();
   if (outcome.is_final || !outcome.is_recorded) {
     record->server_ids.clear();
@@ -165,7 +165,8 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
   return facts && !facts->running ? &*add : nullptr;
 }
 
-// A server that is about to stop would lose the leadership again.
+// Leaders are moved only between node changes. Otherwise a server that is about to stop could
+// become a leader and force another election.
 bool Execution::may_move_leaders(const Step& step) const {
   const auto phase = state().phase_of(state().node_in_progress());
   return step.type().effect == playbook::Effect::none &&
@@ -179,7 +180,8 @@ actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
   return streams;
 }
 
-// The baseline begins with the first step of a member, when the temporary node has joined.
+// Starts, updates or stops the canary analysis. Its baseline begins at the first step on a member,
+// after the temporary node has joined.
 void Execution::observe_canary(const Step& step) {
   const auto& run = state();
   const bool has_template =
@@ -189,8 +191,8 @@ void Execution::observe_canary(const Step& step) {
   const bool begins =
       is_change && step.is_of_member() &&
       std::ranges::count(run.remaining_steps(), playbook::kAnalyzeCanary, &Step::action) > 0;
-  // Errors after the last analysis still belong in the summary. natsctl's own connections would
-  // delay the removal of the temporary node.
+  // Keep observing after the last analysis, so that late errors appear in the summary. Stop before
+  // the temporary node is removed, because natsctl's own connections would delay that.
   const bool is_needed =
       (begins || context.canary != nullptr) && !step.is_undo() && !step.type().removes_temp_node();
   if (begins && context.canary == nullptr) {
@@ -206,7 +208,7 @@ void Execution::observe_canary(const Step& step) {
 }
 
 std::vector<std::string> Execution::summarize_canary(const Outcome& outcome) {
-  // The errors of a rolled-back run have ended with the new version.
+  // After a rollback, errors caused by the new version no longer apply.
   if (!canary_.analysis.has_canary() || is_rolled_back(outcome.reason)) return {};
   const bool is_complete = state().remaining_steps().empty();
   if (is_complete)
@@ -230,7 +232,7 @@ Result<void> Execution::wait_for_consumers(const Step& step, const std::stop_tok
   const base::ProgressScope scope([&](const auto& text) { steps.report_progress(step, text); });
   auto surroundings = base::wait_context();
   surroundings.stop = stop;
-  // The limit matters only if leaders keep changing.
+  // The timeout is reached only if leaders keep changing.
   TRY(base::wait_until(
       {"waiting for consumers to resume after a leader change", std::chrono::seconds(10)},
       [&] { return context.readers->is_settled(); },
@@ -294,14 +296,14 @@ Result<void> Execution::run_with_retries(const Step& step,
                                          const Work& work) {
   for (int attempt = 1;; ++attempt) {
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
-    // A restart that may be under way neither waits for the temporary node nor fails with it.
+    // If a restart may be in progress, continue even if the temporary node is not ready or fails.
     const bool is_restarting = state().phase_of(step.node) == NodePhase::restarting;
     Result<void> done;
     if (const auto* lost = find_lost_temp_node(step)) {
       auto add = *lost;
       if (is_restarting) add.gate.reset();
       done = steps.execute(add, stop);
-      // A temporary Pod may have given way to a member. That is not a failure of `step`.
+      // The temporary Pod may have been removed to make room for a member. `step` has not failed.
       if (!done && done.error().code == ErrorCode::refused && done.error().risks.empty() &&
           platform::traits_of(context.plan.nodes.front().executor).starts_from_template)
         done = Error(ErrorCode::inconclusive, done.error().what);
@@ -398,7 +400,8 @@ std::vector<std::string> Execution::unresponsive_members() const {
   return names;
 }
 
-// A stream without a visible leader would be missing from a baseline, and its loss unnoticed.
+// Fails unless every Raft group has a leader. A leaderless stream would be missing from the
+// baseline, so data loss in it would go undetected.
 Result<void> Execution::check_complete(const cluster::Snapshot& snapshot) const {
   const auto& nodes = snapshot.nodes;
   if (std::none_of(nodes.begin(), nodes.end(), [](const auto& node) {

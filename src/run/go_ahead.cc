@@ -25,7 +25,7 @@ constexpr std::chrono::seconds kHoldInterval(3);
 constexpr std::size_t kMaxQuotedBytes = 200;
 constexpr std::size_t kMaxNodesInQuestion = 3;
 
-// Returns the member that the run has changed last, if it needs an approval. Empty: none does.
+// Returns the most recently changed member if it needs approval, or an empty string otherwise.
 std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
   const auto approve = state.oversight.approve;
   if (approve == Approve::never || (approve == Approve::first_node && !state.approved.empty()))
@@ -58,7 +58,8 @@ std::string quote_output(const std::string& output) {
   return ": " + base::printable(base::shortened(line, kMaxQuotedBytes));
 }
 
-// Runs the command of --hold-while. Returns why it holds the run; empty: it does not.
+// Runs the --hold-while command. Returns the reason to hold the run, or an empty string to
+// continue.
 std::string hold_reason(const Execution& run, const std::string& node) {
   const auto& oversight = run.state().oversight;
   // A failed `cd` exits with 1 in some shells, which would let the run continue.
@@ -98,7 +99,7 @@ Result<bool> wait_unless_stopped(Execution& run,
 }
 
 Result<GoAhead> wait_for_approval(Execution& run, const std::string& done, const Step& next) {
-  // The prompt describes the server, and the last step may just have moved leaders and clients to it.
+  // Take a fresh sample for the prompt: the last step may have moved leaders and clients.
   TRY(run.recorder.record(
       {.data = ClusterSampled{cluster::server_statuses(run.context.poller.fetch())}}));
   TRY(run.recorder.record({.step = next.id,

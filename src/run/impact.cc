@@ -33,7 +33,8 @@ using Lines = std::vector<std::string>;
 
 constexpr std::size_t kMaxAffected = 2;
 
-// Returns the ID of the rule; empty if there is none.
+// Returns the ID of an accepted rule that applies only until the upgrade completes, or an empty
+// string if there is none.
 std::string find_accepted_split(const RunState& state) {
   for (const auto& finding : state.findings) {
     const auto* rule = rules::built_in_rules().find(finding.id);
@@ -48,7 +49,8 @@ bool has_member_to_restart(const RunState& state) {
   });
 }
 
-// Returns "APP/ORDERS, APP/JOBS and 3 more"; empty if the stop has no such risk.
+// Lists the subjects of the risks of this kind, as in "APP/ORDERS, APP/JOBS and 3 more". Returns an
+// empty string if there are none.
 std::string subjects_of(const ImpactEvidence& evidence, const findings::Kind& kind) {
   std::vector<std::string> subjects;
   for (const auto& risk : evidence.risks) {
@@ -166,7 +168,7 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
       (reason == Reason::step_failed || reason == Reason::recovery_failed ||
        reason == Reason::clients_missing || reason == Reason::application_errors);
   if (auto lines = describe_loss(state, evidence); has_failed && !lines.empty()) return lines;
-  // A stream without new messages is the weakest evidence, since its publishers may have ended.
+  // A stream without new messages is weak evidence, because its publishers may have exited.
   auto certain = evidence;
   std::erase_if(certain.stalls, [](const auto& stall) {
     return stall.cause == cluster::Stall::Cause::no_messages;

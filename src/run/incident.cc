@@ -19,7 +19,7 @@ namespace {
 // A rollback restores only the version, so it cannot fix a problem caused by a config edit.
 bool can_undo_regression(const Execution& run) {
   const auto& state = run.state();
-  // The cluster had these defects before the run, too.
+  // Known defects of the old version do not block a rollback: the cluster had them before the run.
   const auto is_known_defect = [](const auto& finding) {
     return finding.id == "defective-release";
   };
@@ -29,8 +29,8 @@ bool can_undo_regression(const Execution& run) {
          std::ranges::all_of(run.find_rollback_obstacles(), is_known_defect);
 }
 
-// If another server already runs the new version, the version is not what is wrong with this
-// server.
+// Returns whether the only changed server can be rolled back. Returns false if another server ran
+// the new version before the run, because the version is then not the cause of the failure.
 bool can_roll_back_first_server(const Execution& run, const cluster::Snapshot& now) {
   const auto& state = run.state();
   const auto nodes = nodes_to_roll_back(state, now);
@@ -55,7 +55,8 @@ bool is_silent(const std::string& node, const cluster::Snapshot& now) {
   return !node.empty() && (sample == nullptr || !sample->healthz);
 }
 
-// Kubernetes replaces a lost Pod by itself, so a timeout in its absence says nothing about the change.
+// Returns whether a Pod is missing or not ready. Kubernetes replaces lost Pods automatically, so a
+// timeout in the meantime does not mean that the change failed.
 bool is_waiting_for_pod(const Execution& run) {
   const auto& plan = run.context.plan;
   if (!platform::traits_of(plan.nodes.front().executor).starts_from_template) return false;

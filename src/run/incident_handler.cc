@@ -32,7 +32,8 @@ using playbook::Step;
 Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step, const Error& failure) {
   if (run_.leases.conflict()) return failure;
   if (failure.code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
-  // A gate has already waited as long as there was progress, and a command must not run twice.
+  // Retry a step at most once. Never retry a gate, which has already waited until progress stopped,
+  // or a command, which must not run twice.
   const bool may_wait = !run_.steps.has_gate_failed() && !step.type().is_opaque() &&
                         repeated_steps_.insert(step.id).second;
   const auto response = decide_response(run_, failure, may_wait ? MayWait::yes : MayWait::no);
@@ -84,7 +85,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
   } else if (type.effect == playbook::Effect::reloads_config) {
     if (auto early = TRY(recover_together(run_, step, cause))) return *std::move(early);
   } else if (state.undo == std::vector{type.undo} && !step.node.empty()) {
-    TRY(undo_effects());  // a server that has not joined is of no use
+    TRY(undo_effects());  // remove the new server, which failed to join
   }
   const bool loads_config =
       type.effect == playbook::Effect::reloads_config || type.restarts_member();
@@ -100,8 +101,8 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
   const auto& state = run_.state();
   const auto& cause = failure.what;
   if (!changed_the_cluster(state) && !state.has_recovered_node) {
-    // The server may be down because another run is changing it; then the result must not suggest
-    // to start it.
+    // If another run holds the lease, it may have stopped the server. Report the lock instead of
+    // advising the operator to start the server.
     if (const auto status = run_.leases.read(); status && !status->obstacle.empty())
       return Outcome::finished(Reason::locked, status->obstacle);
     return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
@@ -110,7 +111,7 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
     return Outcome::paused(
         Reason::drift, cause.find(*change) == std::string::npos ? cause + "\n" + *change : cause);
   }
-  // A rollback would disconnect further clients.
+  // Pause if clients are missing, because a rollback would disconnect more of them.
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == clients::kMissingClients.id)
     return Outcome::paused(Reason::clients_missing, cause).unless_accepted(failure.risks);
@@ -123,7 +124,8 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
   return Outcome::finished(Reason::failed_and_rolled_back, cause).unless_accepted(failure.risks);
 }
 
-// A host that cannot be written must not keep the operator from ending the run.
+// Ignores I/O errors, so that the operator can end the run even if the lease cannot be written on a
+// host.
 EarlyOutcome IncidentHandler::take_lease() {
   const auto held = run_.hold_lease();
   if (held || held.error().code == ErrorCode::io) return {};
@@ -150,7 +152,8 @@ Result<EarlyOutcome> IncidentHandler::resume() {
   return EarlyOutcome(TRY(pause_or_roll_back(failure, decide_response(run_, failure))));
 }
 
-// Settles the node in progress, and the changed ones that may have stopped while natsctl was away.
+// Settles the node in progress, and any changed node that has stopped responding since natsctl last
+// ran.
 Result<EarlyOutcome> IncidentHandler::settle_nodes(Intent intent, const std::string& cause) {
   const auto now = run_.context.poller.fetch();
   for (const auto& node : playbook::members_of(run_.state().steps)) {

@@ -26,8 +26,8 @@ constexpr std::size_t kHashDigits = 16;
 constexpr std::string_view kHashKey = R"(,"hash":")";
 constexpr std::size_t kHashSuffix = kHashKey.size() + kHashDigits + 2;  // the key, the digits, "}
 
-// A node's change writes about thirty short lines, and a few with the JetStream state. The latter
-// are as long as the longest line so far.
+// Estimates the journal space for changing one node: about thirty short lines, and a few long ones
+// with the JetStream state. Each long line is assumed to be the size of the longest so far.
 constexpr std::size_t kShortLineBytes = 64 * 1024;
 constexpr std::size_t kLongLineCount = 6;
 
@@ -76,7 +76,7 @@ std::string journal_line(const Event& event, const std::string& previous_hash) {
 }
 
 // After a power failure, blocks that were never synced may read as zeros although later ones are
-// intact. Returns whether the text begins with such a line and has nothing but samples.
+// intact. Returns whether the first line contains such zeros and all events in `text` are samples.
 bool is_unsynced_end(std::string_view text) {
   constexpr std::string_view kEventKey = R"("event":")";
   if (text.find('\0') > text.find('\n')) return false;

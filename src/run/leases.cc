@@ -22,7 +22,7 @@ constexpr int kRecordFormat = 1;
 constexpr std::int64_t kMaxGeneration = std::int64_t{1} << 53U;
 constexpr int kMaxSwapAttempts = 3;
 
-// The commands that handle a lease must not renew it in turn.
+// Drops the keep-alive callback, so that lease commands do not trigger a recursive renewal.
 base::WaitContext without_callbacks() {
   const auto& outer = base::wait_context();
   return {.clock = outer.clock, .stop = outer.stop, .stop_cleanup = outer.stop_cleanup};
@@ -218,19 +218,19 @@ Result<void> Leases::hold(Claim claim) {
 void Leases::keep() {
   const std::unique_lock lock(mutex_, std::try_to_lock);
   if (!lock || !renewed_ || conflict_) return;
-  // The next hold() reports an error, before the next change.
+  // Ignore a failed renewal here: hold() reports it before the next change.
   if (clock_.wall() - *renewed_ >= kRenewInterval && !renew()) renewed_ = clock_.wall();
   const auto& temp = plan_.temp_node;
   if (!temp || conflict_ || clock_.wall() - kept_alive_ < temp->ttl / 8) return;
   const base::WaitScope scope(without_callbacks());
   kept_alive_ = clock_.wall();
-  static_cast<void>(executors_.at(temp->node.name)->keep_alive());  // else it is started again
+  static_cast<void>(executors_.at(temp->node.name)->keep_alive());  // restarted if it expires
 }
 
 std::vector<std::string> Leases::release(const std::optional<RunRecord>& record) {
   const base::CleanupScope cleanup;
   const std::lock_guard lock(mutex_);
-  // After a lost race for the lease, some copies may be those of this process.
+  // If this process lost the race for the lease, release the copies that it did write.
   if (!renewed_) write(Json(), found_);
   std::vector<std::string> unreleased;
   if (renewed_ && !conflict_) {

@@ -48,10 +48,10 @@ Move next_move(NodePhase phase, const Observation& seen, Intent intent) {
   if (intent == Intent::resume && server == target && phase < NodePhase::activated)
     return Move::skip_ahead;
   if (phase == NodePhase::pending) return Move::none;
-  if (server == previous) return Move::recover;  // which finds nothing to restart
+  if (server == previous) return Move::recover;  // the recovery skips the restart
   if (intent == Intent::resume && !is_returning(phase)) return Move::none;
   if (server == original) return Move::deactivate;
-  // The new release may be healthy by now, or the only one that can run.
+  // Keep the new version if it may have become healthy, or if a rollback is blocked.
   const bool may_stay =
       server == target || !seen.blocker.empty() || (server == restarting && !is_returning(phase));
   return may_stay && intent != Intent::recover ? Move::complete : Move::recover;
@@ -96,7 +96,7 @@ std::vector<Step> verifying_steps(const RunState& state, const std::string& node
 std::vector<Step> undo_steps(const RunState& state) {
   std::vector<Step> steps;
   auto open = state.undo;
-  // The order is that of the list, since a rollback may have added the effects in another one.
+  // Undo in reverse step order. A rollback may have left `state.undo` in a different order.
   for (const auto& step : state.steps.list) {
     const auto& action = step.type().undo.empty() ? step.action : step.type().undo;
     if (std::erase(open, action) == 0) continue;

@@ -33,7 +33,7 @@ class Settlement {
 
   Result<EarlyOutcome> settle(Intent intent, NodePhase phase) {
     const auto seen = observe();
-    // A host that cannot be reached is no reason to touch its server.
+    // If the host is unreachable, leave a pending or already changed server as it is.
     if (!seen && intent != Intent::roll_back && (is_changed(phase) || phase == NodePhase::pending))
       return EarlyOutcome();
     if (!seen && seen.error().code == ErrorCode::timeout) {
@@ -47,9 +47,9 @@ class Settlement {
     if (move == Move::none || is_left_to_operator(phase, *seen, intent)) return EarlyOutcome();
     if (move == Move::skip_ahead) return skip_ahead();
     if (move == Move::complete) return complete();
-    // A server with the new release, or a stopped one, is better than data loss.
+    // If reverting is blocked, leave the server upgraded or stopped rather than risk data loss.
     if (!seen->blocker.empty()) return not_recovered(Error(ErrorCode::refused, seen->blocker));
-    // A rollback that has paused after the restart is not a recovery from a failure.
+    // A rollback that paused after the restart resumes as a rollback, not as a failure recovery.
     const bool is_rollback = move == Move::roll_back ||
                              (intent == Intent::roll_back && phase == NodePhase::rolling_back &&
                               seen->server == ServerState::previous);
@@ -57,8 +57,8 @@ class Settlement {
   }
 
  private:
-  // The operator's command may restart the server, even with a different version. That does not
-  // complete the node's turn, and natsctl must not undo it.
+  // The operator's maintenance command may restart the server, even with a different version.
+  // natsctl neither counts the node as done nor undoes that restart.
   bool is_left_to_operator(NodePhase phase, const Observation& seen, Intent intent) const {
     return playbook::maintains(run_.state().steps, node_) && phase < NodePhase::activated &&
            intent != Intent::roll_back && seen.server != ServerState::down &&
@@ -145,7 +145,7 @@ class Settlement {
     TRY(run_.recorder.record(
         {.node = node_, .text = cause_, .data = RecoveryStarted{is_rollback}}));
     for (auto step : list) {
-      // All other steps look at the node first.
+      // Do not run a command twice. The other steps are idempotent.
       if (step.type().effect == playbook::Effect::runs_command &&
           run_.state().done.contains(step.id))
         continue;
@@ -157,7 +157,8 @@ class Settlement {
       if (restarts || code == ErrorCode::canceled || code == ErrorCode::inconclusive ||
           !has_reloaded())
         return give_up(move, std::move(done).error().in(step.id));
-      // A reload has not undone the change. The server still has clients, so it needs the quorum checks.
+      // The reload did not undo the change, so restart. The server still has clients, so use the
+      // quorum checks of a rollback.
       TRY(run_.record_failure(step, done.error()));
       return revert(Move::recover, true);
     }

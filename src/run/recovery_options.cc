@@ -24,7 +24,7 @@ namespace run {
 
 namespace {
 
-constexpr std::size_t kMaxSubjectsToAccept = 10;  // of one risk
+constexpr std::size_t kMaxSubjectsToAccept = 10;  // per risk
 
 using Arguments = std::vector<std::string>;
 
@@ -160,7 +160,7 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
     add("To repair", repair);
   if (can_continue) add(continue_label(state), continue_args);
   if (can_continue && !state.open_risks.empty()) {
-    // Only a refused rollback pauses a run for its findings.
+    // A run pauses with Reason::findings only if a rollback was refused.
     add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
         with(state.reason == Reason::findings ? roll_back : continue_args,
              {"--accept", findings::value_that_accepts(state.open_risks, kMaxSubjectsToAccept)}));

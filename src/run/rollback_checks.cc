@@ -25,7 +25,7 @@ const findings::Kind kRollbackImpossible(
                     "the JetStream store written by the new version. If any node cannot be rolled "
                     "back, natsctl rolls back none of them."});
 
-// Returns the plan of a run to `version`, which is staged on the nodes.
+// Returns a copy of `plan` that targets `version`, which is already staged on the nodes.
 plan::Plan with_staged_release(plan::Plan plan, const std::string& version) {
   plan.release = {.version = version, .binary = {}, .sha256 = {}};
   for (auto& node : plan.nodes)
@@ -44,7 +44,7 @@ findings::Findings find_obstacles(const plan::Plan& plan,
         fmt::format("The previous release {} is not available: {}.", version, binary.error().what),
         "Write a plan for that version, and run it with --playbook downgrade.")};
   }
-  // The checks raise the risks under their own IDs, which the operator can accept.
+  // Ignore the rules here. The checks report them under their own IDs, for use with --accept.
   auto tolerant = plan;
   for (const auto& rule : rules::descriptions())
     tolerant.policy.accept.add(rule.id);
@@ -65,7 +65,7 @@ findings::Findings check_rollback(const plan::Plan& plan,
     const auto version = state.version_before(node);
     if (version.empty()) continue;
     findings::append(found, find_obstacles(plan, state, node, live));
-    // A node that is only partly changed is recovered in any case.
+    // Skip the checks for a partly changed node, which must be recovered regardless.
     if (is_changed(state.phase_of(node)) || is_ahead(state, node, now))
       changed_by_release[version].push_back(node);
   }

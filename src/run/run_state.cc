@@ -51,7 +51,7 @@ struct Transition {
     state.paused_run = started.paused_run;
     if (!state.predecessor) return;
     state.scaled = state.predecessor->scaled;
-    // Only the run's own steps can undo something, whatever the record names.
+    // Inherit only those undo actions of the predecessor for which this run has a step.
     for (const auto& type : playbook::action_types()) {
       if (base::contains(state.predecessor->undo, type.undo) &&
           state.find_action(type.undo) != nullptr && !base::contains(state.undo, type.undo))
@@ -72,7 +72,7 @@ struct Transition {
   void operator()(const BaselineRecorded& recorded) const {
     for (const auto& [node, before] : recorded.baseline) {
       if (before.at_stop) {
-        state.before[node].at_stop = before.at_stop;  // it adds to the baseline of the node
+        state.before[node].at_stop = before.at_stop;  // keep the rest of the node's baseline
         state.at_last_stop = before.at_stop;
       } else {
         state.before[node] = before;
@@ -92,7 +92,7 @@ struct Transition {
 
   void operator()(const StepStarted& started) const {
     state.current = event.step;
-    // A playbook may change a node in several passes.
+    // Each change needs a new approval, because a playbook may change a node in several passes.
     if (started.changes) state.approved.erase(event.node);
     const auto* step = state.find(event.step);
     if (step == nullptr) return;
@@ -121,12 +121,12 @@ struct Transition {
     const auto* step = state.find(event.step);
     if (step == nullptr) return mark_undone(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
-    // A retired server must not return, and a move that has ended cannot be canceled.
+    // Retiring a server and moving replicas cannot be undone once complete.
     if (step->type().effect == playbook::Effect::retires_server ||
         step->type().effect == playbook::Effect::moves_replicas)
       std::erase(state.undo, step->type().undo);
     if (step->is_of_member()) advance(step->node);
-    // The gate has compared the data. What disappears later is not the work of this restart.
+    // The gate has verified the data, so later losses are not attributed to this restart.
     const auto before = state.before.find(step->node);
     if (before != state.before.end() && step->gate &&
         base::contains(step->gate->conditions, kNoDataLost))
@@ -139,7 +139,7 @@ struct Transition {
     state.message = event.text;
   }
 
-  // Only a recovery that was interrupted keeps the steps that it has done.
+  // An interrupted recovery keeps its completed steps. A new recovery starts from the beginning.
   void operator()(const RecoveryStarted& started) const {
     state.balance.clear();
     if (!is_returning(state.phase_of(event.node)))
@@ -156,7 +156,7 @@ struct Transition {
     for (const auto& step : state.steps.list) {
       if (step.node != event.node) continue;
       state.done.erase(step.id);
-      // What a hook has changed is unknown.
+      // Assume that a hook has changed the node, because its effects are unknown.
       if (step.type().effect == playbook::Effect::runs_command &&
           state.ever_touched.contains(step.id))
         state.has_recovered_node = true;
@@ -213,8 +213,8 @@ struct Transition {
     reopen_restoration();
   }
 
-  // The step that restores the replica counts succeeds even if it leaves some, for example while a
-  // server is down. The cause may have been repaired since.
+  // Marks the step that restores replica counts as pending if groups are still scaled. That step
+  // succeeds even if it skips groups, for example while a server is down, and a retry may work now.
   void reopen_restoration() const {
     const auto& list = state.steps.list;
     const auto last = std::find_if(list.rbegin(), list.rend(), [](const Step& step) {
@@ -248,7 +248,7 @@ struct Transition {
     state.nodes[node] = state.has_steps_left(node) ? NodePhase::verifying : NodePhase::done;
   }
 
-  // The steps that this action has undone are pending again.
+  // Marks the steps that the `undo` action has reverted as pending again.
   void mark_undone(const std::string& undo) const {
     if (std::erase(state.undo, undo) == 0) return;
     for (const auto& step : state.steps.list) {
@@ -256,7 +256,8 @@ struct Transition {
     }
   }
 
-  // The gates that the next node has passed say nothing about the time after a wait (I1).
+  // Marks the next node's gates as pending again, because their results are stale after a wait
+  // (I1).
   void repeat_turn() const {
     for (const auto& id : state.turn_until(event.step))
       state.done.erase(id);
@@ -363,7 +364,7 @@ RunRecord record_of(const RunState& state) {
   if (state.paused_run) record.paused_run = std::make_shared<const RunRecord>(*state.paused_run);
   if (earlier.playbook == state.playbook) record.server_ids = earlier.server_ids;
   for (const auto& [node, phase] : state.nodes) {
-    // A server that an unfinished command has restarted is not done.
+    // A restart by an unfinished maintenance command does not count as completing the node.
     const auto first =
         playbook::maintains(state.steps, node) ? NodePhase::restarting : NodePhase::preparing;
     if (phase >= first && state.before.contains(node))
@@ -371,7 +372,8 @@ RunRecord record_of(const RunState& state) {
   }
   if (record.node_in_progress.empty() && state.has_steps_left(earlier.node_in_progress))
     record.node_in_progress = earlier.node_in_progress;
-  // A new run detects on its own what blocks a pending or temporary node, and repeats staging and maintenance commands.
+  // Omit failures that a new run handles itself: it rechecks pending and temporary nodes, and
+  // repeats staging and maintenance commands.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
   if (failed != nullptr && failed->action != playbook::kMaintainHost &&
       !failed->type().adds_temp_node() && failed->action != "stage-release" &&

@@ -84,7 +84,7 @@ Result<std::string> RunStore::add(const std::string& cluster, base::WallTime now
   auto run =
       fmt::format("{}-{}-{}", format_timestamp(now), to_directory_name(cluster), random_suffix());
   TRY(base::create_directory(run_directory(run)));
-  // The plan can contain passwords, in the arguments of servers.
+  // Restrict access, because server arguments in the plan can contain passwords.
   std::error_code failure;
   fs::permissions(run_directory(run), fs::perms::owner_all, failure);
   if (failure)

@@ -107,7 +107,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
   run_.context.poller.ignore_jetstream(state().steps.toggles_jetstream);
   platform::invalidate_cached_facts();
   auto outcome = work();
-  // The clean-up is a change, too.
+  // Renew the lease first, because the cleanup also changes the nodes.
   if (run_.leases.is_held() && outcome && outcome->is_final) static_cast<void>(run_.hold_lease());
   const bool is_canceled =
       outcome ? run_.options.immediate.stop_requested() && outcome->reason != Reason::interrupted
@@ -119,7 +119,7 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
                 .is_final = conflict->reason == Reason::superseded || state().ever_touched.empty(),
                 .is_recorded = state().phase != Phase::finished};
   } else if (is_canceled) {
-    // Any other outcome may rest on canceled commands.
+    // Report an interruption, because canceled commands may have caused the original outcome.
     outcome = incidents_.interrupt();
     if (outcome) outcome->is_recorded = state().phase != Phase::finished;
   }
@@ -170,7 +170,8 @@ Result<Outcome> Runner::execute_steps() {
   }
 }
 
-// Returns whether an eviction has done what the member's restart would do.
+// Returns whether the member's Pod was already recreated from the current template, for example by
+// an eviction, and so needs no restart.
 bool Runner::has_current_template(const std::string& node, const cluster::Snapshot& now) const {
   const auto& context = run_.context;
   const auto* sample = now.find(node);
@@ -193,7 +194,7 @@ Result<bool> Runner::update_node_order(const Step& next) {
     if (state().done.contains(step.id) || state().phase_of(step.node) != NodePhase::pending)
       started.insert(step.node);
   }
-  // Also before a restart: its gate then counts for the first gate of the node that really follows.
+  // Also reorder just before a restart, so that its gate can serve as the next node's first gate.
   if (started.contains(next.node) && !next.type().restarts_member()) return false;
   const auto view = cluster::observe(run_.context.plan, run_.context.poller.latest());
   const auto order = playbook::reorder_remaining(state().steps, started, view);
@@ -229,8 +230,8 @@ Result<void> Runner::execute(const Step& step) {
         step, run_.options.graceful, [&](const auto& stop) { return prepare_change(step, stop); }));
   } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
-    // A command may have edited the config (I5). It may also have ended the server, which the
-    // latest sample does not show yet.
+    // A command may have edited the config (I5). If the check fails, retry with a fresh sample,
+    // because the command may also have stopped the server.
     if (!check_config(step.node)) {
       run_.context.poller.fetch(cluster::Freshness::health(step.node));
       TRY(check_config(step.node));
@@ -244,13 +245,14 @@ Result<void> Runner::execute(const Step& step) {
   return run_.execute(step, completes_node ? run_.options.immediate : run_.options.graceful);
 }
 
-// Before a node's first change, all other nodes are healthy (I1).
+// Prepares a node's first change: waits until all other nodes are healthy (I1), checks the node,
+// and records its baseline.
 Result<void> Runner::prepare_change(const Step& step, const std::stop_token& stop) {
   const auto& list = state().steps.list;
   const bool has_observed = std::any_of(list.begin(), list.end(), [&](const Step& earlier) {
     return earlier.node == step.node && earlier.gate && executed_.contains(earlier.id);
   });
-  // A reload takes no server away.
+  // A reload keeps the server available, so it does not need to wait for the other nodes.
   if (step.action != playbook::kReloadConfig) {
     TRY(run_.steps.wait_for_other_nodes(
         step,
@@ -265,7 +267,8 @@ Result<void> Runner::prepare_change(const Step& step, const std::stop_token& sto
   return run_.recorder.reserve();
 }
 
-// A command may have restarted the server. Only a further restart shows that its host has rebooted.
+// Records a new baseline if a command has restarted the server, so that this restart is not
+// mistaken for the host reboot.
 Result<void> Runner::renew_baseline(const Step& step) {
   const auto now = run_.context.poller.fetch();
   const auto* sample = now.find(step.node);
@@ -277,7 +280,8 @@ Result<void> Runner::renew_baseline(const Step& step) {
   return run_.record_baseline(snapshot, {step.node}, state().version_before(step.node));
 }
 
-// Another operator or tool may be restarting the server. Two of them would start it twice.
+// Fails if the server refuses clients. Another operator or tool may be restarting it, and
+// continuing could start it twice.
 Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto& context = run_.context;
   const auto now = context.poller.latest();
@@ -286,7 +290,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
   if (sample == nullptr || !sample->varz || executor == context.executors.end()) return {};
   const auto facts = TRY(executor->second->facts());
   const auto& member = *context.plan.find(node);
-  // The later steps wait for the successor of an evicted Pod.
+  // Later steps wait for an evicted Pod to be replaced.
   if (facts.is_restarting && platform::traits_of(member.executor).starts_from_template) return {};
   if (!platform::refuses_clients(member, sample->varz->port, facts)) return {};
   return Error(
@@ -297,7 +301,7 @@ Result<void> Runner::check_accepts_clients(const std::string& node) const {
                   node));
 }
 
-// The run may have been paused for days since the preflight.
+// Checks the node again before its change, because the preflight may have run days ago.
 Result<void> Runner::check_config(const std::string& node) const {
   const auto& context = run_.context;
   const auto& steps = state().steps.list;
@@ -311,7 +315,8 @@ Result<void> Runner::check_config(const std::string& node) const {
   return findings::refusal(found, context.plan.policy.accept);
 }
 
-// The verification of an earlier process says nothing about the cluster now (I14).
+// Repeats the final verification unless this process ran it, because an earlier result may be stale
+// (I14).
 Result<EarlyOutcome> Runner::repeat_verification() {
   const auto& list = state().steps.list;
   const auto verify = std::find_if(list.rbegin(), list.rend(), [](const Step& step) {
@@ -330,7 +335,8 @@ Result<void> Runner::record_lost_messages() {
   return run_.recorder.record({.data = LossRecorded{lost}});
 }
 
-// Each process has its own traffic probe, but a resume does not bring messages back (I12).
+// Describes the message loss that the traffic probe detected, including loss before the run was
+// resumed (I12).
 std::optional<std::string> Runner::find_lost_messages() const {
   if (auto loss = run_.options.loss ? run_.options.loss(Count::final) : std::nullopt) return loss;
   const auto& probe = run_.context.plan.probe;
@@ -341,7 +347,8 @@ std::optional<std::string> Runner::find_lost_messages() const {
       base::count_of(static_cast<std::size_t>(state().lost_messages), "confirmed message"));
 }
 
-// The journal cannot know that a server has failed by itself. The node in progress may be starting.
+// Reports unresponsive servers, whose failure the journal may not show. Skips the node in progress,
+// which may be starting.
 std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome) const {
   constexpr std::size_t kMaxNames = 5;
   auto names = run_.unresponsive_members();
@@ -355,7 +362,7 @@ std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome)
                       names.size() == 1 ? "it" : "them")};
 }
 
-// Returns what the platforms of the restarted members leave to the operator, each sentence once (I26).
+// Returns the manual follow-up tasks for the restarted members, without duplicates (I26).
 std::vector<std::string> Runner::collect_follow_ups() const {
   const auto now = run_.context.poller.latest();
   std::vector<const plan::Node*> nodes;
@@ -368,7 +375,7 @@ std::vector<std::string> Runner::collect_follow_ups() const {
   };
   for (const auto& node : run_.context.plan.nodes) {
     const auto* sample = now.find(node.name);
-    // The host of a silent server may be down, and would delay the end of the run.
+    // Skip unresponsive servers: their hosts may be down, which would delay the end of the run.
     if (sample != nullptr && !sample->varz) continue;
     if (is_restarted(node.name)) nodes.push_back(&node);
   }
@@ -427,7 +434,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
   return left;
 }
 
-// The platform must start the same release again (I26).
+// Makes the changes permanent, so that the platform starts the same version next time (I26).
 EarlyOutcome Runner::finish_changes() {
   if (state().command != kUpgrade || !playbook::operation_of(state().steps).is_rolling) return {};
   for (const auto& node : run_.context.plan.nodes) {
@@ -510,7 +517,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
     const auto is_in_doubt = [&](const std::string& key) {
       return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
     };
-    // A message in flight must not leave a stream in doubt, so those are compared for a moment longer.
+    // Compare inconclusive streams again, because an in-flight message may explain the difference.
     if (outcome.reason == Reason::succeeded || is_rolled_back(outcome.reason)) {
       const auto again =
           cluster::compare_streams(poller, {&state().accepted, &state().before}, {}, is_in_doubt);

@@ -65,8 +65,9 @@ StepWaiting waiting_for(const std::vector<gates::ConditionResult>& results) {
   return waiting;
 }
 
-// Returns the member that was changed last; empty while another one is being changed, or a rollback runs. Its
-// own gate may have passed on the last contact before its restart.
+// Returns the most recently changed member, or an empty string while another member is being
+// changed or during a rollback. That member may still lag, because its own gate may have passed
+// based on a last contact from before its restart.
 std::string last_restarted(const RunState& state) {
   if (state.request) return {};
   if (auto node = state.node_in_progress(); !node.empty())
@@ -242,7 +243,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   gates::RecoveryWatch recovery;
   const auto on_results = [&, restarted = last_restarted(state)](const auto& results) {
     const bool is_met = gates::all_met(results);
-    // The unmet conditions are only symptoms of a recovery, and many of them name other servers.
+    // Prefer the recovery progress. Unmet conditions are only symptoms, often on other servers.
     if (auto progress = recovery.describe(); !is_met && !progress.empty()) {
       report_progress(step, std::move(progress));
     } else {
@@ -357,13 +358,14 @@ Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
   };
   if (!TRY(context.wait_until(wait, are_ready)))
     return Error(ErrorCode::timeout, fmt::format("{} was not stopped: {}", step.node, unready));
-  // The wait may have been long.
+  // Check for external changes made during the wait.
   auto change = executor.find_external_change();
   return change.empty() ? Result<void>() : Error(ErrorCode::refused, std::move(change));
 }
 
-// Repeats the gates that the node's earlier steps have passed, such as safe-to-stop, in case that
-// draining took long. Does not apply to the recovery of a failed node, which depends on no other.
+// Repeats the gates that the node's earlier steps passed, such as safe-to-stop, because draining
+// may have taken a long time. Skipped when recovering a failed node, which must not wait for other
+// nodes.
 Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
                                                  const std::stop_token& stop) {
   const auto& state = recorder_.state();
@@ -394,7 +396,7 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
   return guard_.before_effect(step);
 }
 
-// Uses the poll with which the last gate has passed.
+// Records the JetStream state before a stop, using the poll that passed the last gate.
 Result<void> StepRunner::record_data_at_stop(const std::string& node) {
   const auto& before = recorder_.state().before;
   const auto first = before.find(cluster::kWholeCluster);
@@ -458,10 +460,12 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
     report_progress(step, done.error().what + "; retrying the start");
     done = apply_and_wait(step, stop);
   }
-  // A step whose commands were canceled has neither succeeded nor failed, whatever it says.
+  // If the step's commands were canceled, its result is unreliable. Report the cancellation
+  // instead.
   if (const auto running = base::check_canceled(); !running) done = running;
   if (!done) {
-    // The error has only the main cause, and report_progress() may have left out the last poll.
+    // Record the last poll: the error has only the main cause, and progress events are
+    // rate-limited.
     const auto& wait = attempt_.last_wait;
     if (!wait.text.empty() && done.error().what.find(wait.text) != std::string::npos)
       static_cast<void>(recorder_.record(wait));

@@ -32,7 +32,7 @@ std::string unknown_id_error(const std::string& id) {
       similar.empty() ? "natsctl explain lists all IDs" : "did you mean '" + similar + "'?");
 }
 
-// Leaves out what the command line and the start of the run may have added.
+// Serializes the plan without the fields that command-line options or starting the run may add.
 std::string text_without_additions(plan::Plan plan) {
   plan.policy.accept = {};
   plan.release.sha256.clear();

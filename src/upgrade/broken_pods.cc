@@ -19,7 +19,8 @@ namespace upgrade {
 
 namespace {
 
-// A server that runs may only be unhealthy because another one is.
+// Returns the outdated Pods that are not ready. A running server counts only if no other server is
+// unhealthy, because that could be the cause.
 std::vector<const plan::Node*> find_broken_pods(const Session& session,
                                                 const cluster::Snapshot& now) {
   std::vector<const plan::Node*> unhealthy;

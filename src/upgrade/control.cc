@@ -95,8 +95,9 @@ bool is_taken_over(Session& session, const run::RunState& state) {
           (status->record->run != state.run && !status->record->keeps_paused(state.run)));
 }
 
-// Checks a rollback, shows it, and asks. Returns the exit code if it is not to be executed. A live
-// run checks it by itself, when the node in progress serves again.
+// Checks a rollback, prints its plan and asks for confirmation. Returns an exit code if the
+// rollback must not proceed. An active run performs the checks itself, once its current node is
+// serving again.
 std::optional<int> review_rollback(Session& session,
                                    const run::RunState& state,
                                    const ControlOptions& options,
@@ -131,7 +132,7 @@ int undo_by_new_run(const Settings& settings,
   if (!source) return output::fail(settings.output, run::Reason::usage_error, source.error().what);
   auto& plan = source->of_run = load_plan_of_run(settings.store(), state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
-  // A rollback changes the same keys, with other effects.
+  // Do not reuse these acceptances: a rollback changes the same keys, but with different effects.
   std::erase_if(plan->policy.accept.entries, [](const auto& entry) {
     return findings::id_of(entry) == plan::kConfigChangeRisk ||
            findings::id_of(entry) == checks::kPermissionRevoked.id;
@@ -180,9 +181,9 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_tools(*plan)) return run::kUsageError;
   RunSummary summary;
-  {  // ends the polling of the session
+  {  // the session stops polling at the end of this scope
     Session session(settings, *std::move(plan));
-    session.complete_releases();  // if this fails, the releases that are staged already suffice
+    session.complete_releases();  // on failure, the already staged releases are enough
     MonitoringProxy proxy(session);
     if (const int exit_code = store.holder() ? run::kSuccess : proxy.open(true)) return exit_code;
     summary = proxy.after(resume(session, *run, *run_options));
@@ -216,12 +217,12 @@ int send_or_execute(const Settings& settings,
   if (!is_running && !options.dry_run) {
     if (const int exit_code = proxy.open(!is_rollback || options.yes)) return exit_code;
   }
-  // A run that was taken over only ends, so there is nothing to ask.
+  // Skip the confirmation for a run that was taken over, because the request only ends that run.
   if (is_rollback && (is_running || options.dry_run || !is_taken_over(session, state))) {
     if (const auto exit_code = review_rollback(session, state, options, is_running))
       return *exit_code;
   }
-  // The run may have stopped while the operator was reading.
+  // The run may have stopped during the confirmation prompt.
   if (is_running && store.holder()) return send_and_confirm(store, state, request);
   session.complete_releases();  // needed only if the temporary node was removed
   return proxy.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();

@@ -54,8 +54,8 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
   return obstacles;
 }
 
-// Removes the excluded applications. A pattern without a match is an error: the application that
-// was meant would be disconnected.
+// Removes the excluded applications. A pattern without a match is an error, because a typo would
+// disconnect the application that the operator meant to exclude.
 base::Result<void> exclude_applications(clients::Applications& applications,
                                         const std::vector<std::string>& patterns) {
   const auto all = applications;
@@ -76,7 +76,8 @@ base::Result<void> exclude_applications(clients::Applications& applications,
   return {};
 }
 
-// Returns one step per application, between those of a temporary node if that has to give access.
+// Returns one step per application, plus steps to add and remove a temporary node if one is needed
+// for system account access.
 playbook::Steps drill_steps(const Session& session,
                             const clients::Applications& applications,
                             const DrillOptions& options) {

@@ -18,7 +18,7 @@ namespace upgrade {
 
 namespace {
 
-// The same for every command that names the same servers.
+// Returns a directory that is the same for all commands that select the same servers.
 plan::fs::path draft_directory(const Session& session) {
   std::set<std::string> configs;
   for (const auto& node : session.plan.nodes)
@@ -90,7 +90,7 @@ base::Result<std::vector<std::string>> open_draft(const plan::fs::path& director
   return config::write_draft(directory, current);
 }
 
-// The variables may contain options, as in "code --wait".
+// $VISUAL and $EDITOR may contain options, as in "code --wait".
 base::Result<void> run_editor(const std::vector<std::string>& files) {
   std::vector<std::string> argv = {
       "sh", "-c", R"(eval "${VISUAL:-${EDITOR:-vi}}" '"$@"')", "editor"};

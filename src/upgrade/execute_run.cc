@@ -187,8 +187,8 @@ void write_report(const ActiveRun& active_run,
     output::print_error(written.error().what);
 }
 
-// Starts the thread that prints the events from now on. A slow reader of stdout blocks only that
-// thread. When it is stopped, it first prints all that is in the journal.
+// Starts a thread that prints new events, so that a slow reader of stdout cannot block the run.
+// When stopped, the thread first prints the remaining journal events.
 std::unique_ptr<base::Thread> start_view(const Session& session,
                                          const run::Journal& journal,
                                          const RunOptions& options) {
@@ -201,7 +201,7 @@ std::unique_ptr<base::Thread> start_view(const Session& session,
         if (const auto sent = run::send_request(store, run, answer, base::user_at_host()); !sent)
           output::print_error(sent.error().what);
       });
-  // follow() reports an error, because it reads the same lines again.
+  // A read error can be ignored here: follow() reads the same lines again and reports it.
   if (const auto earlier = reader.read()) {
     for (const auto& event : *earlier)
       view.add(event);
@@ -215,7 +215,7 @@ std::unique_ptr<base::Thread> start_view(const Session& session,
       });
 }
 
-// Likewise, but prints on stderr, and only each restart and what a long step waits for.
+// Like start_view(), but prints only restarts and the progress of long steps, to stderr.
 std::unique_ptr<base::Thread> start_brief_view(const Session& session,
                                                const run::Journal& journal) {
   constexpr auto kMaxSilence = std::chrono::seconds(15);
@@ -242,7 +242,8 @@ std::unique_ptr<base::Thread> start_brief_view(const Session& session,
   });
 }
 
-// The operator's commands are meant for the real nodes, whose names those of a sandbox share.
+// Disables the operator's commands in a rehearsal. Sandbox nodes have the same names as the real
+// nodes, so the commands would affect the real cluster.
 void skip_commands(std::vector<actions::Action>& actions) {
   for (auto& action : actions) {
     if (playbook::action_type(action.name).effect != playbook::Effect::runs_command) continue;
@@ -302,7 +303,7 @@ std::optional<base::nanoseconds> time_until(std::optional<base::Time> deadline,
 
 struct StartedProbe {
   std::unique_ptr<Traffic> traffic;
-  bool is_missing = false;  // the run needs it, and so pauses after its node in progress
+  bool is_missing = false;  // required but not running: pause after the current node
 };
 
 // Starts the plan's traffic probe. Fails only if the run must not continue without it.
@@ -312,7 +313,7 @@ Result<StartedProbe> start_probe(Session& session,
                                  const RunOptions& options) {
   auto traffic = Traffic::start(session, steps);
   if (traffic) return StartedProbe{.traffic = *std::move(traffic)};
-  // An abort or a rollback does not need it.
+  // An abort or a rollback does not need the probe.
   const bool is_needed = options.traffic == RunOptions::Traffic::required && !state.request;
   const auto failure = describe_probe_failure(session, traffic.error());
   // The probe may need the server that the run has stopped (I7).
@@ -338,7 +339,7 @@ RunSummary run_steps(Session& session,
                      run::Journal& journal,
                      const Execution& execution,
                      const RunOptions& options) {
-  // Ctrl-C also ends the reader in `natsctl upgrade | tee`; the run must still reach a safe point.
+  // Ctrl-C also kills tee in `natsctl upgrade | tee`, but the run must still reach a safe point.
   std::signal(SIGPIPE, SIG_IGN);
 
   const auto state = run::fold(journal.events());
@@ -396,9 +397,9 @@ RunSummary run_steps(Session& session,
   const bool is_asked_to_stop = has_request() || stops.graceful().stop_requested();
   active_run.store.clear_request(active_run.run);
   remove_finished_draft(session, runner.state());
-  active_run.lock.reset();  // the view may have to wait for its reader
+  active_run.lock.reset();  // unlock first, because the view may block on stdout
   write_report(active_run, journal, options.html);
-  view.reset();  // waits until it has printed all
+  view.reset();  // waits until all events are printed
   const auto reason = report_outcome(session, active_run, runner.state(), outcome, options);
   if (notifier) wait_for_last_posts(*notifier, session.settings);
   return {.reason = reason,
@@ -462,7 +463,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   if (release.sha256.empty()) {
     if (const auto digest = base::sha256_of_file(release.binary)) release.sha256 = *digest;
   }
-  // Pins the reviewed streams, since others may become busier. Later runs select their own.
+  // Pins the reviewed keep_online streams for this run only, because traffic may change the choice.
   const auto reusable = session.plan;
   if (new_run.kept_online) session.plan.policy.jetstream.keep_online = new_run.kept_online;
   const auto text = plan::write_plan(session.plan);

@@ -121,7 +121,7 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
   const auto events = reader.read();
   if (!events) return output::fail(events.error(), run::kInternalError);
   auto terminal = settings.terminal();
-  terminal.smart = terminal.smart && options.follow;  // without the live view, the waits are lines
+  terminal.smart = terminal.smart && options.follow;  // otherwise waits print as plain lines
   const bool is_text = settings.output == output::Output::text;
   output::RunView view(
       output::console().out(), is_text ? output::Output::text : output::Output::jsonl, terminal);

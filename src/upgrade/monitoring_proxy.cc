@@ -35,10 +35,10 @@ base::Result<void> remove_monitoring_proxy(Session& session) {
   return session.executors.at(session.plan.temp_node->node.name)->forget();
 }
 
-// A member that does not respond is left to the checks.
+// Succeeds if at least one member responds through the proxy. The checks report the others.
 base::Result<void> start_monitoring_proxy(Session& session) {
   constexpr auto kRouteTimeout = std::chrono::seconds(10);
-  TRY(apply_to_temp_node(session, "remove-temp-node"));  // an earlier one may have other ports
+  TRY(apply_to_temp_node(session, "remove-temp-node"));  // a leftover node may use other ports
   TRY(apply_to_temp_node(session, "add-temp-node"));
   const auto& nodes = session.plan.nodes;
   std::ptrdiff_t seen = 0;

@@ -28,7 +28,7 @@ std::pair<plan::Secret, std::string> webhook_source(const run::Oversight& oversi
 
 }  // namespace
 
-// `resume` may run in another directory.
+// Stores absolute paths, because `natsctl resume` may run in a different directory.
 run::Oversight oversight_of(const RunOptions& options, run::Oversight earlier) {
   std::error_code failure;
   const auto directory = run::fs::current_path(failure);

@@ -61,7 +61,7 @@ std::string as_sentence(std::string text) {
   return text.ends_with('.') ? text : text += '.';
 }
 
-// Prints an error as a mistake in the arguments, or as one finding for each of its lines.
+// Prints an error as a usage error, or as one finding per line.
 LoadedPlan refuse(const Settings& settings, const findings::Kind& kind, const base::Error& error) {
   if (const int exit_code = output::fail_if_interrupted(settings.output))
     return {.exit_code = exit_code};
@@ -104,7 +104,7 @@ base::Result<std::string> version_named_by(const PlanSource& source,
       "--image {}: the tag is not a full version; specify the version with --to", source.image));
 }
 
-// Returns the release after the options have replaced parts of it.
+// Returns `release` with the command-line overrides applied.
 base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Release release) {
   auto download = download_options();
   download.mirror = release.mirror;
@@ -227,7 +227,7 @@ int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
   return run::kSuccess;
 }
 
-// An unfinished run may have stopped a server, or left its temporary node.
+// Points out an unfinished run, which may have stopped a server or left its temporary node running.
 void mention_unfinished_run(const Settings& settings) {
   const auto store = settings.store();
   const auto latest = store.find({});
@@ -307,8 +307,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};
   discovered->plan.release.via = release->via;
-  // The running binary would contradict the version that the operator enters in the file. It
-  // stays only for unmonitored servers, which natsctl cannot check without a binary.
+  // Omit the running binary from a saved plan, because it would conflict with the version that the
+  // operator enters. Keep it for unmonitored servers, which natsctl cannot check without a binary.
   const bool is_written = !source.save.empty() || source.purpose == discover::Purpose::draft;
   if (is_written && !plan::is_watched_through_temp_node(discovered->plan))
     discovered->plan.release.binary = release->binary;

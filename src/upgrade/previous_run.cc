@@ -29,7 +29,7 @@ std::optional<run::RunState> find_previous_run(const run::RunStore& store, const
   if (runs.empty() || store.holder()) return {};
   for (auto id = runs.rbegin(); id != runs.rend(); ++id) {
     const auto events = run::load_journal(store.journal_of(*id));
-    if (!events) continue;  // it cannot be resumed
+    if (!events) continue;  // a run with an unreadable journal cannot be resumed
     auto state = run::fold(*events);
     if (state.command != "upgrade" || state.paused_run || !has_taken_effect(state)) continue;
     const auto previous = load_plan_of_run(store, state);

@@ -37,7 +37,8 @@ std::vector<std::string> describe_advisories(const rules::Advice& advice, bool v
                       lines.front())};
 }
 
-// The series stands for its last patch release, which may be later than the catalog.
+// Passes only the series to --to. That selects its latest patch version, which may be newer than
+// the catalog.
 std::string upgrade_command(const nats::Version& release, const Settings& settings) {
   auto arguments = settings.arguments;
   if (const auto command = std::ranges::find(arguments, "check"); command != arguments.end()) {

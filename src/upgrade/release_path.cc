@@ -56,7 +56,7 @@ plan::Release release_of_hop(const nats::Version& hop, const plan::Release& targ
   return {.version = hop.text(), .binary = {}, .sha256 = {}, .mirror = target.mirror};
 }
 
-// Returns the releases that may be hops. The error says why there are none.
+// Returns the candidates for intermediate versions, or an error that explains why there are none.
 base::Result<std::vector<nats::Version>> candidates_for(const plan::Release& target) {
   const auto lack = [](std::string why) {
     return base::Error(base::ErrorCode::not_found, std::move(why));
@@ -115,7 +115,7 @@ ReleasePath choose_path(const plan::Plan& plan,
     const auto& release = path.releases[i];
     const auto hop = rules::facts_of_hop(facts, path.releases[i - 1].version, release.version);
     findings::append(path.findings, rules::evaluate_upgrade(rules::built_in_rules(), hop));
-    // The computed hops have passed this check.
+    // Automatically chosen hops have already passed this check.
     if (target.via || i == hops.size()) findings::append(path.findings, check(release));
   }
   return path;

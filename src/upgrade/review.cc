@@ -83,7 +83,7 @@ std::string value_that_accepts(const findings::Findings& risks,
   return findings::value_that_accepts(entries, kMaxNamedSubjects);
 }
 
-// Returns the findings, and one line about what they leave out.
+// Formats the findings, with a footer on hidden notes and how to get details.
 std::string findings_section(const Settings& settings,
                              const findings::Findings& found,
                              const findings::Acceptances& accepted) {
@@ -131,8 +131,8 @@ std::string verdict_on(const findings::Findings& found,
                      run::command_line(settings.state_dir_option(), arguments));
 }
 
-// Polls at least twice. A healthy cluster has elections, too, and a busy server may miss a poll. Neither is
-// a finding, so this waits for them to pass. It does not wait for a server that has never answered.
+// Polls at least twice, and waits out leader elections and missed polls, which also occur in a
+// healthy cluster. Does not wait for a server that has never responded.
 cluster::Snapshot poll_between_elections(const Session& session) {
   constexpr auto kMaxElectionTime = std::chrono::seconds(10);
   std::set<std::string> seen;
@@ -176,8 +176,8 @@ ReleasePath path_of(const Session& session,
   });
 }
 
-// Adds the findings of the later hops. What the rules say about a release that natsctl cannot get
-// would only distract.
+// Adds the findings of the later hops. If a release is unavailable, drops the compatibility rule
+// findings, which would distract from that error.
 void add_findings_of_path(Review& review) {
   auto& found = review.findings;
   for (const auto& finding : review.path.findings) {
@@ -203,7 +203,8 @@ int review_unmonitored(Session& session) {
   return print_verdict(session.settings, found, session.plan.policy.accept);
 }
 
-// Returns whether the server has reloaded the config that alone makes its Pod outdated. Only a digest proves that (2.11+).
+// Returns whether the Pod is outdated only in its config, and the server has reloaded that config.
+// Requires the config digest (2.11+).
 bool has_reloaded(const Session& session, const std::string& name, base::Time deadline) {
   using enum platform::Deployment::ConfigUpdate;
   auto& executor = *session.executors.at(name);
@@ -225,7 +226,8 @@ bool has_reloaded(const Session& session, const std::string& name, base::Time de
   return is_loaded && *is_loaded;
 }
 
-// A restart that an unfinished run has made counts only if the template is still the same.
+// Determines which Pods still need a restart. A restart by an unfinished run counts only if the Pod
+// template has not changed since.
 void look_at_templates(const Session& session, plan::ClusterView& view) {
   const auto reload_deadline = session.clock->now() + std::chrono::seconds(20);
   for (auto& [name, node] : view.nodes) {
@@ -303,7 +305,7 @@ void omit_temp_node_that_cannot_run(Review& review,
     review.findings.push_back(kNoTempNode.at(temp->node.name, error.what, error.remedy));
 }
 
-// These return 0 to continue, or an exit code.
+// This function and the following ones return 0 to continue, or an exit code.
 int show_rehearsal(const Settings& settings, const RehearsalResult& result) {
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (settings.output == output::Output::text)
@@ -403,7 +405,7 @@ Review review_cluster(const Session& session,
   if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
     look_at_templates(session, view);
   operation_for(playbook.name).examine(session, review, view);
-  // It takes a request to each host, and matters only for a node that takes clients.
+  // This check queries every host, so run it only if the temporary node will take clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
     view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
   if (playbook::has_many_clients(cluster::total_clients(review.now)))
@@ -413,7 +415,8 @@ Review review_cluster(const Session& session,
   review.plan.policy.jetstream.keep_online = session.plan.policy.jetstream.keep_online;
   if (within_budget) review.kept_online = review.subjects_of(checks::kStreamCopied);
   add_findings_of_path(review);
-  // Other findings may be the effects of a live run, and their remedies would disturb it.
+  // If another run is active, it may have caused these findings, and their remedies would disrupt
+  // it.
   if (!unfinished.obstacle.empty()) review.findings.clear();
   findings::append(review.findings, check_take_over(unfinished, plan, playbook));
   return review;
@@ -457,7 +460,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
     return print_verdict(settings, found, accepted);
   if (is_text) output::print(findings_section(settings, found, accepted));
-  // Without a terminal, the question would fail after the rehearsal.
+  // Skip the rehearsal if the confirmation prompt would then fail for lack of a terminal.
   if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
       (confirmation.is_confirmed || output::can_ask())) {
     if (const int exit_code = require_rehearsal(settings, confirmation.rehearse()))

@@ -35,7 +35,8 @@ std::string command_that_saves_plan(const Settings& settings) {
   return run::command_line(settings.state_dir_option(), arguments);
 }
 
-// Returns the options of this command that a plan file does not replace. None has a secret.
+// Returns the options that later commands need in addition to the plan file. None contains a
+// secret.
 std::vector<std::string> options_for_later_commands(const Settings& settings) {
   const auto& auth = settings.auth;
   const auto& system = settings.system;
@@ -62,7 +63,7 @@ std::vector<std::string> options_for_later_commands(const Settings& settings) {
   return words;
 }
 
-// Unlike cluster::needs_upgraded_leader(), this foresees the replicas that the stream is going to get.
+// Like cluster::needs_upgraded_leader(), but accounts for the planned scale-up of the stream.
 bool will_need_upgraded_leader(const actions::Manual& manual, const cluster::RaftGroupView& group) {
   if (!group.consumer.empty() || !manual.scaled.contains(group.key()))
     return cluster::needs_upgraded_leader(manual.plan, group, manual.now);

@@ -32,7 +32,8 @@ namespace upgrade {
 
 namespace {
 
-// Monitoring alone cannot tell a server that is down from one that natsctl does not reach.
+// Marks the members known to be down. Monitoring alone cannot distinguish them from unreachable
+// ones.
 cluster::Snapshot with_down_members(const Session& session, cluster::Snapshot snapshot) {
   for (const auto& name : session.found_down) {
     if (auto& sample = snapshot.nodes[name]; !sample.varz) sample.refused = true;
@@ -130,7 +131,7 @@ class LiveRun {
   std::string progress_;  // of the current step
 };
 
-// A live run reports a recovery itself.
+// Describes what the active run is waiting for, or else any store recoveries in progress.
 std::string describe_wait(LiveRun& live_run, const cluster::Snapshot& now) {
   if (auto wait = live_run.describe_wait(); !wait.empty()) return wait;
   std::vector<std::string> recoveries;
@@ -152,7 +153,8 @@ void add_silent_peers(Session& session, const cluster::Snapshot& now) {
   }
 }
 
-// Takes a copy of the session, since a peer may be back at the next call.
+// Modifies a copy of the session, because a peer marked as down may have reconnected by the next
+// call.
 int print_status(Session session, LiveRun& live_run) {
   const auto now = session.poller->fetch();
   add_silent_peers(session, now);
@@ -209,7 +211,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
   do {
     if (!std::exchange(first, false)) {
       snapshot = {};  // avoids holding two snapshots in memory
-      // The poller asks once per second by itself.
+      // The poller already polls once per second, so fetch only for shorter intervals.
       snapshot =
           interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->latest();
     }

@@ -49,7 +49,8 @@ playbook::Steps addition_steps(const plan::Plan& plan) {
   return steps;
 }
 
-// Returns whether an upgrade would add the node only for its access to streams, as a runbook does then.
+// Returns whether an upgrade, and therefore a runbook, would add the temporary node only to access
+// streams.
 bool is_for_streams(Session& session) {
   const auto view = session.view();
   return playbook::only_gives_access(session.plan, view, /*may_take_clients=*/true) &&

@@ -57,7 +57,7 @@ const findings::Kind kOtherRunFirst(
                     "the new version stay on it.\n\nA repair can run while another run is paused. "
                     "If the repair stops partway, repeat it before doing anything else."});
 
-// PIDs are reused, so the start time is part of it: "4711.123456".
+// Returns the PID and the start time, as in "4711.123456", because PIDs are reused.
 std::string name_of_process(std::int64_t pid) {
   const auto id = base::identify(static_cast<int>(pid));
   return id ? fmt::format("{}.{}", id->pid, id->start_ticks) : "";
@@ -85,7 +85,7 @@ bool has_rejoined(const Session& session, const std::string& node) {
                                         {session.plan, step, now, {}, session.clock->now()}));
 }
 
-// Returns false if the server is down and nothing starts it.
+// Returns false if the server is down and is not being restarted.
 bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   const auto& node = record.node_in_progress;
   if (!session.plan.is_member(node)) return true;
@@ -166,7 +166,7 @@ plan::LeftOver left_over_of(const run::RunRecord& record,
   plan::LeftOver left{.node_in_progress = record.node_in_progress,
                       .has_added_replicas = !record.scaled.empty()};
   if (playbook.name == playbook::kEviction)
-    return left;  // the next node may have the same Pod again
+    return left;  // the same Pod may be evicted again from its next Kubernetes node
   for (const auto& [node, id] : record.server_ids) {
     const auto now = view.nodes.find(node);
     if (record.playbook == playbook.name && now != view.nodes.end() && now->second.reachable &&
@@ -226,7 +226,7 @@ std::string describe_unfinished_run(const run::Leases::Status& status) {
   } else if (!record.node_in_progress.empty()) {
     text += " It stopped at " + record.node_in_progress + ".";
   }
-  // The record does not say whether the run was being aborted or rolled back, but its journal does.
+  // Suggest `resume`, because only the journal shows whether an abort or rollback was in progress.
   text += " " + record.user + " can continue it with natsctl resume.";
   if (record.failed_step.empty())
     text += " To complete the original change from any machine, rerun its command.";

@@ -85,7 +85,7 @@ RunSummary execute_after_previous(Session& session, NewRun new_run, const RunOpt
   return summary;
 }
 
-// Returns the release that the runs after this one lead to, with their path.
+// Returns the final target release with its upgrade path, or nullopt if this is the last hop.
 std::optional<plan::Release> target_of(const ReleasePath& path) {
   if (path.releases.size() == 1) return std::nullopt;
   auto target = path.releases.back();
@@ -94,8 +94,9 @@ std::optional<plan::Release> target_of(const ReleasePath& path) {
   return target;
 }
 
-// The temporary node is best effort (I29). A firewall or a scheduler may keep it from joining,
-// which no check can predict. A rejection, however, is evidence about the members too.
+// Returns whether to retry without the temporary node, which is best effort (I29). A firewall or
+// the scheduler may keep it from joining, which no check can predict. Returns false if the cluster
+// rejected the node, because it may also reject restarted members.
 bool has_failed_for_temp_node(const plan::Plan& plan, const RunSummary& summary) {
   const auto state = run::fold(summary.events);
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
@@ -127,7 +128,7 @@ int verify_start(const Session& session, const RunOptions& options) {
   const auto& settings = session.settings;
   if (const auto url = webhook_url(oversight_of(options, options.inherited), session.plan); !url)
     return output::fail(settings.output, run::Reason::usage_error, url.error().what);
-  // The checks would only report the effects of the other run.
+  // Fail early if another run is active, because the checks would only report its side effects.
   const auto holder = settings.store().holder();
   if (!holder) return run::kSuccess;
   return output::fail(
@@ -141,7 +142,7 @@ int verify_start(const Session& session, const RunOptions& options) {
           run::command_line(settings.state_dir_option(), {"journal", "--follow"})));
 }
 
-// Returns the exit code if the review leaves nothing to ask.
+// Returns an exit code if the command ends without a confirmation prompt.
 std::optional<int> end_without_question(const Session& session, const Review& review) {
   const auto& settings = session.settings;
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
@@ -155,12 +156,12 @@ std::optional<int> end_without_question(const Session& session, const Review& re
   return run::kSuccess;
 }
 
-// How the operator has answered on the command line.
+// The confirmation and rehearsal options from the command line.
 struct Consent {
   bool yes = false;
   Rehearse rehearse = nullptr;
   bool must_rehearse = false;
-  findings::Findings of_last_attempt = {};  // which no check can find again
+  findings::Findings of_last_attempt = {};  // findings that the checks cannot reproduce
 };
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
@@ -237,7 +238,7 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
     auto& temp_node = session.plan.temp_node;
     session.plan.policy.accept = hop.plan.policy.accept;
     if (temp_node) temp_node->use = hop.plan.temp_node->use;
-    // The binary may be downloaded only now, so the checks have not seen it yet.
+    // Review again: the download needed confirmation, so the binary has not been checked yet.
     if (!review.subjects_of(release::kMirrorUnencrypted).empty()) continue;
 
     // Run.
@@ -274,8 +275,8 @@ base::nanoseconds time_left_to_settle(Session& session, const run::RunState& las
   return left;
 }
 
-// Waits for that, and shortens the time that is left of the deadline. Returns why the path pauses, if it
-// does.
+// Waits for time_left_to_settle(), and subtracts the wait from `time_left`. Returns a reason if the
+// upgrade must pause.
 std::optional<run::Reason> let_settle(Session& session,
                                       const run::RunState& last_hop,
                                       std::optional<base::nanoseconds>& time_left) {
@@ -350,7 +351,7 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
           settings, is_signal ? run::Reason::interrupted : run::Reason::paused, state, *next);
     }
     if (settings.output == output::Output::text) output::print("\n");
-    // A hop that fails is repeated with the command that began the path.
+    // Keep the original arguments, so that a failed hop can be retried with the original command.
     auto of_path = settings;
     of_path.arguments = state.arguments;
     Session session(of_path, *std::move(next));

@@ -23,7 +23,7 @@ std::optional<RunOptions> with_site(const Settings& settings, RunOptions options
 
 void show_on_site(web::Site& site, const std::string& run) {
   site.show(run);
-  // On stderr, because stdout may be JSON. The log of the run must not get the token.
+  // Print to stderr, because stdout may be JSON. The URL's token must not appear in the run's log.
   output::print_error("watch at " + site.url());
   if (const auto url = site.url(web::Role::viewer); !url.empty())
     output::print_error("read-only: " + url);

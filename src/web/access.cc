@@ -88,7 +88,8 @@ bool is_known_host(const std::string& header, const plan::Address& own) {
   return !is_loopback(own) && host == base::lower(base::host_name());
 }
 
-// Browsers send Sec-Fetch-Site only to the loopback and with TLS. Other clients send neither header.
+// Falls back to Origin, because browsers send Sec-Fetch-Site only to loopback or HTTPS addresses.
+// Other clients send neither header.
 bool is_from_other_site(const HttpRequest& request) {
   if (const auto site = request.header("sec-fetch-site"); !site.empty())
     return site != "same-origin";

@@ -16,7 +16,7 @@ namespace web {
 
 namespace {
 
-// Returns the source expression by which a policy permits an inline script or style.
+// Returns the Content-Security-Policy hash source that allows an inline script or style.
 std::string hash_source(std::string_view text) {
   const auto hex = base::sha256(text);
   std::string digest;
@@ -35,7 +35,7 @@ std::string security_policy(bool is_live) {
   return is_live ? kOfFile + "; connect-src 'self'" : kOfFile;
 }
 
-// No text in the data may end its element, as "</script>" would.
+// Escapes '<', so that "</script>" in the data cannot close the element.
 std::string json_in_html(const base::Json& data) {
   std::string text;
   for (const char c : base::printable(data.dump()))

@@ -16,7 +16,7 @@ namespace {
 using playbook::Effect;
 using run::Reason;
 
-// Ends a text with a period. Its first letter stays, because it may be that of a name.
+// Appends a period if needed. Does not capitalize the text, because it may start with a name.
 std::string sentence(const std::string& text) {
   return text.empty() || text.ends_with('.') || text.ends_with('?') ? text : text + ".";
 }
@@ -66,7 +66,7 @@ std::string describe_failure(const PageState& page) {
                      consequence);
 }
 
-// Returns whether the cluster serves its clients or needs help, as the exit code promises it.
+// Says whether the cluster is still serving clients or needs intervention, based on the exit code.
 std::string describe_urgency(Reason reason) {
   if (exit_code_of(reason) == run::kManualIntervention) return "Manual intervention is required.";
   return exit_code_of(reason) == run::kFailed ? "The cluster is still serving clients." : "";

@@ -65,11 +65,11 @@ class Connection final : public httplib::Stream {
     if (tls != nullptr) bio_.reset(BIO_push(BIO_new_ssl(tls, 0), bio_.release()));
   }
 
-  // Takes what has arrived of the request. Returns whether more is to come.
+  // Reads the available request bytes. Returns whether more are expected.
   bool receive() {
     std::array<char, 4096> piece{};
     while (!has_request() && (head_bytes_ > 0 || request_.size() < kMaxRequestBytes)) {
-      ERR_clear_error();  // of the other connections of this thread
+      ERR_clear_error();  // clear errors from other connections on this thread
       const int count = BIO_read(bio_.get(), piece.data(), static_cast<int>(piece.size()));
       if (count <= 0) return BIO_should_retry(bio_.get());
       request_.append(piece.data(), static_cast<std::size_t>(count));
@@ -86,7 +86,7 @@ class Connection final : public httplib::Stream {
 
   bool is_late() const { return SteadyClock::now() > request_deadline_; }
 
-  // What must happen before the last call can be repeated.
+  // Returns the poll event to wait for before retrying the last read or write.
   pollfd awaited() const {
     return {*socket_, static_cast<short>(BIO_should_write(bio_.get()) ? POLLOUT : POLLIN), 0};
   }
@@ -140,7 +140,7 @@ class Connection final : public httplib::Stream {
     }
   }
 
-  // Waits until the last call can be repeated. Returns false if it has failed, or if time is up.
+  // Waits until the last read or write can be retried. Returns false on error or timeout.
   bool wait(base::Time deadline) const {
     if (!BIO_should_retry(bio_.get())) return false;
     auto ready = awaited();
@@ -265,7 +265,7 @@ class HttpServer::Listener final : private httplib::Server {
     ::fcntl(*socket_, F_SETFL, O_NONBLOCK);
     ::listen(*socket_, SOMAXCONN);  // cpp-httplib's backlog is 5
     thread_ = std::jthread([this, is_urgent] {
-      // On Linux this concerns one thread, and those that it starts.
+      // On Linux, setpriority() affects only this thread and the threads it starts.
       const auto thread = static_cast<id_t>(::gettid());
       if (!is_urgent)
         ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness);

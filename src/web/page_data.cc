@@ -21,7 +21,7 @@ using base::Json;
 using output::StepResult;
 using output::StepStatus;
 
-constexpr std::size_t kMaxConditions = 12;  // of a step; a gate may have some for each node
+constexpr std::size_t kMaxConditions = 12;  // per step; a gate may have several per node
 
 std::string rounded_duration(base::nanoseconds duration) {
   if (duration < std::chrono::seconds(10)) return base::format_seconds(duration);
@@ -81,8 +81,8 @@ struct StepGroup {
   std::vector<const StepResult*> steps = {};
 };
 
-// A member has one group, and another one for its recovery. The other steps are grouped as they
-// follow each other.
+// Groups steps by member, with a separate group for a member's recovery. Other steps are grouped if
+// they are consecutive.
 std::vector<StepGroup> group_steps(const std::vector<const StepResult*>& steps) {
   std::vector<StepGroup> groups;
   for (const auto* step : steps) {

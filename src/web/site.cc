@@ -23,7 +23,7 @@ constexpr base::milliseconds kMinUpdateInterval{500};
 constexpr int kIdleFactor = 20;  // the updates of a large run take at most 5 % of a core
 constexpr std::chrono::seconds kHeartbeatInterval{3};  // a write detects a disconnected client
 
-// Adds the new events to the page, and finds out whether a process executes the run.
+// Applies new events to the page, and checks whether a process is still executing the run.
 base::Result<void> update(PageState& page,
                           run::JournalReader& reader,
                           const run::RunStore& store,
@@ -35,11 +35,11 @@ base::Result<void> update(PageState& page,
     return !events.empty();
   };
   const bool has_news = TRY(read());
-  // Testing a free state lock takes it for a moment, and could make `natsctl resume` fail. So it is
-  // tested only if the run shows signs of life.
+  // Probing the state lock briefly acquires it, which could make `natsctl resume` fail. Probe it
+  // only if there are new events or the run was active.
   const bool may_be_active = has_news || page.is_active;
   page.is_active = !page.state().reason && may_be_active && store.is_active(run);
-  // The process may have written its last event and left since the first read.
+  // The process may have written its last event and exited since the first read.
   if (!page.is_active && TRY(read())) page.is_active = !page.state().reason;
   page.pending = page.is_active ? store.pending_request(run) : std::nullopt;
   return {};
@@ -52,7 +52,7 @@ base::Result<std::unique_ptr<Site>> Site::start(const Options& options, run::Run
   std::unique_ptr<Site> site(new Site(std::move(access), std::move(store)));
   const auto handler = [self = site.get()](const HttpRequest& request) {
     auto response = self->respond(request);
-    // The page has the rest of its policy in a meta element, where this directive has no effect.
+    // Browsers ignore frame-ancestors in the meta element that holds the rest of the policy.
     response.headers.insert({{"Content-Security-Policy", "frame-ancestors 'none'"},
                              {"Cache-Control", "no-store"},
                              {"Cross-Origin-Resource-Policy", "same-origin"},
@@ -155,7 +155,7 @@ HttpResponse Site::respond(const HttpRequest& request) {
 }
 
 HttpResponse Site::stream_events(Role role) {
-  // The deleter counts the stream out when the response is destroyed.
+  // The deleter decrements the stream count when the response is destroyed.
   const bool is_full = ++streams_ > (role == Role::controller ? kMaxStreams : kMaxViewers);
   const std::shared_ptr<std::atomic<int>> counted(&streams_, [](auto* streams) { --*streams; });
   if (is_full) return {.status = 503, .body = "Too many viewers are connected.\n"};
@@ -166,7 +166,7 @@ HttpResponse Site::stream_events(Role role) {
     if (!sent) return std::nullopt;
     return sent == previous ? ":\n\n" : sent->event;
   };
-  // The header keeps nginx from holding the events back.
+  // X-Accel-Buffering stops nginx from buffering the events.
   return {.type = "text/event-stream",
           .headers = {{"X-Accel-Buffering", "no"}},
           .stream = std::move(next)};

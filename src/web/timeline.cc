@@ -64,7 +64,7 @@ void Timeline::Meter::read(const cluster::ServerStatus& status) {
                              status.out_msgs < reading.out_msgs;
   const auto before = has_restarted ? cluster::ServerStatus() : reading;
   const double seconds = base::to_seconds(status.uptime - before.uptime);
-  if (seconds <= 0) return;  // it has not been polled since
+  if (seconds <= 0) return;  // no new sample since the last reading
   received = static_cast<double>(status.in_msgs - before.in_msgs) / seconds;
   sent = static_cast<double>(status.out_msgs - before.out_msgs) / seconds;
   reading = status;
@@ -100,7 +100,7 @@ void Timeline::add_sample(const run::ClusterSampled& sample) {
     const auto status = at == sample.servers.end() ? cluster::ServerStatus() : at->second;
     point.clients.push_back(status.clients);
     if (status.leadership) point.lag = point.lag.value_or(0) + status.leadership->lag;
-    // The first reading of a counter only sets its start.
+    // The first reading of a counter only sets its baseline.
     if (!meters_.contains(node) && status.version.empty()) continue;
     auto& meter = meters_.try_emplace(node, Meter{.reading = status}).first->second;
     meter.read(status);
@@ -118,7 +118,7 @@ void Timeline::add_sample(const run::ClusterSampled& sample) {
   points_.push_back(std::move(point));
 }
 
-// A restart lasts from the move of the clients until the new server has passed its gate.
+// A restart lasts from the start of the drain until the restarted server passes its gate.
 void Timeline::track_restart(const run::Event& event, const playbook::ActionType& action) {
   const bool is_open = !restarts_.empty() && !restarts_.back().until;
   const bool has_failed = event.is<run::StepFailed>();

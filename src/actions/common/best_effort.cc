@@ -14,7 +14,7 @@ namespace {
 base::Result<void> refuse_risks(Context& context,
                                 const BestEffortTask& task,
                                 const Failures& failures) {
-  // A group also fails if an application has just deleted it.
+  // Poll again to skip groups that failed only because an application deleted them.
   const auto now = TRY(poll_all_streams(context));
   findings::Findings risks;
   for (const auto& [key, group] : cluster::raft_groups(now)) {

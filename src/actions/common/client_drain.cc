@@ -25,6 +25,20 @@
 
 #include <fmt/core.h>
 
+// Lame duck mode disconnects clients on a fixed schedule, whether or not they manage to reconnect.
+// A drain uses feedback instead, and has four phases:
+//
+// 1. Select the clients to move. In a large cluster, these may be only the busiest ones.
+// 2. Move any auth callout service that is connected only to this server, because other clients
+//    need it to authenticate when they reconnect.
+// 3. Notify the clients, and wait while they leave on their own.
+// 4. Disconnect the rest in batches. As in TCP slow start, batches grow only while reconnects
+//    succeed, so a problem affects few clients.
+//
+// While the client port is open, a disconnected client may reconnect to the same server. If it
+// appears to know other servers, a drain before a restart stops with `needs_closed_port` and
+// resumes in lame duck mode, skipping phases 2 and 3. Otherwise, the client is left connected:
+// disconnecting it after the port closes would keep it offline until the server has restarted.
 namespace actions {
 
 namespace {
@@ -43,7 +57,7 @@ constexpr base::nanoseconds kHiddenLoginTime = std::chrono::milliseconds(250);
 constexpr base::nanoseconds kKickInterval = std::chrono::milliseconds(10);    // see disconnect()
 constexpr base::nanoseconds kMaxKickSpread = std::chrono::milliseconds(500);  // of one batch
 constexpr int kGrowthByRate = 8;  // from one batch to the next
-// Larger batches leave no time to wait for single clients.
+// The largest batch in which each disconnect waits for a pause in the client's traffic.
 constexpr std::size_t kMaxTimedBatch = 50;
 constexpr base::nanoseconds kTlsKickInterval = std::chrono::milliseconds(100);
 constexpr base::nanoseconds kNoResponse = std::chrono::milliseconds(1);  // as a timeout
@@ -55,7 +69,7 @@ constexpr int kMaxStalledBatches = 3;
 constexpr int kMaxCalloutMoves = 2;
 constexpr base::nanoseconds kCalloutTimeout = std::chrono::seconds(30);
 
-// A server handles requests in their order. So only the last of a series waits for its response.
+// A server handles requests in order, so only the last request of a series needs to be awaited.
 enum class Response { awaited, ignored };
 
 // `operation` is LDM or KICK. A client that has already disconnected is not an error; the server's
@@ -102,13 +116,13 @@ bool must_be_moved(const nats::ConnInfo& client) {
          !cluster::is_leaf_node(client);
 }
 
-// Clients without credentials connect instantly.
+// Returns whether the client has to authenticate but monitoring cannot show its progress.
 bool hides_login(const nats::ConnInfo& client) {
   return !client.authorized_user.empty() && !clients::is_auth_observable(client);
 }
 
-// Returns when a request that is sent at once reaches the server at the start of a pause in the
-// client's traffic. The server's clock is only compared with itself.
+// Waits until a request sent now would reach the server at the start of a pause in the client's
+// traffic. Server timestamps are only compared with each other, so clock skew does not matter.
 Result<void> wait_for_pause(const Context& context,
                             const std::function<Result<base::Json>(const base::Json&)>& fetch_connz,
                             const nats::ConnInfo& client) {
@@ -126,7 +140,7 @@ Result<void> wait_for_pause(const Context& context,
     // While the server is busy, its timing is irregular and a reconnect is slow.
     const bool is_irregular = round_trip > *interval / 4 || idle > *interval;
     if (is_irregular && attempt < kMaxAttempts) continue;
-    if (idle >= 2 * *interval) break;  // it is in a long pause already
+    if (idle >= 2 * *interval) break;  // the client is already idle
     return context.pause(clients::delay_until_pause(*interval, idle + round_trip));
   }
   return {};
@@ -159,8 +173,8 @@ class ClientDrain {
   }
 
  private:
-  // A timed disconnect saves messages only for a client that receives many. Once the server is in
-  // lame duck mode, moving the others as well would only add to its own rate.
+  // In a large cluster, limits the drain to the busiest clients, since only they lose fewer
+  // messages with a timed disconnect. Lame duck mode disconnects the others at its own rate.
   Result<void> select_clients() {
     if (!mover_.moves_by_rate() || if_not_moved_ == IfNotMoved::retry) return {};
     if (mode_ == ServerMode::normal &&
@@ -184,7 +198,8 @@ class ClientDrain {
     return !spared_.contains(client.cid) && (!selected_ || selected_->contains(client.cid));
   }
 
-  // In a large cluster, new clients keep arriving for as long as the port is open.
+  // Returns whether only a few newly connected clients remain. In a large cluster, new clients keep
+  // arriving for as long as the port is open.
   bool are_few_newcomers(const std::vector<nats::ConnInfo>& clients,
                          std::uint64_t newest_notified) const {
     return mover_.moves_by_rate() && mode_ == ServerMode::normal &&
@@ -215,7 +230,7 @@ class ClientDrain {
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::omit));
       const auto service =
           std::ranges::find(all, std::pair(node_, instances.at(node_)), &clients::Connection::id);
-      if (service == all.end()) return {};  // it has left by itself
+      if (service == all.end()) return {};  // the service has already disconnected
       TRY(expect_reconnects(context_, node_));
       TRY(BatchMover(context_).move(node_, {service->client}, all));
       instances = TRY(wait_for_auth_callout(account));
@@ -251,7 +266,7 @@ class ClientDrain {
 
   Result<void> close_in_batches() {
     const auto newest_notified = newest_client_;
-    int returned = 0;  // of the previous batch, if that decides whether the drain stops
+    int returned = 0;  // clients of the last batch that reconnected here (IfNotMoved::stop)
     for (int stalled = 0; context_.clock.now() < mover_.deadline();) {
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       auto clients = busiest_first(all);
@@ -260,7 +275,8 @@ class ClientDrain {
         result_.needs_closed_port = can_close_port_;
         return {};
       }
-      // Those that have come back are first: nats.js tries the same server once before the next.
+      // Retry clients that reconnected here first: nats.js tries the same server once before
+      // others.
       std::stable_partition(clients.begin(), clients.end(), [&](const auto& client) {
         return client.cid > newest_notified;
       });
@@ -306,8 +322,9 @@ class ClientDrain {
     return clients;
   }
 
-  // Otherwise the clients may know only this server, and would have none for the whole grace period.
-  // nats.js reorders its servers when the cluster changes. Other libraries need evidence that their host reaches another server.
+  // Returns whether clients that reconnected to this server can probably reach another one. If not,
+  // they would be offline for the whole grace period. nats.js reorders its servers when the cluster
+  // changes. For other libraries, a client from the same host must be connected elsewhere.
   bool has_returned_by_chance(const std::vector<nats::ConnInfo>& batch,
                               const clients::Connections& all,
                               bool is_second_attempt) const {
@@ -375,7 +392,7 @@ class ClientDrain {
   const plan::Policy::Drain& drain_;
   const std::string node_;
   const bool can_close_port_;        // in lame duck mode, only HTTP monitoring lists the clients
-  std::uint64_t newest_client_ = 0;  // of the recorded ones
+  std::uint64_t newest_client_ = 0;  // the highest connection ID recorded so far
   std::set<std::uint64_t> spared_;   // auth callout services that do not move
   std::optional<std::set<std::uint64_t>> selected_;  // by ID; unset if all clients are moved
   const int total_clients_ = cluster::total_clients(context_.poller.latest());
@@ -487,7 +504,7 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
   bool is_slow = false;
   if (rate_mover_) {
     auto arrivals = TRY(rate_mover_->move(node, batch, kick, deadline_));
-    // So few clients do not show in the counts.
+    // The batch is too small to show in the connection counts, so track each client.
     if (sent < clients::ReconnectWindow::min_batch_size(total_clients_) &&
         context_.clock.now() < deadline_)
       arrivals = TRY(wait_for_each(node, batch, all, is_slow));
@@ -520,7 +537,7 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
               });
     if (next.missing.size() < arrivals.missing.size()) last_arrival = context_.clock.now();
     arrivals = std::move(next);
-    // They may be on a server that natsctl cannot see.
+    // The missing clients may have reconnected to an unmonitored server.
     if (now && context_.plan.has_unmonitored_servers() &&
         context_.clock.now() - last_arrival >= kReactionTime) {
       arrivals.moved += static_cast<int>(arrivals.missing.size());
@@ -565,8 +582,7 @@ Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& no
                            : DrainResult();
   if (drained.obstacle) return *drained.obstacle;
   add_notes(context, drained);
-  // A server without clients exits immediately, so natsctl's own connection must not be the last
-  // one.
+  // Move natsctl's own connection away, so that a server with no other clients exits immediately.
   system->avoid(net::client_url(node));
   static_cast<void>(system->verify());  // reconnects by a request through another server
   return drained.needs_closed_port ||

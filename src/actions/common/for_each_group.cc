@@ -14,7 +14,7 @@ namespace actions {
 
 namespace {
 
-// Workers share a connection only if their groups are in the same account.
+// Each account needs its own connection, so the number of workers is capped if there are many.
 std::size_t count_workers(const Groups& groups, Concurrency concurrency) {
   std::set<std::string_view> accounts;
   for (const auto* group : groups)

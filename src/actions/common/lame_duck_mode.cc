@@ -36,10 +36,10 @@ constexpr auto kNoticePollInterval = std::chrono::milliseconds(20);
 constexpr auto kUnobservedNoticeDelay =
     std::chrono::seconds(1);  // if the notification cannot be observed
 
-// The platform uses force only after natsctl has had the time for gentler signals.
+// Extra time for natsctl to try gentler signals before the platform kills the server.
 constexpr auto kEscalationTime = std::chrono::seconds(20);
 
-// Detects that none of the clients that lame duck mode has closed finds another server.
+// Detects when none of the clients disconnected by lame duck mode can reach another server.
 class StrandedClients {
  public:
   StrandedClients(const Context& context, const plan::Node& node)
@@ -123,7 +123,7 @@ bool is_alone(const Context& context, const std::string& node) {
 // servers no longer advertise it. Source: nats-server server/server.go, sendLDMToRoutes.
 class GracePeriod {
  public:
-  // Must be created before the signal.
+  // Must be constructed before the server enters lame duck mode.
   GracePeriod(const Context& context, const std::string& node) : context_(context), node_(node) {
     const auto now = context_.poller.latest();
     for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
@@ -169,7 +169,7 @@ class GracePeriod {
   std::optional<std::size_t> advertised_;
 };
 
-// Names the node whose remaining clients move best once its port is closed.
+// Returns the file that names the node whose drain should resume once its client port is closed.
 base::fs::path closed_port_file(const Context& context) {
   return context.run_directory / "needs-closed-port";
 }

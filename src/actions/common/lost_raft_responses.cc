@@ -28,7 +28,7 @@ struct RaftContact {
   bool has_all_samples = false;       // false: an unresponsive server may know the leader
 };
 
-// Reads /varz. With thousands of consumers, the sample of /jsz may be older than the start.
+// Uses /varz, because with thousands of consumers the /jsz sample may predate the server's start.
 RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& node) {
   RaftContact contact;
   const auto* own = now.find(node);
@@ -77,7 +77,7 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
     return {};
   for (int restarts = 0; restarts < kMaxRestarts; ++restarts) {
     const auto lost = TRY(find_lost_contact(context, node));
-    // With any other version, the silence only shows that the server is slow (I34).
+    // On versions without the bug, missing responses only mean that the server is slow (I34).
     if (!lost || !rules::kMayLoseRaftResponses.is_in(lost->version) ||
         rules::kKeepsRaftResponses.is_in(lost->version))
       return {};

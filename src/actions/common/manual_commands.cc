@@ -11,9 +11,10 @@ namespace actions {
 
 namespace {
 
-// Servers before 2.11 reject a preferred leader, and elect any replica. A new replica can begin with the
-// latest message and still count as current, which `copied` notices. Any client of the account may answer
-// an INFO request, so `scale` compares the response with the monitoring.
+// Servers before 2.11 reject a preferred leader and elect any replica, so `lead` falls back to a
+// plain step-down. `copied` detects a new replica that counts as current although it starts at the
+// latest message. Any client in the account could answer an INFO request, so `scale` verifies the
+// response against /jsz.
 constexpr std::string_view kStreamFunctions =
     R"sh(# The first two arguments of these are an account, and a STREAM or a STREAM.CONSUMER.
 api() {{

@@ -103,8 +103,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
   for (int attempt = 1;; ++attempt) {
     base::report_progress(node.name +
                           " is the JetStream meta leader; requested a leadership transfer");
-    // An error is not final: the group may have had no leader at that moment, and the request is
-    // repeated.
+    // Retry on errors, because the group may have been briefly without a leader.
     const auto requested = system->request(kStepDown, {});
     if (TRY(wait_for_new_leader(context, node.name))) return {};
     if (attempt < kMaxMetaStepDowns) continue;

@@ -13,7 +13,7 @@ base::Result<void> remove_meta_peer(Context& context, const cluster::MetaPeer& g
   if (system == nullptr)
     return Error(ErrorCode::refused, "natsctl has no access to the system account");
   const auto request = base::Json::object({{"peer", gone.peer.name}, {"peer_id", gone.peer.peer}});
-  // The response may be lost, and the request fails during an election.
+  // Retry until the peer is gone: responses can be lost, and requests fail during an election.
   TRY(retry(context, std::chrono::seconds(30), [&]() -> Result<void> {
     const auto later = context.poller.fetch();
     if (cluster::has_left_meta_group(later, gone.label()) &&

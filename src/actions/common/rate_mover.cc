@@ -10,6 +10,10 @@
 
 #include <fmt/core.h>
 
+// Each interval disconnects some clients and then reads every server's connection count. A drop in
+// the cluster-wide total estimates how many clients are still offline. Two controls set the pace:
+// ReconnectWindow suspends disconnects while too many clients are offline, and DisconnectRate slows
+// them down while a server has an authentication backlog.
 namespace actions {
 
 namespace {
@@ -43,7 +47,8 @@ base::Result<clients::Load> RateMover::count_connections() const {
   return load;
 }
 
-// /varz counts a connection before it has authenticated, so this needs the newest ones from /connz.
+// Returns whether another server has an authentication backlog. /varz also counts unauthenticated
+// connections, so this inspects the newest connections in /connz.
 bool RateMover::has_backlog(const clients::Load& load, const std::string& drained) const {
   constexpr int kNewest = 256;
   if (!is_authentication_costly_) return false;

@@ -20,6 +20,15 @@
 
 #include <fmt/core.h>
 
+// A cluster can be healthy even though its applications never reconnected, so clients are tracked
+// separately from the health gates:
+//
+// 1. Before a disconnect, the affected clients are saved to disk. A stopped server cannot list its
+//    former clients, so a resumed run could not reconstruct the list.
+// 2. During the shutdown, DrainRecorder adds clients that connected late. It then removes those
+//    that closed their own connection, since they are not expected to return.
+// 3. Afterwards, the list is matched against the connections of all servers. This includes closed
+//    connections, which reveal short-lived clients and authentication failures.
 namespace actions {
 
 namespace {
@@ -39,7 +48,7 @@ void append_connections(Connections& to, const Connections& more) {
   to.insert(to.end(), more.begin(), more.end());
 }
 
-// Leaves out the servers that have not responded.
+// Concatenates the connection lists, skipping servers that did not respond.
 Connections joined(const std::vector<Result<Connections>>& lists) {
   Connections all;
   for (const auto& some : lists) {
@@ -53,7 +62,8 @@ Result<void> save_record(const base::fs::path& run_directory,
   return base::write_file(run_directory / kRecordFile, expected.to_json().dump() + "\n");
 }
 
-// Only some releases list their leaf nodes in /connz, so these come from /leafz.
+// Lists a server's clients. Leaf nodes come from /leafz, since not all versions list them in
+// /connz.
 Result<Connections> list_open_clients(const cluster::Poller& poller,
                                       const cluster::Snapshot& snapshot,
                                       const std::string& server) {
@@ -69,8 +79,8 @@ Result<Connections> list_open_clients(const cluster::Poller& poller,
   return clients;
 }
 
-// Adds those with a higher ID than `newer_than`. The others must not be counted again: one that
-// hands over has two connections for a while.
+// Adds the node's clients with an ID above `newer_than` to `expected`. Older clients must not be
+// counted again, because a client briefly has two connections while it switches servers.
 Result<void> add_clients_of(const Context& context,
                             const std::string& node,
                             std::uint64_t newer_than,
@@ -156,8 +166,8 @@ bool is_newly_rejected(const cluster::Baseline& before, const nats::ConnInfo& cl
          });
 }
 
-// A server closes a connection with the same reason whether the auth callout service has refused it or
-// has not answered.
+// The close reason is the same whether the auth callout service rejected a client or did not
+// respond, so the error names both causes.
 base::Error rejected_logins_error(const Connections& rejected,
                                   const std::vector<std::string>& auth_callouts) {
   std::set<std::string> names;
@@ -179,7 +189,7 @@ base::Error rejected_logins_error(const Connections& rejected,
   return error;
 }
 
-// Otherwise the missing clients may be connected where natsctl does not see them.
+// Returns whether every server is monitored and responding, so no connected client is overlooked.
 bool sees_all_servers(const Context& context) {
   const auto now = context.poller.latest();
   const auto responds = [&](const plan::Node& node) {
@@ -274,7 +284,7 @@ void DrainRecorder::poll() {
     if (newest_client_ > previous)
       static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
   }
-  // A shorter list is that of the next server, which the platform starts at once.
+  // Ignore a shorter list: it comes from the new process, which the platform starts immediately.
   auto closed = context_.poller.closed_clients(node_.name);
   if (closed && closed->size() >= closed_.size()) closed_ = *std::move(closed);
 }

@@ -64,7 +64,8 @@ Result<ReloadObserver> ReloadObserver::start(Context& context,
   return observer;
 }
 
-// With files that were edited in place, `log_file_` may not be in use yet, so this reads both places.
+// Reads both the process output and `log_file_`. If the config was edited in place, the server may
+// not be using `log_file_` yet.
 std::vector<std::string> ReloadObserver::read_log() const {
   constexpr int kLines = 1000;
   auto text = executor().last_output(kLines);
@@ -89,7 +90,7 @@ std::vector<std::string> ReloadObserver::read_new_log() const {
 Error ReloadObserver::crash_error() const {
   constexpr std::ptrdiff_t kLines = 3;
   const auto lines = read_new_log();
-  // A stack trace or the next start may follow the cause.
+  // Find the first fatal line. The last lines may be a stack trace or output from the next start.
   auto first = std::ranges::find_if(lines, [](const std::string& line) {
     return !line.starts_with('[') || line.find("[FTL]") != std::string::npos;
   });
@@ -104,7 +105,7 @@ Result<void> ReloadObserver::check_for_failure() const {
   if (const auto runs = executor().runs(server_.id); runs && !*runs) return crash_error();
   for (const auto& line : read_new_log()) {
     const auto at = line.find(kRejection);
-    // Clients choose parts of other lines, such as their names, which the server quotes.
+    // Ignore matches after a quote, which may be client-controlled text such as a client name.
     if (at == std::string::npos || line.find('"') < at) continue;
     auto reason = line.substr(at + kRejection.size());
     reason = reason.substr(0, reason.find(": old="));
@@ -128,7 +129,7 @@ Result<void> ReloadObserver::wait_until_applied() {
     const auto varz = poll_varz(*context_, *node_);
     if (varz && varz->server_id != varz_.server_id) return crash_error();
     if (varz && varz->config_load_time != varz_.config_load_time) return true;
-    // Asking the host is far more expensive than monitoring.
+    // Checking the host is far more expensive than polling /varz, so do it only for a slow reload.
     if (context_->clock.now() - started < kUsualDuration) return false;
     wait.interval = std::chrono::seconds(1);
     TRY(check_for_failure());
@@ -148,8 +149,9 @@ Result<void> ReloadObserver::wait_until_applied() {
           kRestartRequired.id));
 }
 
-// A client that is locked out moves to a server with the old config, so nothing else would show that
-// before the last server. Leaf nodes stay connected; only the checks can name them.
+// Fails if the reload locked out clients. They reconnect to servers with the old config, which
+// would hide the problem until the last reload. Leaf nodes stay connected, so only the preflight
+// checks can report them.
 Result<void> ReloadObserver::check_connections() const {
   std::set<std::uint64_t> was_open;
   for (const auto& client : clients_)

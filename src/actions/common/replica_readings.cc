@@ -12,6 +12,17 @@
 
 #include <fmt/core.h>
 
+// The stream stays in use while it is read, so two readings can differ without any damage. The
+// comparison allows for each normal cause:
+//
+// - Publishes: sequences beyond the end of the earlier reading are ignored.
+// - Deletes: a message counts as missing only if a later reading has it. The candidate's first
+//   reading thus shows what it is missing, and its last reading shows what the others are missing.
+// - Expiry: messages that may have expired by the server's own clock are ignored.
+// - Acks: in work queue and interest streams, messages up to the common ack floor are ignored.
+//
+// Replicas can also store different messages under the same sequence numbers. To detect this, each
+// reading includes the timestamp of the message at one fixed sequence, called the anchor.
 namespace actions {
 
 namespace {
@@ -37,7 +48,7 @@ class SequenceSet {
 
   std::uint64_t size() const { return count_; }
 
-  // "131 messages (7, 131 to 260)"
+  // Returns e.g. "131 messages (sequence 7, 131 to 260)".
   std::string describe() const {
     constexpr std::size_t kMaxRanges = 5;
     std::vector<std::string> texts;
@@ -88,8 +99,8 @@ SequenceSet select_sequences(const ReplicaReading& replica, const Predicate& is_
   return selected;
 }
 
-// Returns whether one replica has an older message than the other at the same sequence. It has then
-// stored a message that the other has not.
+// Returns whether `one` has an older message than `other` at the anchor sequence. If so, `one` has
+// stored an extra message, which shifted its sequence numbers.
 bool is_ahead(const ReplicaReading& one, const ReplicaReading& other) {
   return one.anchor_time != base::WallTime() && other.anchor_time != base::WallTime() &&
          one.anchor_time < other.anchor_time;
@@ -134,13 +145,13 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
 
 // ---- reading replicas
 
-// Reads the replicas of one stream, each while it leads.
+// Reads the replicas of one stream by making each the leader in turn.
 class ReplicaReader {
  public:
   ReplicaReader(Context& context, const cluster::RaftGroupView& stream)
       : context_(context), stream_(stream), access_(context.plan, context.poller) {}
 
-  // The candidate leads afterwards.
+  // Leaves the candidate as the leader.
   Result<StreamReadings> read_all(const std::string& candidate, const std::set<std::string>& omit) {
     TRY(access_.check(stream_));
     StreamReadings readings;
@@ -176,7 +187,7 @@ class ReplicaReader {
     return reading;
   }
 
-  // The anchor comes first, since only the response to INFO says who has answered.
+  // Requests INFO after the anchor message, because only INFO shows which server is responding.
   Result<ReplicaReading> read_leader(const std::string& node) {
     auto* api = TRY(access_.api(stream_));
     if (anchor_ == 0) anchor_ = TRY(access_.info(stream_))["state"]["last_seq"].unsigned_integer();
@@ -197,7 +208,7 @@ class ReplicaReader {
       reading.deleted.push_back(sequence.unsigned_integer());
     std::ranges::sort(reading.deleted);
     std::erase_if(reading.deleted, [&](auto sequence) { return sequence < reading.first; });
-    // An empty replica has nothing, whatever its sequences say.
+    // Treat a replica without messages as an empty range, regardless of the sequences it reports.
     if (state["messages"].unsigned_integer() == 0) reading.first = reading.last + 1;
     const auto listed = reading.last + 1 - reading.first - reading.deleted.size();
     if (listed != state["messages"].unsigned_integer() && reading.first <= reading.last)
@@ -209,7 +220,8 @@ class ReplicaReader {
     return reading;
   }
 
-  // Work queues and interest streams remove acknowledged messages, each replica at a time of its own.
+  // Records the consumers' positions. Work queue and interest streams remove acked messages, and
+  // each replica does so at a different time.
   Result<void> read_consumers(StreamReadings& readings) {
     if (readings.config.retention == "limits") return {};
     const auto now = TRY(poll_all_streams(context_));
@@ -318,7 +330,8 @@ Result<Failures> find_differing_streams(Context& context,
       unread[key] = readings.error().what;
       continue;
     }
-    // Followers may keep a message for minutes after its acknowledgment, in any order.
+    // Ignore all delivered messages: acks arrive in any order, and followers may keep an acked
+    // message for minutes.
     readings->acknowledged = readings->delivered;
     if (const auto dropped = find_dropped(*readings); dropped.count > 0)
       failures[key] = dropped.description;

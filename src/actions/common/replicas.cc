@@ -18,6 +18,14 @@
 
 #include <fmt/core.h>
 
+// Most operations here are reconciliation loops built on retry_for_groups(). An accepted request
+// does not prove the outcome: a step-down may elect the wrong replica, or none. An attempt
+// therefore inspects fresh monitoring data, sends a request if needed, and returns a retryable
+// error. It succeeds only when a later round observes the desired state. This also handles lost
+// responses and concurrent changes by applications.
+//
+// A group is unavailable during each election, so the Elections class limits both the number of
+// step-downs and the total time without a leader.
 namespace actions {
 
 namespace {
@@ -27,11 +35,11 @@ using base::ErrorCode;
 using base::Result;
 
 constexpr base::nanoseconds kRetryInterval = std::chrono::milliseconds(400);
-// From 2.11 on, the response to a step-down comes before the election. Without a pause, a thousand
-// elections would run at once. Older servers wait this long themselves.
+// Since 2.11, a server responds to a step-down before the election. Without this delay, a thousand
+// elections could run at once. Older servers delay their response by the same amount.
 constexpr base::nanoseconds kStepDownInterval = std::chrono::milliseconds(250);
 
-// Without the data of a server, its groups would appear to be deleted.
+// Fails unless every server has reported, since a missing server's groups would appear deleted.
 Result<gates::JetStreamContext> complete_jetstream_state(const Context& context,
                                                          const cluster::Snapshot& now) {
   auto jetstream = gates::make_jetstream_context(
@@ -80,7 +88,7 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
     if (!problem.empty()) return not_yet(peer.name + ": " + problem);
   }
   if (leader->consumer) return {};
-  // A leader reports a new replica as current before that has received the messages.
+  // A leader reports a new replica as current before the replica has copied the messages.
   for (const auto& replica : group.replicas) {
     const auto earlier = gates::leader_state_before(jetstream, key, replica);
     if (&replica != leader && !truncated.contains(replica.node) &&
@@ -93,7 +101,7 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
   return {};
 }
 
-// A consumer that is not current fails its stream, unless it is among `keys` itself.
+// A lagging consumer is reported under its stream's key, unless its own key is in `keys`.
 Failures find_groups_not_current(const Context& context,
                                  const cluster::Snapshot& now,
                                  const GroupKeys& keys) {
@@ -136,7 +144,8 @@ class Elections {
  public:
   Elections(const Context& context, int max_count) : context_(context), max_count_(max_count) {}
 
-  // Call it for the group in every round. Returns the time of the last request, or of the first call.
+  // Must be called for the group in every round. Returns the time of the last step-down request, or
+  // of the first call if there was none.
   base::Time observe(const cluster::RaftGroupView& group) {
     const std::lock_guard lock(mutex_);
     const auto now = context_.clock.now();
@@ -185,7 +194,7 @@ class Elections {
   std::map<std::string, History> by_key_;
 };
 
-// Everything up to the leader's floor is acknowledged, so that a repetition changes nothing else.
+// Resends acks up to the leader's ack floor. This is safe because those messages are already acked.
 Result<void> repeat_missing_acknowledgments(const Round& round,
                                             const cluster::RaftGroupView& group) {
   constexpr std::uint64_t kMaxPerRound = 1000;
@@ -208,8 +217,8 @@ void fail_all(Failures& failures, const base::Error& error) {
     reason = error.what;
 }
 
-// Updates the reasons in `pending`. Removes the groups that are done or deleted, and moves those that
-// are given up to `failed`.
+// Attempts each group in `pending` once and updates its failure reason. Removes completed and
+// deleted groups, and moves permanent failures to `failed`.
 Result<void> run_round(Context& context,
                        const GroupActivity& activity,
                        const GroupAttempt& attempt,
@@ -265,8 +274,8 @@ GroupKeys with_origins(const Context& context, GroupKeys keys) {
   return keys;
 }
 
-// Tells whether origins keep answering. A stalled source still has one contact every ten seconds, when
-// its leader creates the consumer again. Thread-safe.
+// Tracks whether origin streams keep responding. One contact is not enough, because even a stalled
+// source makes contact every ten seconds, when its leader recreates the consumer. Thread-safe.
 class Contacts {
  public:
   // Returns whether the origin has answered twice. `reported`: the time of the sample.
@@ -403,7 +412,7 @@ Result<std::size_t> request_step_downs(const Context& context,
   const auto now = context.poller.latest();
   const auto latest = cluster::raft_groups(now);
   for (const auto& [key, node] : moves) {
-    // Nobody knows who wins the election.
+    // Skip damaged groups, because a damaged replica could win the election.
     if (latest.contains(key) && accepted_damage(context, now, latest, latest.at(key))) continue;
     const auto& group = groups.at(key);
     (cluster::is_in_use(group) ? active : idle).push_back(&group);
@@ -416,7 +425,7 @@ Result<std::size_t> request_step_downs(const Context& context,
     if (!access.check(group)) return {};
     auto requested = paced_step_down(context, access, group, moves.at(group.key()));
     if (requested) ++accepted;
-    // The group may be gone, or without a leader at this moment.
+    // Only a timeout is an error. The group may have been deleted or be briefly without a leader.
     return requested || requested.error().code == ErrorCode::timeout ? requested : Result<void>();
   };
   // Clients wait for the elections of active groups, so the idle ones must not delay them.

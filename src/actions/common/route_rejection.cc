@@ -48,8 +48,9 @@ std::string read_member_log(platform::Executor& executor,
   return tail && tail->ok() ? log + "\n" + base::redacted_output(tail->output) : log;
 }
 
-// Members also log other people's failed routes, so their logs only explain what the temporary node
-// has experienced itself. Returns an empty string if there is no sign of a rejection.
+// Returns the log evidence that the temporary node's routes were rejected, or an empty string.
+// Members also log unrelated route failures, so their logs are read only if the temporary node's
+// own log shows that peers closed its routes.
 base::Result<std::string> explain_missing_routes(Context& context,
                                                  const std::vector<const plan::Node*>& members) {
   constexpr int kMinClosedRoutes = 3;

@@ -11,6 +11,18 @@
 #include <array>
 #include <map>
 
+// An upgrade scales groups up to keep them online during restarts. A repair scales a stream down to
+// its good replica, so that the other replicas are rebuilt from it. Scaling down keeps the leader's
+// replica and deletes others, which determines the order in restore_groups():
+//
+// 1. Forget groups that someone else has deleted, recreated or scaled, to preserve their change.
+// 2. Compare the replicas, while the extra copies still exist.
+// 3. Move leaders back to their original servers, so that the data ends up where it started.
+// 4. Check that mirrors and sources still receive messages. The fix for a stall is an election,
+//    which needs more than one replica.
+// 5. Wait until the replicas are current, and restore the counts.
+//
+// A group whose count was not restored stays in Context::scaled, so a resumed run can retry it.
 namespace actions {
 
 namespace {
@@ -22,18 +34,18 @@ using base::Result;
 // A server rejects or ignores requests during an election, which takes up to nine seconds.
 constexpr auto kScaleRequestTimeout = std::chrono::seconds(10);
 
-using Count = int ScaledGroup::*;  // which of its two counts a group gets
+using Count = int ScaledGroup::*;  // the target count: `replicas` or `scaled_to`
 
-// Returns whether the group's stream was not replaced by one of the same name. The creation time of a
-// consumer does not tell, since it changes when the consumer is scaled.
+// Returns whether the group's stream is the original, not one recreated under the same name. A
+// consumer's own creation time cannot be used, because scaling changes it.
 bool is_original(const ScaledGroup& original,
                  const cluster::RaftGroupView& group,
                  const cluster::RaftGroups& groups) {
   return groups.at(group.stream_key()).created() <= original.recorded;
 }
 
-// Returns whether the group may get that count. An upgrade leaves a count alone that others have changed.
-// A repair must not change its stream's count unless the good replica leads.
+// Returns whether to scale the group to `count`. An upgrade preserves a count that someone else has
+// changed. A repair may scale a stream down only while the good replica is the leader.
 Result<bool> may_scale(const ScaledGroup& original, Count count, const base::Json& info) {
   const auto replicas = info["config"]["num_replicas"].integer();
   if (replicas == original.*count) return false;
@@ -72,8 +84,9 @@ Result<Failures> set_counts(Context& context,
   return failures;
 }
 
-// No consumer may have more replicas than its stream. Those of work queue and interest streams may not
-// have fewer either, and so come last in both directions.
+// Splits `keys` into three phases: consumers that shrink, streams, and the remaining consumers. A
+// consumer cannot have more replicas than its stream. Consumers of work queue and interest streams
+// cannot have fewer either, so they always come last.
 std::array<GroupKeys, 3> in_order(const Context& context,
                                   const GroupKeys& keys,
                                   const cluster::Snapshot& now,
@@ -120,7 +133,7 @@ void forget_changed_groups(Context& context, const cluster::Snapshot& now) {
     context.add_note("deleted, replaced or scaled by someone else: " + name_groups(changed));
 }
 
-// The replicas of such a member cannot become current, so an abort would wait in vain.
+// Replicas on a stopped member cannot become current, so an abort fails early instead of waiting.
 Result<void> check_no_member_is_down(Context& context) {
   const auto now = context.poller.fetch(cluster::Freshness::health());
   for (const auto& node : context.plan.nodes) {
@@ -131,7 +144,7 @@ Result<void> check_no_member_is_down(Context& context) {
   return {};
 }
 
-// Scaling these down drops the replicas that the run has added.
+// Compares the replicas of scaled-up streams before scaling down deletes the added ones.
 Result<Failures> compare_grown_streams(Context& context) {
   std::map<std::string, std::string> survivors;
   for (const auto& [key, original] : context.scaled) {
@@ -142,11 +155,12 @@ Result<Failures> compare_grown_streams(Context& context) {
 
 }  // namespace
 
-// Scaling down drops the messages in flight, but the leader keeps counting them until it has stored
-// as many others. If it is scaled up before that, it resets its Raft state in the middle of the copy,
-// and no replica can lead. Most publishers retry after a timeout of five seconds.
-// Source: nats-server server/jetstream_cluster.go, `clseq` in processClusteredInboundMsg. With a busy
-// publisher, 2.10.27 reset 11 of 20 streams that were scaled up after 0.3 s, and none of 20 after 10 s.
+// Scaling down drops in-flight messages, but the leader keeps counting them until it has stored the
+// same number of new ones. If the stream is scaled up before then, the leader resets its Raft state
+// during the copy, and no replica can become the leader. Most publishers retry after five seconds.
+// Source: nats-server server/jetstream_cluster.go, `clseq` in processClusteredInboundMsg. With a
+// busy publisher, 2.10.27 reset 11 of 20 streams that were scaled up after 0.3 s, and none of 20
+// after 10 s.
 Result<void> wait_for_publishers(Context& context) {
   const base::Wait wait{"waiting for publishers to retry unacked messages",
                         std::chrono::seconds(10)};
@@ -185,9 +199,9 @@ Result<Failures> scale_groups(Context& context, const GroupKeys& keys, base::nan
   return failures;
 }
 
-// A group that is scaled down keeps the replica of its leader. Without this, most would end on the
-// server that was restarted first. Consumers go with their stream. If that was not scaled, a consumer
-// in use moves only on request, since its clients would pause once more.
+// Without this step, most groups would end up on the server that was restarted first. Consumers
+// follow their stream. If the stream was not scaled, an active consumer moves only if
+// rebalance_leaders is set, because another election would interrupt its clients again.
 Result<Failures> return_leaders(Context& context,
                                 const GroupKeys& keys,
                                 const cluster::Snapshot& now) {
@@ -210,7 +224,7 @@ Result<Failures> return_counts(Context& context,
                                Failures failures) {
   const auto timeout = copy_timeout(context, to_copy_back(context, now));
   for (const auto& some : in_order(context, keys, now, &ScaledGroup::replicas)) {
-    // A stream takes the replicas of its consumers with it.
+    // Scaling a stream down also drops its consumers' replicas, so skip it if a consumer failed.
     for (const auto& [key, reason] : Failures(failures)) {
       const auto stream = context.scaled.at(key).group.stream_key();
       if (keys.contains(stream) && context.scaled.at(stream).has_grown())

@@ -28,7 +28,7 @@ base::nanoseconds exit_timeout(const Context& context, const plan::Node& node) {
   return kExitTimeout + playbook::shutdown_time(count_consumers_before(context, node));
 }
 
-// A server usually starts or exits within milliseconds, and is down until this is noticed.
+// Polls quickly at first to minimize downtime: a server usually starts or exits in milliseconds.
 base::nanoseconds growing_interval(base::nanoseconds waited) {
   return std::min<base::nanoseconds>(kPollInterval / 10 + waited, kPollInterval);
 }
@@ -40,8 +40,8 @@ std::string name_process(const plan::Node& node, const base::ProcessId& id) {
                                    : "Pod " + node.executor.pod;
 }
 
-// Kubernetes keeps trying to start a member, for example until an autoscaler has added a node. That
-// may take as long as a health gate.
+// Retries for up to the gate timeout on Kubernetes, where a Pod may stay pending, for example until
+// an autoscaler has added a node.
 Result<base::ProcessId> start_server(const Context& context,
                                      const plan::Node& node,
                                      platform::Executor& executor,
@@ -107,7 +107,8 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   const bool is_managed = !running.release.empty();
   cluster::Snapshot snapshot;
   const cluster::Sample* sample = nullptr;
-  // Only its response identifies a process that natsctl has not started. It may be busy, or starting.
+  // A process that natsctl did not start can only be identified by its /varz response. Wait for
+  // one, since the server may be busy or still starting.
   const auto is_decided = [&]() -> Result<bool> {
     snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
     sample = snapshot.find(node.name);
@@ -126,8 +127,8 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
                     name_process(node, running.id),
                     sample ? sample->error : "not monitored"));
   }
-  // During a recovery, a mismatch is ignored: a release that started with a wrong identity must be
-  // stopped too.
+  // Ignore a mismatch during a rollback, which must also be able to stop a server that started with
+  // the wrong identity.
   if (is_managed && context.step.is_undo()) return running;
   const auto difference = cluster::mismatch(context.plan, node, *sample->varz);
   if (!difference.empty()) return Error(ErrorCode::refused, node.name + ": " + difference);

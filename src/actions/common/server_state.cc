@@ -10,7 +10,7 @@ ServerState server_state(const std::string& target,
   if (facts.is_restarting) return ServerState::restarting;
   if (!facts.running) return ServerState::down;
   const auto* varz = sample != nullptr && sample->varz ? &*sample->varz : nullptr;
-  // The host knows best, since a wrong binary may report any version.
+  // Prefer the version recorded on the host, since a wrong binary may report any version.
   auto release = facts.running->release;
   if (release.empty() && varz != nullptr) release = varz->version;
   if (release == target && before.version != target) return ServerState::target;

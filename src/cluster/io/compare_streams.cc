@@ -75,7 +75,7 @@ Comparison compare_streams(Poller& poller,
       merge_later(comparison, compare_streams(poller.fetch(), run));
     return is_decided();
   };
-  // On cancellation or timeout, the last poll decides.
+  // On cancellation or timeout, use the result of the last poll.
   static_cast<void>(base::wait_until({.timeout = 2 * std::max(patience, kPatienceWithStopped),
                                       .interval = base::milliseconds(300)},
                                      polls_until_decided));

@@ -206,7 +206,7 @@ Result<Interest> fetch_interest(MonitoringClient& server) {
   requests.emplace_back([&] { return add_others(interest, server); });
   if (!varz.gateway["name"].text().empty())
     requests.emplace_back([&] { return add_gateways(interest, server); });
-  std::atomic<bool> has_failed = false;  // spares the other requests their timeouts
+  std::atomic<bool> has_failed = false;  // skip the remaining requests after a failure
   const auto make = [&](const auto& request) {
     auto made = has_failed ? Result<void>() : request();
     if (!made) has_failed = true;

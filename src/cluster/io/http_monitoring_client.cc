@@ -22,7 +22,7 @@ using Failure = net::HttpResponse::Failure;
 
 // A /connz response with 1024 connections has about 1 MiB.
 constexpr std::size_t kMaxResponseBytes = 32 * 1024 * 1024;
-// /jsz cannot split an account, and has 2 kB for each consumer.
+// /jsz cannot paginate within an account, and returns 2 kB per consumer.
 constexpr std::size_t kMaxJszBytes = 512 * 1024 * 1024;
 
 // Maps an option name of the system account to its HTTP name where they differ. Source: nats-server

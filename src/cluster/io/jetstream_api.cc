@@ -69,7 +69,7 @@ class ChunkQueue {
 
 std::size_t max_concurrent_accounts() {
   constexpr std::size_t kMaxConnections = 32;
-  constexpr std::size_t kShareOfFiles = 12;  // several clients exist at a time
+  constexpr std::size_t kShareOfFiles = 12;  // divides the file limit among several clients
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return kMaxConnections;
   return std::clamp<std::size_t>(files.rlim_cur / kShareOfFiles, 1, kMaxConnections);
@@ -172,8 +172,8 @@ Result<void> JetStreamApi::step_down(const RaftGroupView& group, const std::stri
   return {};
 }
 
-// A replica ignores a consumer sequence below its own floor, and otherwise uses the one that it has
-// recorded for the message. Source: nats-server server/filestore.go, UpdateAcks.
+// A replica ignores an ack whose consumer sequence is below its ack floor. Otherwise it uses the
+// sequence that it recorded for the message. Source: nats-server server/filestore.go, UpdateAcks.
 Result<void> JetStreamApi::repeat_acknowledgments(const RaftGroupView& consumer,
                                                   std::uint64_t first,
                                                   const nats::SequencePair& floor) {

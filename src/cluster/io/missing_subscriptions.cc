@@ -27,7 +27,7 @@ const findings::Kind kMissingSubscription(
 constexpr base::nanoseconds kInterestPollInterval = std::chrono::milliseconds(500);
 // A busy server processes subscriptions late.
 constexpr base::nanoseconds kMissingDuration = std::chrono::seconds(3);
-constexpr std::size_t kMaxMissingSubscriptions = 5;  // that get a finding
+constexpr std::size_t kMaxMissingSubscriptions = 5;  // maximum number reported as findings
 
 // Returns the stream that owns the subscription; nullptr if it is not a stream's. A stream
 // subscribes to its subjects and, as a mirror or with sources, to their delivery subjects.

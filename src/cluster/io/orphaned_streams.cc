@@ -33,7 +33,7 @@ OrphanedStreams find_orphaned_streams(const plan::Plan& plan,
   auto accounts = streams_by_account(now, domain);
   const bool reaches_all = api->has_every_account() || accounts.size() == 1;
   if (!reaches_all) {
-    // The user's account is unknown.
+    // The user's account is unknown, so compare against the streams of all accounts.
     std::set<std::string> all;
     for (auto& [account, names] : accounts)
       all.merge(names);

@@ -38,11 +38,11 @@ constexpr auto kIntervalPerPeer = std::chrono::milliseconds(50);
 // unnecessary.
 constexpr auto kFirstPollDelay = std::chrono::milliseconds(20);
 
-// Minimum interval between threads that start polling while others are busy, so that those can
-// finish with fast servers first. A distant server does not wait for them.
+// Minimum interval before another thread starts polling, so that busy threads can handle the fast
+// servers first. Does not apply to high-latency servers.
 constexpr auto kJoinInterval = std::chrono::milliseconds(10);
 
-// Most users may open only 1,024 descriptors.
+// Keeps the connection count within the usual limit of 1,024 file descriptors.
 constexpr std::size_t kMaxNodesWithSeveralConnections = 48;
 
 // A server copies and sorts all its connections for each page. With user JWTs, a page has up to 20 MB.
@@ -79,7 +79,8 @@ void remove_jetstream(Sample& sample) {
   sample.varz->jetstream = base::Json::object();
   sample.jetstream = sample.jetstream_before = sample.jetstream_first = nullptr;
   sample.jetstream_earlier.clear();
-  // A server checks its meta group only after its listeners. Source: nats-server server/monitor.go.
+  // /healthz checks the meta group after the listeners, so this error means that they are ready.
+  // Source: nats-server server/monitor.go.
   if (sample.healthz && sample.healthz->error.find("meta leader") != std::string::npos)
     sample.healthz = nats::Healthz{.status = "ok"};
 }
@@ -108,7 +109,7 @@ struct Poller::State {
   const std::shared_ptr<RaftGroupCache> cache = std::make_shared<RaftGroupCache>();
   std::unique_ptr<SystemAccount> system;
   mutable std::mutex mutex;
-  bool has_access = false;  // to the system account; protected by mutex, as all that follows
+  bool has_access = false;  // to the system account; mutex protects this and all members below
   std::condition_variable_any follower_wakeup;  // there is no leader, or shutdown
   std::condition_variable_any
       leader_wakeup;                   // the leader's next node may have changed, or shutdown
@@ -142,8 +143,8 @@ struct Poller::State {
     return at->second->server;
   }
 
-  // Ignores the poller's own clock: conditions evaluate `taken`, not the polling
-  // interval.
+  // Returns when the next poll is due. Scheduling does not use `clock`, because conditions depend
+  // on a sample's `taken` time, not on the polling interval.
   Instant due(const NodePoller& poller) const {
     if (poller.requested != poller.completed) return {};
     const auto peers =
@@ -239,7 +240,7 @@ struct Poller::State {
     if (due(poller) < leader_wakes_at) wake_leader();
   }
 
-  // As of the last poll; 0 if that is unknown.
+  // Returns the node's connection count at the last poll, or 0 if unknown.
   std::int64_t connections_of(const std::string& node) {
     const std::lock_guard lock(mutex);
     const auto at = pollers.find(node);
@@ -348,7 +349,7 @@ Snapshot Poller::fetch(const Freshness& freshness) {
       sample.taken = state_->clock.now();
       sample.error = "the poll was canceled";
     }
-    // The poll has failed before it reached /jsz.
+    // Drop stale JetStream data if the poll failed before it reached /jsz.
     if (sample.jetstream && sample.jetstream->requested < jetstream_after) sample.jetstream.reset();
   }
   return snapshot;

@@ -10,7 +10,8 @@ namespace cluster {
 
 namespace {
 
-// The response metadata includes the server version. Source: ADR-44.
+// Returns the config without the `_nats.` metadata, which includes the server version. Source:
+// ADR-44.
 base::Json settings_in(const base::Json& info) {
   auto metadata = info["config"]["metadata"].fields();
   std::erase_if(metadata, [](const auto& field) { return field.first.starts_with("_nats."); });
@@ -92,7 +93,7 @@ base::Result<void> StreamAccess::check(const RaftGroupView& group) {
   stream.consumer.clear();
   const auto client = api(group);
   const auto has = client ? (*client)->has(stream) : client.error();
-  // That says nothing about the account, since the stream may just have been deleted.
+  // Do not cache this result for the whole account: the stream may just have been deleted.
   if (has && !*has) {
     foreign_streams_.insert(group.stream_key());
     return base::Error(base::ErrorCode::refused, obstacle);

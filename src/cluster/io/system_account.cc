@@ -109,7 +109,8 @@ base::Result<net::GeneratedCredentials> read_access_credentials(const plan::Temp
   const auto file = temp.config_file();
   const auto read = platform::reader_for(temp.node);
   const auto text = TRY(read(file));
-  // The server's user owns the file, so it must not be able to read this host's variables or files.
+  // The server's user can edit this file, so parse it without access to this host's environment
+  // variables or files.
   const auto config = nats::parse_config(text, file, platform::ServerContext().variables(), read);
   const auto* login = config ? config->find("authorization") : nullptr;
   const auto* users = login ? login->find("users") : nullptr;

@@ -53,7 +53,7 @@ Result<std::string> SystemMonitoringClient::find_server(base::nanoseconds timeou
   const auto server = system_.find(node_.name, timeout);
   if (server) return remember(server->id);
   if (server.error().code != ErrorCode::not_found) return server.error();
-  // A server without a name of its own is known by its client port.
+  // An unnamed server is identified through its client port.
   const auto info = net::fetch_server_info(net::client_address(node_), kPortTimeout);
   if (!info || info->server_name != info->server_id) return unresponsive_error();
   return remember(info->server_id);

@@ -21,7 +21,7 @@ using base::Json;
 using base::Result;
 
 constexpr base::nanoseconds kPollTimeout = std::chrono::seconds(1);
-// Below this round trip, more threads and connections cost more than they save.
+// Below this round-trip time, concurrent requests cost more than they save.
 constexpr base::nanoseconds kMinDistantRoundTrip = std::chrono::milliseconds(15);
 constexpr int kMaxClients = 256;  // limit of connz; its total includes all clients
 
@@ -32,13 +32,14 @@ constexpr int kAccountsPerPage = 256;  // page size of jsz, which never splits a
 // several.
 constexpr base::nanoseconds kJszTimeout = std::chrono::seconds(5);
 constexpr base::nanoseconds kJszTimeoutPerSubscription = std::chrono::microseconds(50);
-// For each stream or consumer, a server spends 35 µs on a response, and 120 µs per second on its
-// heartbeats. A restart takes about 3 ms. Measured on 2.10.27 and 2.15.1 with 2,000 consumers.
+// Per stream or consumer, a server spends 35 µs on a /jsz response, 120 µs per second on
+// heartbeats, and about 3 ms on a restart. Measured on 2.10.27 and 2.15.1 with 2,000 consumers.
 constexpr base::nanoseconds kJszIntervalPerGroup = std::chrono::microseconds(1500);
-constexpr int kJszIdleFactor = 4;  // times the duration of the request, for slow networks
+constexpr int kJszIdleFactor = 4;  // idle time as a multiple of the request duration
 constexpr base::nanoseconds kDirectGetInterval = std::chrono::seconds(10);
 constexpr base::nanoseconds kMaxJszInterval = std::chrono::seconds(25);
-// How much /jsz may age the other parts of a sample. Gates reject a sample after two seconds by default.
+// Maximum time by which /jsz may delay the rest of a sample. By default, gates reject samples older
+// than two seconds.
 constexpr base::nanoseconds kMaxJszDelay = std::chrono::milliseconds(750);
 
 template <class Part>
@@ -104,8 +105,8 @@ Result<nats::Jsz> fetch_jsz(MonitoringClient& server, base::nanoseconds timeout)
   }
 }
 
-// Each stream subscribes to its direct gets, so /subsz counts them. Verified with 2.11.17, 2.12.15 and 2.15.1.
-// Returns the streams whose counters are known to be zero.
+// Returns the streams known to have served no direct gets. Each stream has a subscription for them,
+// so /subsz counts them. Verified with 2.11.17, 2.12.15 and 2.15.1.
 std::set<std::string> find_unread_streams(const std::vector<nats::SubInfo>& subscriptions) {
   constexpr std::string_view kPrefix = "$JS.API.DIRECT.GET.";
   std::map<std::string, std::int64_t> gets;
@@ -126,7 +127,7 @@ void add_directly_read(std::set<std::string>& paths,
                        const nats::Jsz& jsz,
                        std::int64_t subscriptions) {
   constexpr std::int64_t kSubscriptionsPerRequest =
-      200;  // that are worth listing to save a request
+      200;  // listing this many subscriptions costs about as much as one request
   std::map<const nats::AccountDetail*, std::vector<std::string>> streams;
   for (const auto& account : jsz.account_details) {
     for (const auto& stream : account.stream_detail) {
@@ -184,7 +185,7 @@ class Query {
  private:
   const std::function<Result<Part>()> fetch_;
   std::optional<Result<Part>> response_;
-  std::optional<base::Thread> sender_;  // last, so that it ends first
+  std::optional<base::Thread> sender_;  // declared last, so that it is joined first
 };
 
 enum class Scope { all, without_jsz };
@@ -213,7 +214,7 @@ class Poll {
     const auto before_jsz = clock_.now();
     if (is_responding && has_jetstream(sample_)) read_jetstream();
     was_jsz_slow_ = clock_.now() - before_jsz > kMaxJszDelay;
-    // A server that recovers its streams must answer /healthz before /jsz.
+    // While a server is recovering its streams, /healthz must be fetched before /jsz.
     outline_.has_healthy_jetstream =
         has_jetstream(sample_) && sample_.healthz && sample_.healthz->ok();
     history_.outline = is_responding && sample_.varz ? outline_ : SampleHistory::Outline();
@@ -295,7 +296,7 @@ class Poll {
     const auto details = Json::object({{"details", true}});
     const auto all = fetch_endpoint<nats::Healthz>(server_, MonitoringEndpoint::healthz, details);
     if (all) sample_.healthz->errors = all->errors;
-    jetstream_.discard();  // it must be newer than these reasons
+    jetstream_.discard();  // /jsz must be newer than these health errors
     return true;
   }
 
@@ -320,7 +321,7 @@ class Poll {
     const auto groups = static_cast<std::int64_t>(data->jsz.streams + data->jsz.consumers);
     const auto interval = std::max(kJszIntervalPerGroup * groups, effort * kJszIdleFactor);
     sort_by_name(data->jsz);
-    // A server that is still starting has not subscribed yet.
+    // Recount direct gets only on a healthy server. A starting server has not subscribed yet.
     const auto last = history_.direct_gets_counted;
     const bool is_due = !last || (started_ - *last >= kDirectGetInterval && sample_.healthz &&
                                   sample_.healthz->ok());
@@ -357,7 +358,7 @@ class Poll {
   std::atomic<base::nanoseconds> jsz_timeout_ = outline_.jsz_timeout;
   Sample sample_;
   bool was_jsz_slow_ = false;
-  // Last, so that their threads end first.
+  // Declared last, so that their threads are joined first.
   Query<Clients> clients_{[this] { return fetch_clients(server_); }};
   Query<nats::RoutePeers> routez_ = query<nats::RoutePeers>(MonitoringEndpoint::routez);
   Query<nats::Healthz> healthz_ = query<nats::Healthz>(MonitoringEndpoint::healthz);

@@ -17,7 +17,7 @@ const Json& definition_of(const Json& config, const Container& container) {
   return config["services"][compose_of(container).value_or(ComposeService()).service];
 }
 
-// Compose prints a dollar sign twice.
+// Undoes Compose's escaping of "$" as "$$".
 std::string without_escapes(const std::string& text) {
   return std::regex_replace(text, std::regex(R"(\$\$)"), "$$");
 }

@@ -21,10 +21,10 @@ using base::ErrorCode;
 using base::Result;
 using base::Yaml;
 
-constexpr int kMaxReferences = 8;  // nested anchors, files or variables; more are taken for a cycle
+constexpr int kMaxReferences = 8;  // max nesting of anchors, files or variables; stops cycles
 constexpr std::string_view kYamlSpace = " \t\r\n";
 
-// Returns the value of a key, also from the maps that `<<` merges.
+// Returns the value of a key, including keys merged in with `<<`.
 Yaml merged_field(const Yaml& map, const std::string& name, int depth = 0) {
   if (map.kind() != Yaml::Kind::map || depth > kMaxReferences) return {};
   std::vector<Yaml> merged;
@@ -129,7 +129,7 @@ class ImageSearch {
   }
 
  private:
-  using Written = std::optional<ImageSource>;  // a text whose variables are not replaced yet
+  using Written = std::optional<ImageSource>;  // a value before variable interpolation
 
   struct File {
     std::string text;
@@ -227,7 +227,7 @@ class ImageSearch {
 
   const ComposeService& project_;
   const ComposeInput& input_;
-  base::Problems problems_;  // Compose itself reports the mistakes in its files
+  base::Problems problems_;  // ignored: Compose reports errors in its own files
   std::map<plan::fs::path, File> files_;
 };
 
@@ -279,7 +279,7 @@ std::string edit_command(const std::string& text,
                          const std::string& value) {
   const auto preceding = text.substr(0, source.offset);
   const auto line = std::count(preceding.begin(), preceding.end(), '\n') + 1;
-  // The value can also be in a key before it, as in `nats: { image: nats }`.
+  // Match the preceding text too if it contains the value, as in `nats: { image: nats }`.
   const auto left = preceding.substr(preceding.rfind('\n') + 1);
   const auto anchor = left.find(source.value) == std::string::npos ? "" : left;
   const auto script = fmt::format(

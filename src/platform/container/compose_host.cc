@@ -19,7 +19,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr base::nanoseconds kComposeTimeout = std::chrono::minutes(1);  // it takes about a second
+constexpr base::nanoseconds kComposeTimeout = std::chrono::minutes(1);  // usually takes about 1s
 
 // Arguments: DIRECTORY ENGINE ARGUMENT...
 constexpr const char* kComposeScript = R"sh(cd "$1" || exit
@@ -31,8 +31,8 @@ docker-compose --dry-run version >/dev/null 2>&1 && exec docker-compose "$@"
 echo '`docker compose` is missing or older than 2.19' >&2
 exit 1)sh";
 
-// Arguments: FILE [BYTES]. Without BYTES, only tests the permission. The size reveals an input that
-// has ended early.
+// Arguments: FILE [BYTES]. Replaces FILE with stdin, using BYTES to detect truncated input. Without
+// BYTES, only checks for write permission.
 constexpr const char* kReplaceFileScript =
     R"sh(file=$(readlink -f -- "$1") && [ -w "$file" ] || { echo "permission denied" >&2; exit 1; }
 [ -n "$2" ] || exit 0
@@ -56,7 +56,8 @@ Error failure_of(const base::CommandResult& result) {
                                                 : std::string(base::trim(lines.back()))};
 }
 
-// The labels of another host must not choose files of this one, unless the user deploys there from here.
+// Returns whether the local CLI is configured to use this remote engine. Only then may the labels
+// of a remote container refer to local files.
 bool is_preferred_here(const plan::ExecutorSpec& spec) {
   const auto preferred = preferred_engine({.type = spec.type});
   return preferred && (*preferred + "/").starts_with(ssh_url(spec) + "/");
@@ -157,7 +158,7 @@ base::Command ComposeHost::invocation(const std::vector<std::string>& arguments,
 
 Result<base::CommandResult> ComposeHost::compose(const std::vector<std::string>& arguments,
                                                  const std::string& overrides) {
-  // Compose would look for a file in the working directory.
+  // Without explicit files, Compose would search the working directory.
   if (service_.files.empty())
     return Error(ErrorCode::not_found, "the paths of the project's Compose files are unknown");
   auto result = run(invocation(arguments, overrides));

@@ -67,7 +67,8 @@ bool is_of_service(const Json& listed, const ComposeService& service) {
          labels["com.docker.compose.oneoff"].text() != "True";
 }
 
-// Returns the number of replicas. The copies that natsctl keeps have the number of their model.
+// Returns the number of replicas. A copy made by natsctl has the same container number as its
+// original, so it is not counted twice.
 std::size_t count_replicas(const Json& containers, const ComposeService& service) {
   std::vector<std::string> numbers;
   for (const auto& listed : containers.items()) {
@@ -78,7 +79,7 @@ std::size_t count_replicas(const Json& containers, const ComposeService& service
   return numbers.size();
 }
 
-// Returns the images of the containers of the other services with this source.
+// Returns the container images of the other services that share this image source.
 std::vector<std::string> images_of_others(const ImageSource& source,
                                           const Json& containers,
                                           const ComposeService& own) {
@@ -112,11 +113,11 @@ ComposeProject::ComposeProject(const plan::Node& node, Container container, Json
       containers_(std::move(containers)),
       host_(node.executor, service_) {}
 
-// ---- the files
+// ---- Compose files
 
 Result<ImageSource> ComposeProject::image_source() {
   if (service_.files.empty()) return Error(ErrorCode::not_found, "the file's path is unknown");
-  // The search visits every service, and many have the same variables.
+  // Cache lookups, because the search visits every service and many share variables and files.
   std::map<std::string, std::optional<std::string>> variables;
   std::map<plan::fs::path, Result<std::string>> files;
   const auto read = [&](const plan::fs::path& file) {
@@ -196,7 +197,8 @@ Result<Json> ComposeProject::config() {
   return *config_;
 }
 
-// Compose records in a container which files it was given, so the image is overridden only if needed.
+// Compose records in a container which files it was given, so the image is overridden only if
+// needed.
 Result<std::string> ComposeProject::override_for(const std::string& image) {
   const auto configured = TRY(config())["services"][service_.service]["image"].text();
   return is_same_image(configured, image) ? "" : Json::object({{"image", image}}).dump();
@@ -232,7 +234,7 @@ Result<ComposeEffect> ComposeProject::dry_run(const std::string& image, Dependen
   return read_dry_run(result.output + result.errors, container_.name);
 }
 
-// Fails unless Compose can replace the container without an effect on others.
+// Fails unless Compose can recreate the container without side effects.
 Result<void> ComposeProject::check_recreation() {
   const auto refuse = [](std::string why) { return Error(ErrorCode::refused, std::move(why)); };
   if (service_.files.empty()) return refuse("its labels do not reference a Compose file");
@@ -244,8 +246,9 @@ Result<void> ComposeProject::check_recreation() {
   return refuse("it would also change " + base::first_few(effect.others, 1));
 }
 
-// Each of the three tests alone has false alarms. A dry run also recreates a container whose tag names
-// another image by now. Before Compose 2.29.3, the hash of a service depends on --no-deps.
+// Reports pending changes only if neither dry run nor the hash check rules them out, because each
+// has false positives. A dry run also recreates a container whose tag has moved to a different
+// image. Before Compose 2.29.3, the hash of a service depends on --no-deps.
 // Source: docker/compose, pkg/compose/hash.go.
 bool ComposeProject::has_pending_changes() {
   const auto& image = container_.image_name;
@@ -280,8 +283,8 @@ findings::Findings ComposeProject::audit() {
 
 Result<RestartJob> ComposeProject::plan_recreation(const std::string& image) {
   TRY(check_recreation());
-  // With --no-deps, Compose forgets the dependencies of the container, and releases before 2.29.3
-  // recreate it at the next `up`.
+  // Avoid --no-deps if possible. With it, Compose does not record the container's dependencies, and
+  // versions before 2.29.3 recreate the container at the next `up`.
   const auto effect = dry_run(image, Dependencies::included);
   const bool is_alone = effect && effect->recreates && effect->others.empty();
   const auto arguments = up_arguments(is_alone ? Dependencies::included : Dependencies::omitted);
@@ -292,7 +295,7 @@ Result<RestartJob> ComposeProject::plan_recreation(const std::string& image) {
                     .needs_root = host_.compose_needs_root()};
 }
 
-// ---- what is left to the operator
+// ---- manual steps for the operator
 
 std::string ComposeProject::edit_by_hand(const std::string& image) {
   const auto source = image_source();

@@ -223,7 +223,7 @@ std::string text_of_logs(const std::string& raw) {
       return static_cast<std::size_t>(static_cast<unsigned char>(raw[at + index]));
     };
     const bool has_header = byte(0) <= 2 && byte(1) == 0 && byte(2) == 0 && byte(3) == 0;
-    // the output of a terminal has no frames
+    // The output of a container with a TTY is not framed.
     if (!has_header) return at == 0 ? raw : text + raw.substr(at);
     const auto size = byte(4) << 24 | byte(5) << 16 | byte(6) << 8 | byte(7);
     text += raw.substr(at + kFrameHeaderBytes, size);

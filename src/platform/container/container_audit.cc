@@ -89,7 +89,7 @@ void check_lifecycle(AuditReport& report,
 // Reports addresses that may change: engines assign a new address to a new container unless a fixed
 // one is requested.
 void check_address(AuditReport& report, const Container& container, const plan::Node& node) {
-  const bool is_podman = node.executor.type == "podman";  // assigns the same address on request
+  const bool is_podman = node.executor.type == "podman";  // can reassign the same address
   for (const auto& [name, network] : container.response["NetworkSettings"]["Networks"].fields()) {
     const auto address = network["IPAddress"].text();
     const auto& requested = network["IPAMConfig"]["IPv4Address"];
@@ -130,7 +130,7 @@ void check_dependent_containers(AuditReport& report,
 
 void check_stop(AuditReport& report, const Container& container, const plan::Node& node) {
   const auto signal = stop_signal_of(container);
-  // see restart.sh
+  // See restart.sh.
   const bool is_supported = signal == "SIGUSR2" || signal == "SIGTERM";
   if (!is_supported && node.executor.type == "podman" && has_restart_policy(container)) {
     report.add(

@@ -31,8 +31,8 @@ constexpr const char* kOwnDirectoryScript = R"sh(shared=/var/lib/natsctl
 if [ -w $shared ] || [ -w /var/lib ]; then echo $shared
 else echo "${XDG_STATE_HOME:-$HOME/.local/state}/natsctl/nodes"; fi)sh";
 
-// Completes the spec with the engine that its own command line program would use. The plan records it,
-// because natsctl may later run in another environment.
+// Points the spec at the engine that the docker or podman CLI would use. The plan records this
+// choice, because natsctl may later run in a different environment.
 Result<void> choose_engine(plan::ExecutorSpec& spec) {
   static const std::regex ssh_url("ssh://([^/:]+)(:[0-9]+)?(/.*)?");
   const auto address = TRY(preferred_engine(spec));
@@ -65,7 +65,7 @@ std::vector<int> exposed_ports(const Container& container) {
   return {ports.begin(), ports.end()};
 }
 
-// Returns those of the ports that the container's arguments, environment or config file mention.
+// Filters `ports` to those that appear in the container's arguments, environment or config file.
 std::vector<int> mentioned_ports(std::vector<int> ports,
                                  const Container& container,
                                  const plan::ExecutorSpec& spec) {
@@ -90,7 +90,8 @@ std::vector<int> read_listening_ports(const Container& container, const plan::Ex
                                             container, *engine_host_executor({.executor = spec}))
                                       : container_listening_ports(container);
   if (!ports) return exposed_ports(container);
-  // The monitoring port of another server would make this container pass for that server.
+  // With host networking, the list may include another server's monitoring port. Filter it so that
+  // this container is not mistaken for that server.
   return ports->include_others ? mentioned_ports(ports->numbers, container, spec) : ports->numbers;
 }
 
@@ -134,7 +135,7 @@ Candidate candidate_of(const Container& container,
       container.running ? !addresses_of(container).empty() : !has_host_network(container);
   spec.container = container.name;
   spec.service = unit_of(container);
-  // Rootless Podman uses a socket and systemd units of the user.
+  // Rootless Podman uses a per-user socket and systemd user units.
   spec.user_unit =
       !spec.service.empty() && engine_socket(spec).string().find("/run/user/") != std::string::npos;
   const auto& config = container.response["Config"];
@@ -162,7 +163,7 @@ Candidate candidate_of(const Container& container,
 Result<Container> find_container(Engine& engine, plan::ExecutorSpec spec, const std::string& name) {
   spec.container = name;
   auto found = TRY(inspect_member(engine, name));
-  if (!found) {  // a unit removes its container between two starts
+  if (!found) {  // a systemd unit removes its container during a restart
     TRY(ContainerRestart(engine, spec).wait());
     found = TRY(inspect_member(engine, name));
   }
@@ -186,7 +187,7 @@ Result<std::vector<Container>> find_compose_containers(Engine& engine,
   for (const auto& listed : all.items()) {
     if (listed["Labels"]["com.docker.compose.oneoff"].text() == "True") continue;
     for (const auto& name : listed["Names"].texts()) {
-      if (name.rfind('/') == 0) names.insert(member_name(name));  // not the alias of a link
+      if (name.rfind('/') == 0) names.insert(member_name(name));  // skip link aliases
     }
   }
   std::vector<Container> result;

@@ -50,8 +50,9 @@ bool is_interruption(const Error& error) {
   return error.code == ErrorCode::timeout || error.code == ErrorCode::canceled;
 }
 
-// Without a client, a server in lame duck mode exits before Podman can be kept from restarting it. One
-// that has not logged in counts, too, until the authentication timeout.
+// Opens an idle connection to delay the server's exit. Without clients, a server in lame duck mode
+// exits before natsctl can stop Podman from restarting it. An unauthenticated connection counts as
+// a client until the authentication timeout.
 // Source: nats-server server/server.go lameDuckMode, auth_timeout.
 base::Descriptor connect_idle_client(const plan::Node& node) {
   constexpr base::nanoseconds kTimeout = std::chrono::seconds(2);
@@ -65,7 +66,8 @@ bool is_older_release(const std::string& one, const std::string& other) {
   return first && second && *first < *second;
 }
 
-// The server controls these paths, and the engine would follow them as root.
+// Files in a container are never modified: the server controls their paths, and the engine would
+// resolve them as root.
 Error not_changed(const plan::fs::path& file) {
   return {ErrorCode::refused, file.string() + ": natsctl does not change files inside a container"};
 }
@@ -205,7 +207,8 @@ Result<void> ContainerExecutor::adopt(const std::string& running_version) {
   return write_record(record);
 }
 
-// Prefers the name that users and Compose know. A tag such as "latest" may have moved to another image.
+// Returns a reference that still resolves to the staged image, preferably the name it was staged
+// under. A tag such as "latest" may have moved to a different image.
 std::string ContainerExecutor::name_of(const ContainerRecord::Staged& staged) {
   std::vector<std::string> names = {staged.image};
   if (const auto image = images_.inspect(staged.id)) {
@@ -265,7 +268,7 @@ Result<void> ContainerExecutor::activate(const std::string& version) {
       .image_id = image_id,
       .replaces = current.image,
       .addresses = current.running ? addresses_by_network(current) : record.addresses};
-  // facts() reports the note, so an interrupted activation is repeated.
+  // Record the activation last. facts() reads that record, so an interrupted activation is retried.
   TRY(select_image(activation));
   return restart_.reset(activation);
 }
@@ -323,7 +326,8 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
   return created["Id"].text();
 }
 
-// Does all that can be done before the server stops, and returns the rest.
+// Prepares as much of the restart as possible before the server stops. Returns a job for the
+// remaining steps.
 Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& current,
                                               const RestartState& state) {
   if (unit_) {
@@ -331,13 +335,13 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
                       .command = unit_->systemctl(),
                       .needs_root = node_.executor.sudo && !node_.executor.user_unit};
   }
-  TRY(rename(*current, name_));  // after a script that was killed between two renames
+  TRY(rename(*current, name_));  // in case restart.sh was killed between two renames
   const auto activation = activation_of(current, state);
   const bool changes_image = awaits_other_image(*current, state);
   auto next = changes_image ? *activation : Activation{{}, current->image_name, current->image, {}};
   next.image = name_of({next.image_id, next.image});
-  // A restart applies the pending changes of the files. A recovery that still has the old container
-  // does not.
+  // A restart applies pending changes to the Compose files. A rollback does not, as long as the old
+  // container is still in place.
   auto project = TRY(compose_project());
   if (project && (changes_image || (!activation && project->has_pending_changes()))) {
     TRY(remove_others(label_of(*current, kSourceLabel)));
@@ -371,7 +375,7 @@ Result<void> ContainerExecutor::restart(const RestartSpec& spec) {
 Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
   auto state = TRY(restart_.wait());
   auto current = TRY(member());
-  // The engine restarts a failing server repeatedly, so that may be running at this moment.
+  // A container in a crash loop may happen to be running right now.
   const bool is_failing = state.failure.empty() && current && current->restarts > 0 &&
                           awaits_other_image(*current, state);
   if (!current || !current->running || is_failing) {
@@ -396,8 +400,8 @@ Result<void> ContainerExecutor::signal(Signal signal, const base::ProcessId& exp
   return TRY(runs(expected)) ? std::move(sent).error().in(node_.name) : not_running(expected);
 }
 
-// A stopped container of the older release has the volumes and the labels of the server, so Compose
-// could start it (I26).
+// Removes leftover containers. A stopped container of the older version still has the server's
+// volumes and labels, so Compose could start it (I26).
 void ContainerExecutor::end_change() {
   const auto clean_up = [&]() -> Result<void> {
     const auto state = TRY(restart_.state());
@@ -457,7 +461,8 @@ std::vector<std::string> ContainerExecutor::describe_change(const plan::Release&
   return {"each container is recreated with the image " + release.image};
 }
 
-// The engine has no registry credentials, but its CLI can use the user's.
+// Falls back to the CLI if the registry denies the pull: the engine has no registry credentials,
+// but the CLI can use the user's.
 Result<void> ContainerExecutor::fetch(const plan::Release& release) {
   auto fetched = images_.fetch(release);
   if (fetched || !release.image_archive.empty()) return fetched;

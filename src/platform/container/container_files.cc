@@ -38,10 +38,10 @@ Result<base::TarFile> read_archived_file(Engine& engine,
   return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
 }
 
-// Returns the path on the engine's host of a container's file in a bind mount or a volume; otherwise nothing.
+// Returns the host path of a container file in a bind mount or volume, or an empty path otherwise.
 plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
   plan::fs::path found;
-  std::size_t longest = 0;  // a mount hides what another one has at its path
+  std::size_t longest = 0;  // the innermost mount hides the others
   for (const auto& mount : container.response["Mounts"].items()) {
     const plan::fs::path destination = mount["Destination"].text();
     if ((file != destination && !base::is_below(file, destination)) ||
@@ -90,7 +90,7 @@ Result<std::vector<HostFile>> ContainerFiles::on_host(const Files& files,
 
 Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
   const auto found = TRY(read_archived_file(engine_, container_, file));
-  // The engine reports the modification time only, which a replaced file can have kept.
+  // The engine only reports the mtime, which can be preserved when a file is replaced.
   const Error unknown(ErrorCode::io,
                       file.string() + ": cannot determine when the file last changed");
   for (const auto& path : {file.string(), found.name}) {
@@ -101,7 +101,8 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
     if (!is_mount_point(container_, path) || !container_.running ||
         time->time_since_epoch() <= base::nanoseconds(container_.started))
       return time;
-    // A mount keeps the file that was replaced, so a later reload does not load the new one.
+    // A single-file mount keeps the old inode if the file is replaced, so a reload would not see
+    // the new file.
     const auto inside = fmt::format("/proc/{}/root{}", container_.pid, path);
     const auto is_same = host_.run({{"test", mounted.string(), "-ef", inside}});
     return is_same && is_same->ok() ? time : unknown;
@@ -111,7 +112,7 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
     if (change["Path"].text() == file.string() || change["Path"].text() == found.name)
       return unknown;
   }
-  return base::WallTime();  // it is the file of the image
+  return base::WallTime();  // unchanged from the image
 }
 
 }  // namespace platform

@@ -40,6 +40,7 @@ std::string previous_container_name(const std::string& name) {
   return name + ".natsctl-previous";
 }
 
+// Strips the temporary prefix or suffix that Compose or natsctl adds to a container name.
 // Source: docker/compose, tmpName in pkg/compose/reconcile.go.
 std::string member_name(const std::string& name) {
   static const std::regex affixes(R"(^/?([0-9a-f]{12}_)|^/|\.natsctl-(new|previous)$)");
@@ -62,7 +63,7 @@ Result<std::optional<Container>> inspect_container(Engine& engine, const std::st
       return std::optional<Container>();
     return std::optional(without_image_labels(container, TRY(engine.image(container.image))));
   }
-  // The errors of Docker and Podman for a name that is only a prefix of several IDs.
+  // Docker and Podman return these errors if the name is an ambiguous ID prefix.
   const auto& error = response.error();
   const bool is_ambiguous =
       error.what.find("IDs found with provided prefix") != std::string::npos ||

@@ -38,14 +38,14 @@ findings::Finding container_not_running(const plan::Node& node) {
                               "Check executor.container and the node's addresses in the plan.");
 }
 
-// The command line of a container names the binary, but not always with its directory, and may name
-// files such as /etc/nats/nats-server.conf.
+// Reads the server binary from a container. The command line may omit its directory, and may
+// contain similar paths such as /etc/nats/nats-server.conf, so each candidate must be an ELF file.
 Result<std::string> read_binary(ContainerFiles container, const std::vector<std::string>& command) {
   std::vector<std::string> files;
   for (const auto& word : command) {
     if (word.starts_with('/') && word.find("nats-") != std::string::npos) files.push_back(word);
   }
-  // Official images: from scratch, and with Alpine Linux.
+  // Locations in the official scratch and Alpine images.
   files.insert(files.end(), {"/nats-server", "/usr/local/bin/nats-server", "/usr/bin/nats-server"});
   for (const auto& file : files) {
     auto content = container.read(file);
@@ -55,8 +55,8 @@ Result<std::string> read_binary(ContainerFiles container, const std::vector<std:
   return Error(ErrorCode::refused, "the image has no binary at " + base::join(files, ", "));
 }
 
-// The copy will run outside a container. It comes from the image, because the server can replace the
-// files of its own container (I30).
+// Copies the binary from the image, not from the running container: the server can modify its own
+// container, and the copy will run outside of it (I30).
 Result<void> copy_container_binary(Executor& executor,
                                    const plan::Node& node,
                                    const RunningServer& server,

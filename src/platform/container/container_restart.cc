@@ -53,7 +53,8 @@ std::optional<Activation> parse_activation(const std::string& note) {
   return activation;
 }
 
-// The variables of restart.sh. They are not exported, because Compose would put them into its files.
+// Returns the variable assignments for restart.sh. They are not exported, because Compose would
+// interpolate them into its files.
 std::string script_variables(const plan::ExecutorSpec& spec, const RestartJob& job) {
   const auto old = job.old.value_or(Container());
   const auto timeout = job.stop ? job.stop->stop_timeout : base::nanoseconds();
@@ -111,7 +112,7 @@ Result<bool> ContainerRestart::is_alive(const std::string& script) {
 Result<RestartState> ContainerRestart::state() {
   auto found = TRY(notes());
   const bool is_in_progress = TRY(is_alive(found["restart"]));
-  // The script may have failed just now.
+  // Read again, in case the script failed after the first read.
   if (!is_in_progress && !found["restart"].empty()) found = TRY(notes());
   return RestartState{parse_activation(found["next"]), is_in_progress, found["failure"]};
 }

@@ -90,8 +90,9 @@ class ContainerRunbook final : public Runbook {
 
   Lines revert() const override { return select(model_.image_name); }
 
-  // `stop` waits for the exit, and keeps the engine from starting the old container again. A server in
-  // lame duck mode ignores its SIGTERM. One command, so that a lost connection cannot leave it stopped.
+  // `stop` waits for the exit and prevents the engine from restarting the old container. A server
+  // in lame duck mode ignores the SIGTERM. Uses a single command so that a lost connection cannot
+  // leave the server stopped.
   Lines restart() const override {
     const auto stop = fmt::format(
         "{0} kill --signal SIGUSR2 {1} && sleep 0.3; {0} stop -t 3600 {1}", engine(), name());
@@ -130,7 +131,7 @@ class ContainerRunbook final : public Runbook {
     std::string command;  // with the options that select the project
     std::string service;  // quoted
     bool is_remote = false;
-    // What selects the image, and the text of its file. Absent if natsctl cannot edit it.
+    // Where the image is set, and the contents of that file. Absent if natsctl cannot edit it.
     std::optional<ImageSource> source = {};
     std::string text = {};
   };
@@ -176,7 +177,7 @@ class ContainerRunbook final : public Runbook {
     return compose_ ? change_compose_file(*compose_, image) : create_copy(image);
   }
 
-  // Services can share the text that selects their image, so the edit may have been made already.
+  // Several services can share one image setting, so the edit may already have been applied.
   Lines change_compose_file(const Compose& compose, const std::string& image) const {
     const auto there = [&](const std::string& line) {
       return compose.is_remote ? on_host(line) : line;
@@ -198,7 +199,7 @@ class ContainerRunbook final : public Runbook {
     std::string image;  // as the file spells it
   };
 
-  // Returns the edit that replaces the other one of the two releases by the image.
+  // Returns the edit that switches to `image`, for either the upgrade or the rollback.
   std::optional<Edit> compose_edit(const Compose& compose, const std::string& image) const {
     if (!compose.source) return std::nullopt;
     auto source = *compose.source;
@@ -259,8 +260,9 @@ class ContainerRunbook final : public Runbook {
                                shell_word("http://localhost" + path)));
   }
 
-  // The previous container has the server's volumes, and must not start after a reboot. It comes back if
-  // its copy cannot be started.
+  // Returns commands that replace the container with its copy, or restore it if the copy fails to
+  // start. The old container is removed: it has the server's volumes and must not start after a
+  // reboot.
   std::string swap() const {
     return fmt::format(
         "  if ! {0} container inspect {2} >/dev/null 2>&1; then {0} start {1}\n"

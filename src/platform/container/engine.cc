@@ -26,12 +26,11 @@ constexpr int kNotFound = 404;
 constexpr std::size_t kMaxErrorLength = 500;  // limits the length of error messages
 constexpr std::size_t kMaxResponseBytes = 256 * 1024 * 1024;
 constexpr base::nanoseconds kEngineRestartTimeout =
-    std::chrono::seconds(20);  // restart during an upgrade of its package
-constexpr base::nanoseconds kEngineRetryInterval =
-    std::chrono::milliseconds(500);  // between two attempts
+    std::chrono::seconds(20);  // covers a package upgrade of the engine
+constexpr base::nanoseconds kEngineRetryInterval = std::chrono::milliseconds(500);
 
-// Argument: "docker" or "podman". Prints the address of the engine that this program would use, which
-// may be a rootless one.
+// Argument: "docker" or "podman". Prints the address of the engine that this CLI would use, which
+// may be rootless.
 constexpr const char* kEngineAddressScript = R"sh(if [ "$1" = docker ]; then
   echo "${DOCKER_HOST:-$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null)}"
 else
@@ -64,7 +63,7 @@ class SocketEngine final : public Engine {
       response = attempt(request);
       // The engine may have closed the reused connection.
       if (request.method == "GET" && response.failure == Failure::lost) response = attempt(request);
-      // A request that was not accepted can be repeated.
+      // A request that never reached the engine is safe to retry.
       return !was_available_ || !is_unavailable(response);
     };
     TRY(base::wait_until({"waiting for the container engine at " + address_,
@@ -153,7 +152,7 @@ class SocketEngine final : public Engine {
   std::shared_ptr<net::SshSocket>
       forwarding_;  // declared before the client, so that it is destroyed after it
   net::HttpClient client_;
-  Error forwarding_error_{ErrorCode::io, ""};  // why forwarding failed; no text: it works
+  Error forwarding_error_{ErrorCode::io, ""};  // the message is empty while forwarding works
   bool was_available_ = false;                 // responded before, so retries are worthwhile
 };
 
@@ -222,7 +221,7 @@ Result<std::string> ask_engine_host(const plan::ExecutorSpec& spec, const char* 
   const auto result =
       TRY(transport->run({.argv = {"sh", "-c", script, "sh", spec.type}, .separate_stderr = true}));
   const auto output = base::trim(result.output);
-  return std::string(output.substr(output.rfind('\n') + 1));  // after the output of a login script
+  return std::string(output.substr(output.rfind('\n') + 1));  // skip login script output
 }
 
 std::string container_path(const std::string& name) {

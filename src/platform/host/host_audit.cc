@@ -14,7 +14,7 @@ namespace {
 
 using base::Result;
 
-// Prints the directory on the way to $1 that the user cannot enter.
+// Prints the directory in the path $1 that the user cannot enter, if any.
 constexpr const char* kCheckAccessScript =
     R"sh(at=$1; until [ -e "$at" ]; do at=$(dirname "$at"); done; [ -x "$at" ] || echo "closed $at")sh";
 
@@ -23,7 +23,7 @@ constexpr const char* kCheckAccessScript =
 Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id) {
   auto found = audit_supervisor(TRY(run_script({"supervisor", std::to_string(id.pid)})), node_);
   if (!findings::with_id(found, kSupervised.id).empty()) return found;
-  // Starts an idle process with the context of the server, and reports what it could not get.
+  // Start a dummy process with the server's context, and report the attributes that cannot be set.
   auto running_context = TRY(context_of(id));
   if (!node_.executor.start.empty()) running_context = TRY(start_command_context(running_context));
   const auto script = start_script(
@@ -93,12 +93,12 @@ std::vector<std::string> HostExecutor::describe_change(const plan::Release& rele
   if (!node_.executor.start.empty())
     return {"the new binary is passed to the plan's executor commands"};
   if (node_.executor.service.empty()) {
-    // The placeholder lets the sentences of all nodes be merged.
+    // The placeholder makes the text identical for all nodes, so that it can be merged.
     const auto directory = dir_.filename() == node_.name ? dir_.parent_path() / "{node}" : dir_;
     return {"update your start scripts to run " + (directory / "current/nats-server").string()};
   }
   const auto program = unit_binary(release.version);
-  if (!program || program->path.empty()) return {};  // the checks report it
+  if (!program || program->path.empty()) return {};  // reported by the audit
   return {describe_binary_change(*program, release)};
 }
 
@@ -114,7 +114,8 @@ void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
     const bool is_supervised = !spec.service.empty() || !spec.start.empty();
     spec.launcher = is_supervised ? manual_user_switch(*server, own_user)
                                   : manual_launch_command(*server, own_user);
-    // The operator's shell opens the log, so another user must not be able to redirect it.
+    // The operator's shell will open the log, so use its path only if no other user can redirect
+    // it.
     const auto file = server->output_file(1);
     if (file && (file->id == "granted" || server->attribute("user") == own_user))
       spec.log = file->path;

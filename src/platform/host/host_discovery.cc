@@ -110,7 +110,7 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
   if (!std::regex_search(unit["ExecStart"], match, command))
     return Error(ErrorCode::not_found, "no systemd unit found");
   model.is_retired = unit["DropInPaths"].find(kRetiredDropIn) != std::string::npos;
-  // Variables probably have the same values as for the model.
+  // If ExecStart uses variables, keep the command of `model`, which probably has the same values.
   if (match.str(1).find('$') == std::string::npos) model.command = base::split(match.str(1), ' ');
   return model;
 }

@@ -29,7 +29,7 @@ using base::Result;
 
 constexpr base::nanoseconds kReconnectTimeout =
     std::chrono::seconds(20);  // for a flapping link or a restarting sshd
-constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);  // between two attempts
+constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);
 constexpr base::nanoseconds kJobStartTimeout = std::chrono::minutes(5);
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
@@ -45,8 +45,8 @@ base::Command with_input(std::string text) {
   return command;
 }
 
-// Returns a script that provides the files to another one. printf is part of the shell, so no other user sees
-// its arguments.
+// Wraps `script` so that the files exist while it runs. printf is a shell builtin, so the contents
+// do not appear in the process list.
 std::string with_files(const Files& files, const std::string& script) {
   if (files.empty()) return script;
   auto text = fmt::format("umask 077\nmkdir {0} || exit\ntrap 'rm -rf {0}' EXIT\n",
@@ -56,7 +56,7 @@ std::string with_files(const Files& files, const std::string& script) {
   return text + "(\n" + script + "\n)\n";
 }
 
-// Returns an IDENTITY of privileges.sh; empty if the context has no user.
+// Returns the IDENTITY argument for privileges.sh; empty if the context has no user.
 std::string identity_of(const ServerContext& context) {
   if (context.attribute("user").empty()) return {};
   return fmt::format("{}:{}:{}:{}",
@@ -146,7 +146,7 @@ Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& ar
   return TRY(run_verbs({arguments}, command_options)).front();
 }
 
-// Each change of a node is followed by a probe or a further change, which needs the new facts.
+// Appends the "facts" verb to refresh the cache, because the step after a change needs new facts.
 HostExecutor::Verbs HostExecutor::then_facts(Verbs verbs) const {
   if (is_caching_facts() && node_.executor.container.empty())
     verbs.push_back(job_arguments("facts"));
@@ -164,8 +164,8 @@ Result<void> HostExecutor::execute_script(const std::vector<std::string>& argume
 std::vector<std::string> HostExecutor::server_search_arguments(const std::string& verb) const {
   // Behind ssh, the address in the plan may differ from the server's own.
   const auto host = proc_net_address(node_.client.host) + (node_.executor.is_remote() ? "?" : "");
-  // A server of this host may have the same port as the node's server on another host. The client
-  // address alone does not tell, because it may be an advertised one.
+  // Search by port only if the node is on this host: an unrelated server may use the same port.
+  // Check the monitoring address too, because the client address may be an advertised one.
   const bool is_there = node_.executor.is_remote() || net::is_own_host(node_.monitor.host) ||
                         net::is_own_host(node_.client.host);
   return {verb,
@@ -176,7 +176,7 @@ std::vector<std::string> HostExecutor::server_search_arguments(const std::string
           node_.executor.service};
 }
 
-// The same, followed by MONITOR_PORT PID START.
+// Returns server_search_arguments() followed by MONITOR_PORT PID START.
 std::vector<std::string> HostExecutor::job_arguments(const std::string& verb,
                                                      const base::ProcessId& server) const {
   auto arguments = server_search_arguments(verb);
@@ -192,7 +192,7 @@ Result<Facts> HostExecutor::facts() {
   if (is_caching_facts() && node_.executor.container.empty() &&
       !find_cached_response(node_.executor, verbs.front())) {
     if (!staged_version_.empty()) verbs.push_back({"size", program_file(staged_version_).string()});
-    // This is often not needed, and pays off only where a second command costs a round trip.
+    // The context is often not needed, so prefetch it only where that saves a round trip.
     if (node_.executor.is_remote() && (!recorded_process_ || recorded_process_ != seen_process_))
       verbs.push_back({"found-context"});
   }
@@ -208,7 +208,8 @@ Result<std::string> HostExecutor::ask_server_id() {
   return ask_host_for_server_id(node_);
 }
 
-// Never cleared, so that a server cannot gain natsctl's privileges by exiting at the right moment.
+// The identity is never cleared, so a server cannot gain natsctl's privileges by exiting at the
+// right moment.
 void HostExecutor::remember_identity(const HostResponse& response) {
   if (auto identity = response.value("identity"); !identity.empty())
     identity_ = std::move(identity);
@@ -219,7 +220,8 @@ Result<std::string> HostExecutor::login() {
   return login_;
 }
 
-// The operator's start command runs as natsctl's user, so it gets nothing that another user controls.
+// Returns the context for the operator's start command. The command runs as natsctl's user, so it
+// must not inherit anything that another unprivileged user controls.
 Result<ServerContext> HostExecutor::start_command_context(ServerContext server) {
   const auto user = server.attribute("user");
   if (user.empty() || user == "0" || user == TRY(login())) {
@@ -287,11 +289,13 @@ Result<void> HostExecutor::write_context(const ServerContext& context) {
   return execute_script(context_writer(), with_input(context.text()));
 }
 
-// Once per process is enough, because its context does not change.
+// Returns the process's context if it still has to be recorded. It never changes, so once is
+// enough.
 Result<std::optional<ServerContext>> HostExecutor::context_to_record(const base::ProcessId& id) {
   if (recorded_process_ == id) return std::optional<ServerContext>();
   const auto context = TRY(context_of(id));
-  // Any process can pose as a start script, and must not get the user of another record that way.
+  // Skip a process that is still in its start script, but only if it runs as root or the recorded
+  // user. Otherwise it could pose as a start script in order to be restarted as that user.
   const auto user = context.attribute("user");
   if (is_starting(context) && (user == "0" || user == TRY(next_context()).attribute("user")))
     return std::optional<ServerContext>();
@@ -350,7 +354,7 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   Verbs verbs = {{"keep", pid, start, program_file(running_version).string(), dir_.string(), unit}};
   const auto context = TRY(context_to_record(id));
   if (context) verbs.push_back(context_writer());
-  // The last of these marks the server as managed.
+  // The last verb marks the server as managed.
   verbs.push_back({"select", dir_.string(), unit, running_version});
   if (unit.empty()) verbs.push_back({"record", dir_.string(), pid, start, running_version});
   if (context) recorded_process_.reset();
@@ -407,7 +411,8 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   return response;
 }
 
-// A unit or a command may start a wrapper, whose facts are not yet those of the server.
+// Returns the verbs that report on a start. Omits the facts for a unit or a start command, because
+// the process may still be a wrapper rather than the server.
 HostExecutor::Verbs HostExecutor::start_report() const {
   Verbs verbs = {job_arguments("started")};
   if (!node_.executor.service.empty() || !node_.executor.start.empty()) return verbs;
@@ -416,7 +421,8 @@ HostExecutor::Verbs HostExecutor::start_report() const {
   return verbs;
 }
 
-// The job limits the time to stop the old server, but never gives up on a slow start.
+// The job has a timeout for stopping the old server but none for the start, so that is enforced
+// here.
 Result<HostResponse> HostExecutor::wait_for_job(HostResponse response) {
   const auto& clock = base::current_clock();
   auto stopped_at = clock.now();
@@ -515,7 +521,8 @@ Result<void> HostExecutor::forget() {
 }
 
 Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
-  // Without a change of the user, a local file needs no shell. The facts name that user.
+  // A local file can be read without a shell if no user switch is needed. facts() finds the
+  // server's user.
   if (is_caching_facts() && identity_.empty() && !node_.executor.is_remote() && ::geteuid() == 0 &&
       node_.executor.container.empty() && !dir_.empty() && !base::is_below(file, dir_))
     static_cast<void>(facts());
@@ -569,7 +576,5 @@ Result<void> HostExecutor::reload_when_routes_close(const base::ProcessId& serve
   const auto reload = fmt::format("kill -s HUP {}", server.pid);
   return execute_script(make_route_watch_call(node_, server.pid, ports, {"sh", "-c", reload}).verb);
 }
-
-// ---- resumable uploads of releases
 
 }  // namespace platform

@@ -37,7 +37,7 @@ class HostRecordStore final : public RecordStore {
         name_(std::move(name)),
         server_(std::move(server)),
         transport_(spec.is_remote() ? net::ssh_transport(spec) : net::local_transport()) {
-    spec_.dir = "/var/tmp";  // for the remedies of host_error()
+    spec_.dir = "/var/tmp";  // used in the remedies of host_error()
   }
 
   std::string name() const override { return name_; }
@@ -54,7 +54,7 @@ class HostRecordStore final : public RecordStore {
   }
 
  private:
-  // Returns the text of the response, or nothing if the record has another revision.
+  // Returns the text of the response, or nullopt on a revision conflict.
   Result<std::optional<std::string>> run(const std::string& revision, const std::string& input) {
     base::Command command{.argv = {"sh", "-c", "eval \"$1\"", "natsctl", record_script()},
                           .input = input,
@@ -72,7 +72,7 @@ class HostRecordStore final : public RecordStore {
       const auto end = result.output.find('\n', begin);
       if (!result.ok() || end == std::string::npos)
         return host_error(transport_->host(), spec_, result);
-      // The owner is kept for the time when the server is down, and anybody can listen on its port.
+      // Remember the owner, because any user can listen on the port while the server is down.
       const auto owner = begin + kRecordMarker.size();
       server_.front() = result.output.substr(owner, end - owner);
       return std::optional(result.output.substr(end + 1));
@@ -93,7 +93,7 @@ std::unique_ptr<RecordStore> make_process_record_store(const plan::Node& node) {
   const auto& spec = node.executor;
   auto name = fmt::format("{}:{}", node.client.host, node.client.port);
   if (spec.is_remote() && spec.host != node.client.host) name += " on " + spec.host;
-  // Only root controls a system unit. For another user, the script takes that user in any case.
+  // Only root controls a system unit. If the script does not run as root, it uses its own user.
   std::vector<std::string> server = {spec.service.empty() ? "" : "0",
                                      std::to_string(node.client.port),
                                      proc_net_address(node.client.host),

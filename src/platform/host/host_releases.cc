@@ -21,7 +21,7 @@ using base::Result;
 
 constexpr base::nanoseconds kDpkgLockTimeout = std::chrono::minutes(1);
 constexpr base::nanoseconds kPackageTimeout = std::chrono::minutes(10);  // download or installation
-// prevents an upload from resuming that of another binary
+// The digest prefix prevents resuming a partial upload of a different binary.
 constexpr std::size_t kDigestPrefixLength = 12;
 constexpr base::nanoseconds kUploadTimeout =
     std::chrono::minutes(30);    // 15 MB over a slow connection
@@ -86,7 +86,7 @@ Result<void> HostExecutor::stage(const plan::Release& release) {
   staged_stamp_.clear();
   const auto before = TRY(facts());
   const auto running = before.running ? before.running->release : std::string();
-  // The owner may have changed the unit's program to a staged release since the last run.
+  // The operator may have switched the unit's binary to a staged release since the last run.
   const auto& unit = node_.executor.service;
   if (!unit.empty() && !running.empty() && running == before.active_release)
     TRY(execute_script({"select", dir_.string(), unit, running}));
@@ -135,7 +135,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
             "{}: sha256 is {}, expected {}", release.binary.string(), expected, release.sha256));
   }
   if (staged.value("sha256") == expected) {
-    // The operator has asked for this binary, not for the package of an earlier run.
+    // The operator requested this binary, so remove any package staged by an earlier run.
     const bool is_new = before.active_release != release.version;
     if (!is_new || !staged.is_set("packaged")) return {};
     for (const auto* name : {"package", "package.deb"})

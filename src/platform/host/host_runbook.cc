@@ -39,7 +39,8 @@ class HostRunbook final : public Runbook {
     return lines;
   }
 
-  // If the release is not on the node's host yet, stage() tests it, and this tests the running one.
+  // Uses the running binary if the new one is not on the node's host yet. stage() then tests the
+  // config with the new binary.
   std::string test_config() const override {
     if (is_binary_here() && !release().binary.empty()) return test_with(binary_path());
     return test_with(as_server(fmt::format("/proc/{}/exe", pid())));
@@ -63,8 +64,8 @@ class HostRunbook final : public Runbook {
     return lines;
   }
 
-  // One command, so that a lost connection cannot separate the start from the stop. A supervisor must
-  // have noticed the exit, whereas a plain process may remain a zombie.
+  // Uses a single command so that a lost connection cannot leave the server stopped. Waits until a
+  // supervised process has been reaped; a plain process may remain a zombie.
   Lines restart() const override {
     const bool is_supervised = has_unit() || !spec().start.empty();
     return {on_host(
@@ -89,10 +90,11 @@ class HostRunbook final : public Runbook {
     return !spec().is_remote() && release().package.empty() && !has_other_user();
   }
 
-  // The server's user then controls files that root must not trust, such as its config and PID file.
+  // If the server runs as a different user, root must not trust its files, such as the config and
+  // the PID file.
   bool has_other_user() const { return spec().launcher.find("setpriv") != std::string::npos; }
 
-  // Unlike as_root(), also for a user's unit.
+  // Unlike as_root(), also uses sudo for a user unit.
   std::string sudo(const std::string& command) const {
     return spec().sudo ? "sudo " + command : command;
   }
@@ -128,7 +130,7 @@ class HostRunbook final : public Runbook {
     return spec().sudo ? "sudo -E sh -c " + shell_word(line) : line;
   }
 
-  // Follows the command that selects a release with the operator's command that installs it.
+  // Returns `selection`, followed by the operator's install command if there is one.
   Lines and_install(const std::string& selection) const {
     if (spec().install.empty()) return {selection};
     return {selection,
@@ -196,7 +198,8 @@ class HostRunbook final : public Runbook {
     return fmt::format("basename $(readlink {})", shell_word((spec().dir / "previous").string()));
   }
 
-  // Finds the process by its whole address, because others may use the same port on other addresses.
+  // Finds the process by its whole address, because others may use the same port on other
+  // addresses.
   std::string pid() const {
     if (has_unit())
       return fmt::format("$({} show -p MainPID --value {})", systemctl(), spec().service);
@@ -210,7 +213,8 @@ class HostRunbook final : public Runbook {
         node().client.port);
   }
 
-  // A node that runs the release already needs no binary in the plan: that of its process is used.
+  // Falls back to the running binary: the plan has none if the node already runs the target
+  // version.
   std::string binary_path() const {
     return release().binary.empty() ? fmt::format("/proc/{}/exe", pid())
                                     : shell_word(release().binary.string());
@@ -231,7 +235,7 @@ class HostRunbook final : public Runbook {
 
   plan::fs::path saved_arguments() const { return spec().dir / "arguments"; }
 
-  // Copies a file of the server's directory in /proc.
+  // Returns a command that copies /proc/PID/`name`.
   std::string save(const std::string& name, const plan::fs::path& to) const {
     return as_root(
         fmt::format("install -m 600 /proc/{}/{} {}", pid(), name, shell_word(to.string())));
@@ -242,8 +246,8 @@ class HostRunbook final : public Runbook {
         "ln -sfnT releases/{} {}", version, shell_word((spec().dir / "current").string()))));
   }
 
-  // Returns the server's arguments with variables for secrets. The shell refuses to run the line until
-  // they are set.
+  // Returns the server's arguments with variables for secrets. The shell refuses to run the line
+  // until they are set.
   std::string arguments() const {
     std::string line;
     int secrets = 0;

@@ -86,7 +86,7 @@ void add_lost_attribute(AuditReport& report,
         kProcessChanges,
         fmt::format("The server has environment variables that a shell cannot export: {}.", value),
         "Install GNU coreutils 8.30 or later on the host, or rename the variables.");
-  } else if (name == "bounding") {  // only a server with capabilities of its own needs it
+  } else if (name == "bounding") {  // only matters if the server has capabilities
     report.add(kProcessMayChange,
                "natsctl cannot set the server's capability bounding set.",
                "Run natsctl as root and outside any container.");

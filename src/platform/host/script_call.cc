@@ -134,7 +134,7 @@ Error host_error(const std::string& host,
     code = ErrorCode::refused;
   } else if (result.status == kNeedsRootStatus || has("sudo:")) {
     code = ErrorCode::refused;
-    output_text.erase(0, output_text.rfind('\n') + 1);  // the earlier lines are its consequences
+    output_text.erase(0, output_text.rfind('\n') + 1);  // earlier lines are follow-on errors
     remedy = get_root;
     if (spec.sudo && has("password is required"))
       remedy = "run natsctl in a terminal, use --sudo-password-file, or " + remedy;

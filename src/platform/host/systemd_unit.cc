@@ -125,8 +125,8 @@ void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
   }
 }
 
-// Returns the words of a command line, with the values of $NAME and ${NAME}. `systemctl show` has no
-// quotes, so the words of one argument cannot be told from several arguments.
+// Splits a command line into words and expands $NAME and ${NAME}. `systemctl show` omits quotes, so
+// an argument with spaces looks like several arguments.
 // Source: systemd.service(5), COMMAND LINES.
 std::vector<std::string> expanded_words(std::string line, const ServerContext& context) {
   static const std::regex variable(R"(\$\$|\$\{(\w+)\}|\B\$(\w+)(?!\S))");
@@ -150,7 +150,7 @@ void check_arguments(AuditReport& report, const SystemdUnit& unit) {
       std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
     std::erase(*words, "");
   }
-  // A wrapper passes arguments of its own.
+  // If the binaries differ, the unit runs a wrapper, whose arguments cannot be compared.
   if (next.empty() || now.empty() || next.front() != now.front() || next == now) return;
   report.add(kUnitCommandChanges,
              "The unit's arguments differ from those of the running server.",
@@ -277,8 +277,8 @@ bool is_automatic_variable(const SystemdUnit& unit, const std::string& name) {
   return std::regex_match(name, automatic) || base::contains(inherited, name);
 }
 
-// The config may refer to any variable, and all other checks use those of the running server.
-// Reports no values, which may be passwords.
+// Reports environment variables that a restart would change. The config may refer to any of them,
+// and all other checks use the running server's. Omits the values, which may be passwords.
 void check_variables(AuditReport& report, const SystemdUnit& unit) {
   const auto& running = unit.running_context.environment;
   if (running.empty()) return;

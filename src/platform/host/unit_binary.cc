@@ -124,7 +124,7 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
                                      const plan::Node& node,
                                      const plan::Release& release) {
   AuditReport report{node.name};
-  if (program.path.empty()) return {};  // the unit or its server is missing, which is reported
+  if (program.path.empty()) return {};  // a missing unit or server is reported elsewhere
   const auto& installed = program.installed_version;
   const auto& running = program.running_version;
   const bool was_replaced = !installed.empty() && !running.empty() && installed != running;
@@ -182,7 +182,7 @@ std::string describe_binary_change(const UnitBinary& program, const plan::Releas
 }
 
 std::vector<std::string> binary_follow_ups(const UnitBinary& program) {
-  if (program.release.empty()) return {};  // natsctl has not put it there
+  if (program.release.empty()) return {};  // not installed by natsctl
   if (!program.package.empty() && program.package_version.empty()) {
     return {
         fmt::format("The package {} is only partially installed. Repair it on the affected host:\n "

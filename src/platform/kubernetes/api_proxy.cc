@@ -69,7 +69,7 @@ ApiProxy::ApiProxy(const plan::ExecutorSpec& spec) : spec_(spec), process_(proxy
 Result<ApiProxy::Location> ApiProxy::location() {
   const std::lock_guard guard(mutex_);
   if (location_) return *location_;
-  // Without keep_alive, because the renewal of a lease needs the mutex.
+  // Disable keep_alive, because renewing a lease needs the mutex that is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});
   base::Command view{.argv = kubectl_command(spec_), .separate_stderr = true};
   view.argv.insert(view.argv.end(), {"config", "view", "--minify", "-o", "json"});
@@ -93,14 +93,15 @@ Result<ApiProxy::Location> ApiProxy::location() {
   return found;
 }
 
-// No two requests share a connection, because a lease may be renewed in the middle of another one. kubectl
-// keeps its connection to the API server. Without kubectl, reads keep one, since a handshake costs more than they do.
+// Concurrent requests never share a connection, because a lease may be renewed during another
+// request. kubectl keeps its own connection to the API server open. Without kubectl, GET requests
+// reuse a connection, because the TLS handshake costs more than the request.
 Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
   const auto where = TRY(location());
   request.path.insert(0, where.prefix);
   net::HttpClient::Server server{.max_response_bytes = kMaxApiResponseBytes};
   const auto port = base::parse_int(base::environment_variable("KUBERNETES_SERVICE_PORT"));
-  // The kubelet replaces the token before it expires.
+  // Read the token each time, because the kubelet rotates it.
   const auto token = base::read_file(kServiceAccount / "token");
   if (where.has_kubeconfig || !spec_.kubectl.empty() || !spec_.context.empty() || !port || !token) {
     server.socket = TRY(process_.open());

@@ -21,7 +21,8 @@ using base::Json;
 constexpr auto kBlockedCheckInterval = std::chrono::seconds(5);
 constexpr auto kPreemptionGracePeriod = std::chrono::seconds(3);
 
-// An outdated Pod may request too much, and its replacement then needs a trial Pod.
+// Returns whether an up-to-date Pod is waiting for resources. An outdated Pod does not count: its
+// requests may be too high, and replacing it needs a trial Pod.
 // Source: kubernetes pkg/scheduler/framework/plugins/noderesources/fit.go
 bool needs_capacity(const StatefulSet& set, const Pod& pod) {
   return pod.reason == "Unschedulable" && pod.revision == set.revision &&
@@ -29,8 +30,8 @@ bool needs_capacity(const StatefulSet& set, const Pod& pod) {
           pod.message.find("Too many pods") != std::string::npos);
 }
 
-// Repeats the request of the StatefulSet controller as a dry run. Its FailedCreate Events have the
-// same text, but they outlast their cause, and reading them takes another permission.
+// Repeats the StatefulSet controller's create request as a dry run. FailedCreate Events have the
+// same text, but they may be stale, and reading them needs an extra permission.
 std::string find_creation_error(Kubectl& kubectl, const StatefulSet& set, const std::string& name) {
   const auto admitted = preview_member(kubectl, set, name);
   const bool has_appeared = !admitted && admitted.error().code == base::ErrorCode::protocol;

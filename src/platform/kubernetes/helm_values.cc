@@ -29,7 +29,7 @@ Json with_overrides(const Json& defaults, const Json& overrides) {
   return values;
 }
 
-// The registry may come from elsewhere.
+// Returns whether the values specify this image. Ignores the registry, which may be set elsewhere.
 bool selects_image(const Json& values, const std::string& image) {
   if (const auto full = values["fullImageName"].text(); !full.empty()) return full == image;
   const auto digest = values["digest"].text();
@@ -48,7 +48,7 @@ void find_image_values(const Json& values,
   }
 }
 
-// Helm would take what follows a comma for another value, and a leading dash for an option.
+// Helm treats a comma as a value separator and a leading dash as an option.
 bool is_plain_value(const std::string& text) {
   constexpr std::size_t kMaxLength = 1000;
   static const std::regex plain(R"(\w[\w.:/@+-]*)");
@@ -65,7 +65,7 @@ Json read_helm_release(Kubectl& kubectl, const StatefulSet& set) {
     return {};
   const auto secrets = kubectl.list("secret", "owner=helm,status=deployed,name=" + name);
   if (!secrets || secrets->items().size() != 1) return {};
-  // Kubernetes encodes what Helm has encoded.
+  // The release is base64-encoded twice: by Helm and by Kubernetes.
   const auto stored = base::from_base64(secrets->items().front()["data"]["release"].text());
   const auto archive = stored ? base::from_base64(*stored) : stored;
   const auto release = Json::parse(archive ? gunzip(*archive, kMaxHelmReleaseSize) : "");
@@ -102,7 +102,7 @@ std::vector<std::string> values_for_image(const Json& release,
     if (!values.find("digest") && official_chart_version(release).empty()) return {};
     return {path + "digest=" + name.digest};
   }
-  // The value `digest` would drop the tag from the name, and so change the template again.
+  // Put any digest in `tag`. Setting `digest` would drop the tag and change the template again.
   std::vector<std::string> result = {path + "tag=" + image.substr(name.repository.size() + 1)};
   if (!values["digest"].text().empty()) result.push_back(path + "digest=");
   return result;

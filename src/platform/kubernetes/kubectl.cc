@@ -22,10 +22,10 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// while an API server is being replaced
+// Long enough for an API server to be replaced.
 constexpr base::nanoseconds kOutageTimeout = std::chrono::minutes(2);
 constexpr base::nanoseconds kRetryInterval = std::chrono::seconds(1);
-// until its authorization rules are loaded
+// Time for a new API server to load its authorization rules.
 constexpr base::nanoseconds kAuthorizationStartTimeout = std::chrono::seconds(10);
 constexpr base::nanoseconds kApiResponseTimeout = std::chrono::seconds(15);
 constexpr const char* kJsonType = "application/json";
@@ -109,7 +109,7 @@ Result<std::string> Kubectl::send(const net::HttpRequest& request) {
   const auto key = request.method + " " + request.path;
   auto limited = request;
   limited.timeout = kApiResponseTimeout;
-  // Until then, a denial may come from an API server that is starting.
+  // Retry denials until this time, because they may come from an API server that is still starting.
   auto denials_end = clock.now();
   std::unique_lock lock(mutex_);
   if (allowed_requests_.contains(key)) denials_end += kAuthorizationStartTimeout;
@@ -181,7 +181,7 @@ Result<Json> Kubectl::list(const std::string& kind, const std::string& selector)
   const auto all = TRY(send_json({.path = std::move(path)}));
   auto items = Json::array();
   for (auto item : all["items"].items()) {
-    item.set("kind", kind);  // the items of a list have none, but remove() needs it
+    item.set("kind", kind);  // list items have no kind, but remove() needs it
     items.push(std::move(item));
   }
   return items;
@@ -241,7 +241,7 @@ Result<void> Kubectl::remove_unchanged(const Json& object, std::chrono::seconds 
                    grace);
 }
 
-// Not retried, because the API server also reports a kubelet that it cannot reach as its own error.
+// Not retried, because an unreachable kubelet looks like an API server error.
 Result<std::string> Kubectl::logs(const std::string& pod,
                                   const std::string& container,
                                   int lines,
@@ -273,7 +273,8 @@ Result<std::string> Kubectl::exec(const std::string& pod,
 }
 
 Result<base::WallTime> Kubectl::change_time(const Json& object) {
-  // Before 1.25, the time stays when a manager changes a value again. Source: kubernetes PR 110058.
+  // Before 1.25, the managedFields timestamp is not updated when a manager changes a value again.
+  // Source: kubernetes PR 110058.
   constexpr int kMinMinorVersion = 25;
   const auto minor = TRY(send_json({.path = "/version"}, Age::recent))["minor"].text();  // or "28+"
   if (TRY(base::parse_int(minor.substr(0, minor.find('+')))) < kMinMinorVersion)
@@ -287,7 +288,7 @@ Result<base::WallTime> Kubectl::change_time(const Json& object) {
         ErrorCode::io,
         object["metadata"]["name"].text() +
             ": the time of the last change is unknown because the object has no managedFields");
-  return TRY(base::parse_time(latest)) + std::chrono::seconds(1);  // it has whole seconds
+  return TRY(base::parse_time(latest)) + std::chrono::seconds(1);  // round up the truncated time
 }
 
 Result<bool> Kubectl::is_allowed(const Permission& permission) {

@@ -76,7 +76,7 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
   }
   const plan::Address default_monitor{host, kDefaultMonitorPort};
   if (!base::contains(listens, default_monitor)) listens.push_back(default_monitor);
-  // The config is read as the next start will find it.
+  // Use the template, so that the config is read as it will be at the next start.
   const auto& next = container_in(set.object["spec"]["template"]["spec"], spec.container);
   const bool is_pending = set.strategy == kOnDelete && set.image != pod.image;
   return {.name = "Pod " + pod.name,

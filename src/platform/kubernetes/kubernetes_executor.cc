@@ -41,13 +41,13 @@ constexpr base::nanoseconds kPodPollInterval = std::chrono::milliseconds(100);
 // After an outage of the API server, a controller backs off for up to a minute before each attempt
 // to watch or list. Source: kubernetes/client-go tools/cache/reflector.go
 constexpr base::nanoseconds kControllerTimeout = std::chrono::minutes(3);
-// A server is healthy by then, and only its probes are late.
+// The server is already healthy when this wait begins; only its probes lag behind.
 constexpr base::nanoseconds kReadinessTimeout = std::chrono::minutes(5);
 constexpr base::nanoseconds kReadinessPollInterval = std::chrono::milliseconds(250);
-// min grace period after which the kubelet kills the process
+// Shortest grace period before the kubelet kills the process.
 constexpr std::chrono::seconds kMinGracePeriod(1);
 constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
-// `kubectl exec` finds a Pod by its name, so a slower signal could reach the next server.
+// `kubectl exec` addresses a Pod by name, so a delayed signal could reach the replacement Pod.
 constexpr base::nanoseconds kLateSignalTimeout = std::chrono::seconds(2);
 constexpr base::nanoseconds kMaxPortAge = std::chrono::seconds(5);
 constexpr int kMaxDeletionAttempts = 20;  // conflicts with the kubelet's updates of the Pod
@@ -61,13 +61,13 @@ bool is_log_deleted(const std::string& output) {
          output.starts_with("rpc error:");
 }
 
-// An image that replaces one with a digest gets a digest, too.
+// If the current image is pinned by digest, the new image must be pinned too.
 bool needs_pin(const StatefulSet& set, const std::string& image) {
   return !plan::split_image(set.image).digest.empty() && plan::split_image(image).digest.empty();
 }
 
-// Returns the image with the digest that a Pod of the StatefulSet has staged for the release, so that a
-// tag that moves changes nothing. Returns the release's own image if there is none.
+// Returns the image pinned to the digest already staged for any Pod of the StatefulSet, so that a
+// moved tag has no effect. Returns release.image if no digest is known.
 std::string with_known_pin(const StatefulSet& set, const plan::Release& release) {
   if (set.image.starts_with(release.image + "@")) return set.image;
   for (int index = 0; index < set.replicas && needs_pin(set, release.image); ++index) {
@@ -88,8 +88,9 @@ KubernetesExecutor::KubernetesExecutor(const plan::Node& node)
       kubectl_(node.executor),
       client_(kubectl_, node_) {}
 
-// Through a tunnel, each test of a port takes five round trips. A server never closes its monitoring
-// port. It closes its client port in lame duck mode, which normally follows the deletion of its Pod.
+// Caches results, because probing a port through a tunnel takes five round trips. A server never
+// closes its monitoring port. It closes its client port in lame duck mode, which normally follows
+// the deletion of its Pod.
 std::vector<int> KubernetesExecutor::open_ports(const Pod& pod) {
   const auto server = process_of(pod);
   const auto now = base::current_clock().now();
@@ -202,12 +203,12 @@ Result<void> KubernetesExecutor::begin_change() {
   return client_.begin_run();
 }
 
-// After a failure, the StatefulSet still says what the next run must restore.
+// Errors are ignored: the StatefulSet's annotations still record what the next run must restore.
 void KubernetesExecutor::end_change() {
   static_cast<void>(client_.end_run());
 }
 
-// A failed request is no evidence of a change, and the next step reports it.
+// A failed request does not count as a change. The next step reports the failure.
 std::string KubernetesExecutor::find_external_change() {
   const auto stateful_set = client_.set();
   if (!stateful_set) return {};
@@ -330,8 +331,8 @@ Result<void> KubernetesExecutor::forget() {
 
 // ---- lifecycle: deleting the Pod stops the server, and the next Pod of that name starts it
 
-// The readiness probe follows the server's health with a delay, ten seconds in the official chart.
-// Pods that no run has touched are left to the gates, because the plan may exclude them.
+// Readiness lags behind the server's health, by ten seconds in the official chart. Pods that no run
+// has changed are left to the health gates, because the plan may exclude them.
 Result<std::string> KubernetesExecutor::find_unready_peers() {
   const auto stateful_set = TRY(client_.set(Age::recent));
   std::vector<std::string> names;
@@ -404,7 +405,7 @@ Result<void> KubernetesExecutor::drain_without_prestop(const Pod& pod, std::chro
   }
 }
 
-// The grace period of a deletion replaces that of the Pod, which may be too short for lame duck mode.
+// Overrides the Pod's grace period, which may be too short for lame duck mode.
 Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
                                             Signal signal,
                                             base::nanoseconds timeout) {
@@ -413,7 +414,7 @@ Result<void> KubernetesExecutor::delete_pod(const Pod& pod,
       !has_lame_duck_prestop(container_in(pod.object["spec"], container_)))
     return drain_without_prestop(pod, grace);
   if (!pod.terminating || signal == Signal::kill) TRY(kubectl_.remove(pod.object, grace));
-  // Cuts the drain short. If this is not permitted, the drain takes its time.
+  // Best effort: cut the drain short. Without exec permission, the drain runs to completion.
   if (signal != Signal::lame_duck)
     static_cast<void>(kubectl_.exec(pod_, container_, signal_command(signal), kLateSignalTimeout));
   return {};
@@ -448,7 +449,8 @@ Error KubernetesExecutor::start_error(const Pod& pod) {
                       format_last_lines(lines))};
 }
 
-// Otherwise the controller could create the next Pod from the previous template.
+// Waits until the controller has observed the latest spec. Until then, it could create the next Pod
+// from the previous template.
 Result<StatefulSet> KubernetesExecutor::wait_for_controller() {
   StatefulSet stateful_set;
   const auto is_observed = [&]() -> Result<bool> {
@@ -468,15 +470,15 @@ Result<StatefulSet> KubernetesExecutor::wait_for_controller() {
   return stateful_set;
 }
 
-// The next Pod gets the template as it is, even if another writer has changed it or has removed
-// natsctl's annotations. The server must not stay down (I7).
+// Starts the Pod from the current template, even if another client has changed it or removed
+// natsctl's annotations, because the server must not stay down (I7).
 Result<base::ProcessId> KubernetesExecutor::start(const StartSpec&) {
   const auto stateful_set = TRY(wait_for_controller());
   if (!stateful_set.has_pod(pod_)) TRY(client_.scale_up());
   if (const auto found = TRY(client_.pod()); found && !found->terminating) {
     // A server that is running but not ready may be recovering its store.
     const bool is_down_or_crashing = !found->running || (!found->ready && found->restarts > 0);
-    // A new Pod also ends the kubelet's backoff, which may be long.
+    // Recreating the Pod also resets the kubelet's restart backoff, which may be long.
     if (found->exited || (is_down_or_crashing && found->revision != stateful_set.revision))
       TRY(kubectl_.remove(found->object));
   }
@@ -525,7 +527,7 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
   auto release = planned;
   const auto recent = TRY(client_.set(Age::recent));
   if (release.image.empty() || !needs_pin(recent, release.image)) return stage_image(release);
-  // The first Pod decides the digest for all.
+  // The first Pod to be staged resolves the digest for all Pods.
   static std::mutex first;
   std::unique_lock lock(first);
   const auto stateful_set = TRY(client_.set());
@@ -547,12 +549,12 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
   return stage_image(release);
 }
 
-// Runs the trial also for a staged release, because the rest of the template may have changed. It
-// does not while the server is down.
+// Repeats the trial even for a staged release, because the rest of the template may have changed.
+// Skips the repeat while the server is down.
 Result<void> KubernetesExecutor::stage_image(plan::Release release) {
   const auto [stateful_set, found] = TRY(client_.set_and_pod());
   const auto record = TRY(read_record(stateful_set, pod_));
-  if (release.image.empty()) release.image = stateful_set.image;  // the plan keeps the release
+  if (release.image.empty()) release.image = stateful_set.image;  // the plan keeps the image
   const auto existing = record.releases.find(release.version);
   const bool same = existing != record.releases.end() && existing->second == release.image;
   if (same && found && !found->running) return {};
@@ -565,10 +567,11 @@ Result<void> KubernetesExecutor::stage_image(plan::Release release) {
                              release.image));
   }
   std::vector<std::vector<std::string>> arguments = {version_arguments(stateful_set, container_)};
-  // The config is tested next.
+  // Include the config test, whose result is needed next.
   if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
   if (const auto verified = verify_image(release, arguments); !verified) {
-    // The test of the config reports an inconclusive trial as a risk, which cannot waive an image ID.
+    // Tolerate an inconclusive trial if the config test will report it as a risk. A required image
+    // ID cannot be waived that way.
     const bool is_risk = verified.error().code == ErrorCode::inconclusive &&
                          !node_.config.empty() && release.image_id.empty();
     if (!is_risk) return verified.error();
@@ -633,13 +636,14 @@ Result<base::CommandResult> KubernetesExecutor::run_in_server_pod(
 Result<base::CommandResult> KubernetesExecutor::try_image(
     const std::string& image, const std::vector<std::vector<std::string>>& arguments) {
   const auto [stateful_set, server_pod] = TRY(client_.set_and_pod());
-  // A trial Pod would be a copy of the running one. It remains the way to explain a failure.
+  // Use the running Pod if a trial Pod would be identical. On failure, fall back to a trial Pod to
+  // get the cause.
   if (server_pod && server_pod->image == image &&
       has_current_sources(kubectl_, stateful_set, *server_pod, container_) &&
       TRY(kubectl_.is_allowed({"create", "pods/exec", pod_}))) {
     if (auto result = run_in_server_pod(*server_pod, arguments.front())) return result;
   }
-  // The node of a Pod that is not ready may be down.
+  // Use the Pod's Kubernetes node only if the Pod is ready. Otherwise that node may be down.
   std::vector<Trial> trials;
   for (const auto& args : arguments) {
     trials.push_back({.target_pod = pod_,
@@ -682,7 +686,8 @@ Result<base::WallTime> KubernetesExecutor::change_time(const plan::fs::path& fil
     return Error(ErrorCode::io,
                  file.string() + ": the file is not mounted from a ConfigMap or Secret");
   const auto time = TRY(kubectl_.change_time(mounted->source));
-  // The kubelet updates the file some time later, or never with subPath, so a reload proves nothing.
+  // The kubelet updates mounted files with a delay (never with subPath), so a reload may miss the
+  // change.
   const auto current = TRY(client_.pod());
   if (current && current->running &&
       time > TRY(base::parse_time(current->started_text)) + std::chrono::seconds(1))
@@ -698,7 +703,7 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   if (*mounted) return std::move((*mounted)->text);
   auto read = kubectl_.exec(pod_, container_, {"cat", "--", file.string()});
   if (read) return read;
-  // An image without `cat` has hardly any files.
+  // An image without `cat` has almost no files, so treat the file as missing.
   const auto& what = read.error().what;
   const bool is_missing = what.find("No such file") != std::string::npos ||
                           what.find("executable file") != std::string::npos;

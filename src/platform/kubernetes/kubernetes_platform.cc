@@ -38,7 +38,8 @@ findings::Finding pod_not_running(const plan::Node& node) {
                               "Check executor.pod and the node's addresses in the plan.");
 }
 
-// Does not use the server's process ID, because the containers of the official Helm chart share their processes.
+// Finds the binary by name, not by PID, because the containers of the official Helm chart share a
+// process namespace.
 base::Result<void> copy_pod_binary(Executor& /*executor*/,
                                    const plan::Node& node,
                                    const RunningServer& /*server*/,

@@ -20,8 +20,8 @@ namespace {
 using base::Json;
 using base::shell_word;
 
-// A program for jq that makes a trial Pod of a StatefulSet. The Pod itself is not printed, because its
-// variables may be secrets.
+// A jq filter that builds a trial Pod from a StatefulSet. The runbook does not print the Pod
+// itself, because its environment may contain secrets.
 constexpr std::string_view kTrialOfStatefulSet = R"jq(.spec as $set | $set.template.spec
   | (.containers[] | select(.name == {container})
      | {{env, envFrom, resources, securityContext, imagePullPolicy, volumeMounts, command: .command[:1], image: {image}}}) as $server
@@ -41,7 +41,7 @@ class PodRunbook final : public Runbook {
     Kubectl client(spec());
     const auto object = TRY(client.get("statefulset", stateful_set_of(spec().pod)));
     const auto set = read_stateful_set(object, spec().container);
-    // An unfinished run has noted what the owner had set.
+    // An unfinished run has recorded the original image and update strategy.
     const auto rollout = TRY(read_rollout(set));
     former_image_ = rollout.former_image.empty() ? set.image : rollout.former_image;
     strategy_ = rollout.former_strategy.is_null() ? object["spec"]["updateStrategy"]
@@ -54,7 +54,7 @@ class PodRunbook final : public Runbook {
     return {};
   }
 
-  // The trial of the config also pulls the image.
+  // If there is a config, test_config() pulls the image instead.
   Lines stage() const override { return node().config.empty() ? Lines{trial({"-v"})} : Lines(); }
 
   std::string test_config() const override { return trial({"-t", "-c", node().config.string()}); }
@@ -91,8 +91,9 @@ class PodRunbook final : public Runbook {
                                process));
   }
 
-  // Names and addresses of Pods mean nothing outside of the cluster. The API server vouches for the Pod,
-  // whose certificate is not for a local address.
+  // Uses port forwarding, because Pods are not addressable from outside the cluster. Skips TLS
+  // verification: the certificate does not cover the local address, and the API server already
+  // guarantees the Pod's identity.
   std::string request(const std::string& path) const override {
     if (!node().monitor) return Runbook::request(path);
     return fmt::format(
@@ -137,7 +138,8 @@ class PodRunbook final : public Runbook {
         fmt::arg("version", shell_word("v" + release().version)));
   }
 
-  // A field that the manager of these commands owns would be a conflict at the next `helm upgrade`.
+  // Patches the StatefulSet, then removes natsctl from managedFields, because fields that it owns
+  // would conflict with the next `helm upgrade`.
   std::string patch(const Json& change) const {
     const auto others = kubectl(fmt::format(
         "get {} --show-managed-fields -o json |\n"
@@ -160,7 +162,8 @@ class PodRunbook final : public Runbook {
         {{"updateStrategy", strategy}, {"template", Json::object({{"spec", pods}})}}))};
   }
 
-  // Any earlier, Kubernetes would replace the remaining Pods by itself.
+  // Restores the strategy only once all Pods are updated. Otherwise Kubernetes would replace the
+  // rest itself.
   std::string restore_strategy() const {
     return fmt::format(
         "# The update strategy is restored when every Pod matches the template.\n"
@@ -172,9 +175,9 @@ class PodRunbook final : public Runbook {
   }
 
   std::string former_image_;
-  Json strategy_;  // the owner's
+  Json strategy_;  // the original update strategy
   bool has_prestop_ = true;
-  std::string grace_option_;  // if the Pod's own grace period would cut the drain short
+  std::string grace_option_;  // set if the Pod's grace period is too short for the drain
 };
 
 }  // namespace

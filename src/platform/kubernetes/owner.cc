@@ -16,7 +16,8 @@ namespace {
 
 using base::Json;
 
-// Source: argo-cd.readthedocs.io, "Resource Tracking". Its default label before 3.0 is also Helm's.
+// Ignores the default tracking label of Argo CD before 3.0, because Helm sets it too. Source:
+// argo-cd.readthedocs.io, "Resource Tracking".
 std::string argo_owner(const Json& meta) {
   const auto tracked = meta["annotations"]["argocd.argoproj.io/tracking-id"].text();
   const auto name =
@@ -28,7 +29,8 @@ std::string argo_owner(const Json& meta) {
   return has_written ? "Argo CD" : "";
 }
 
-// A release does not record where its chart came from, so only the official one gets a command.
+// Suggests a command only for the official chart, because a Helm release does not record its
+// chart's repository.
 std::string helm_advice(const StatefulSet& set,
                         const std::string& former_image,
                         const plan::ExecutorSpec& spec,
@@ -37,7 +39,7 @@ std::string helm_advice(const StatefulSet& set,
   const auto name = meta["annotations"][kHelmRelease].text();
   const auto values = values_for_image(release, former_image, set.image);
   const auto version = official_chart_version(release);
-  // Quotes do not keep a name from being an option, such as --post-renderer=PROGRAM.
+  // Validate the name: even when quoted, it could be an option such as --post-renderer=PROGRAM.
   if (values.empty() || version.empty() || !is_object_name(name)) {
     return fmt::format("Set {} in the values of Helm release {}.",
                        values.empty() ? "the image " + set.image : base::join(values, ","),
@@ -54,7 +56,7 @@ std::string helm_advice(const StatefulSet& set,
 
 }  // namespace
 
-// The controllers come first, because they may use Helm.
+// Checks for Flux and Argo CD first, because they may deploy through Helm.
 Owner owner_of(const StatefulSet& set) {
   const auto& meta = set.object["metadata"];
   if (const auto* name = meta["labels"].find("helm.toolkit.fluxcd.io/name"))

@@ -30,8 +30,8 @@ void add_permissions(std::vector<Permission>& all,
   }
 }
 
-// Returns "get/patch pods, get secrets nats-users". Only the sources of the config are named, so that the
-// text is the same for all Pods.
+// Returns text like "get/patch pods, get secrets nats-users". Only ConfigMaps and Secrets are
+// named, so that the text is the same for all Pods.
 std::string describe_permissions(const std::vector<Permission>& permissions) {
   std::map<std::string, std::vector<std::string>> verbs;
   for (const auto& [verb, resource, name] : permissions) {

@@ -17,7 +17,7 @@ namespace {
 
 using base::Json;
 
-// A server with much JetStream data takes minutes to become current.
+// A server with a lot of JetStream data takes minutes to catch up.
 constexpr std::chrono::seconds kMinStartupTimeout = std::chrono::minutes(5);
 
 const findings::Kind kPodProbes(

@@ -102,7 +102,8 @@ std::string PodDifferences::explain_variable(const std::string& name) const {
   return {};
 }
 
-// Source: Go's fs.PathError; nats-server conf/parse.go. A subPath of an empty volume is a directory.
+// A missing file can also cause "is a directory", because a subPath of an empty volume is mounted
+// as a directory. Source: Go's fs.PathError; nats-server conf/parse.go.
 std::string PodDifferences::explain_failure(const std::string& output) const {
   static const std::regex kFile(R"(([^\s"']+)'?: ([Nn]o such file or directory|is a directory))");
   static const std::regex kVariable("variable reference for '([^']+)'");

@@ -28,7 +28,8 @@ bool is_pending(const Pod& pod) {
 
 bool PodStartTimeout::has_expired(const Pod& pod) {
   const auto now = base::current_clock().now();
-  // The message names the current init container. After an error, it may change with each retry.
+  // During startup, the message shows progress because it names the current init container. After
+  // an error, use the reason, because the message may change with each retry.
   const auto& state = is_starting(pod) ? pod.message : pod.reason;
   if (seen_states_.insert(pod.terminating ? "Terminating" : state).second) last_progress_ = now;
   limit_ = start_limit_of(pod);

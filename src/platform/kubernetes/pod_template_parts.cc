@@ -30,7 +30,7 @@ void copy(Json& to, const Json& from, const std::vector<std::string>& keys) {
 
 }  // namespace
 
-// Read-only CSI volumes provide secrets and certificates.
+// Read-only CSI volumes do not count, because they provide secrets and certificates.
 bool is_persistent_volume(const Json& volume) {
   return volume.find("persistentVolumeClaim") || volume.find("ephemeral") ||
          (volume.find("csi") && !volume["csi"]["readOnly"].boolean());
@@ -48,13 +48,13 @@ ServerCommand read_server_command(const Json& container) {
     const bool has_path = std::regex_search(words.back(), match, kAbsolutePath);
     return {.wrapper = words.front(), .binary = has_path ? match.str(1) : "nats-server"};
   }
-  // After a flag, the word is its value, as in `--name nats-server`.
+  // Stop at the first flag, because a later match may be a value, as in `--name nats-server`.
   auto server = std::ranges::find_if(words, [](const std::string& word) {
     return word.ends_with("nats-server") || (word.starts_with('-') && word != "--");
   });
   const bool is_named = server != words.end() && !server->starts_with('-');
   if (words.front().empty()) return {.flags = {is_named ? std::next(server) : server, words.end()}};
-  // The arguments of a script may mean anything.
+  // The arguments of an unknown script cannot be interpreted as server flags.
   if (!is_named) return {.binary = words.front()};
   return {.wrapper = server == words.begin() ? "" : words.front(),
           .binary = *server,

@@ -48,7 +48,7 @@ class PodTunnel final : public net::Tunnel {
   int interruptions() const override { return proxy_->process().interruptions(); }
 
  private:
-  // Returns false if that is unknown.
+  // Returns false if the Pod's state is unknown.
   bool is_stopped(const plan::fs::path& proxy, const std::string& pod) const {
     constexpr std::size_t kMaxPodBytes = 4 * 1024 * 1024;
     net::HttpClient client({.socket = proxy, .max_response_bytes = kMaxPodBytes});

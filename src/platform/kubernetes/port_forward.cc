@@ -37,7 +37,7 @@ constexpr std::size_t kGoAway = 0x80030007;
 
 struct SpdyFrame {
   std::size_t kind = 0;
-  bool is_last = false;  // of its stream
+  bool is_last = false;  // last frame of its stream
   std::string payload = {};
 
   bool ends_data() const {
@@ -108,8 +108,8 @@ Result<void> switch_to_spdy(int api, const std::string& pod, base::Time deadline
                "HTTP status " + status);
 }
 
-// Returns the first data from the Pod, if there is any. The far end drops what it receives before
-// its reply, and may end the data before it says why.
+// Waits for the data stream to open, and returns any initial data from the Pod. The remote end
+// drops data sent before its SYN_REPLY, and may close the data stream before it reports the error.
 Result<std::string> wait_for_connection(int api, base::Time deadline) {
   bool is_open = false;
   for (;;) {
@@ -162,7 +162,7 @@ Result<base::Descriptor> forward_port(base::Descriptor api, const std::string& p
   std::thread([far = std::move(api),
                near = base::Descriptor(ends[0]),
                data = std::move(first_data)] {
-    // The user of the socket sees every failure as its end.
+    // On any failure, the caller sees the socket close.
     static_cast<void>(relay_frames(*far, *near, data));
   }).detach();
   return base::Descriptor(ends[1]);

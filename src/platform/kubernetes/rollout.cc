@@ -106,11 +106,11 @@ Json with_former_owners(const Json& before, const Json& now) {
     entries.push_back(is_idle ? *former : entry);
   }
   for (const auto& entry : before.items()) {
-    if (!same_manager_in(now, entry)) entries.push_back(entry);  // natsctl took all its fields
+    if (!same_manager_in(now, entry)) entries.push_back(entry);  // natsctl took over its fields
   }
   std::erase_if(entries,
                 [](const Json& entry) { return entry["manager"].text() == kFieldManager; });
-  // An empty list would change nothing.
+  // The API server ignores an empty managedFields list. A single empty entry clears it.
   if (entries.empty()) entries.push_back(Json::object());
   return entries;
 }

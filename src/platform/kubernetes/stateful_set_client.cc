@@ -21,7 +21,7 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// conflicts with other changes, such as those of the status
+// Patches can conflict with concurrent updates, such as status updates.
 constexpr int kMaxPatchAttempts = 20;
 constexpr base::nanoseconds kPatchRetryInterval = std::chrono::milliseconds(50);
 
@@ -75,7 +75,7 @@ Result<std::optional<std::string>> StatefulSetClient::replace(const std::string&
   bool is_written = false;
   const auto write = [&](const StatefulSet& stateful_set) -> Result<Change> {
     const auto now = stored_record(stateful_set);
-    // A patch that is sent again after a lost response conflicts with itself.
+    // If a response was lost, the retry sees its own write. That counts as success.
     is_written = now.revision == revision || (is_written && now.text == text);
     if (!is_written || now.text == text) return Change();
     return Change{.annotations =
@@ -133,8 +133,8 @@ Result<std::vector<Pod>> StatefulSetClient::find_pods(const StatefulSet& set) {
 
 Result<void> StatefulSetClient::change_set(
     const std::function<Result<Change>(const StatefulSet& set)>& change) {
-  // Between the two patches of one change, another one would find the wrong owners. For the same
-  // reason, neither the renewal of a lease nor a cancellation may come in between.
+  // A change takes two patches, and the field managers are wrong in between. No other change, lease
+  // renewal or cancellation may happen until both are done.
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
   auto waits = base::wait_context();
@@ -149,7 +149,7 @@ Result<void> StatefulSetClient::change_set(
     if (!wanted.spec.is_null()) patch.set("spec", wanted.spec);
     auto patched = kubectl_.patch("statefulset", before.name, patch, Kubectl::Merge::strategic);
     if (!patched) return std::move(patched).error().in("StatefulSet " + before.name);
-    if (!wanted.spec.is_null()) {  // nobody else writes natsctl's annotations
+    if (!wanted.spec.is_null()) {  // annotations alone cannot cause ownership conflicts
       const base::CleanupScope cleanup;
       TRY(restore_owners(before));
     }
@@ -182,7 +182,8 @@ void add_event(Kubectl& kubectl, const StatefulSet& set, const Event& event) {
                                    {"count", 1}})));
 }
 
-// A patch takes over every field that it changes. Only one that changes no field can undo that.
+// Restores managedFields. A patch takes ownership of every field that it changes, so this needs a
+// separate patch that changes nothing else.
 Result<void> StatefulSetClient::restore_owners(const StatefulSet& before) {
   return retry_conflicts([&]() -> Result<void> {
     const auto now = TRY(set());
@@ -218,7 +219,7 @@ Result<void> StatefulSetClient::begin_run() {
   return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
     const auto before = TRY(read_rollout(stateful_set));
     auto rollout = before;
-    // What the owner has overwritten since an earlier run is no longer natsctl's change.
+    // Forget the changes of an earlier run that the owner has since overwritten.
     if (stateful_set.image != rollout.image) rollout.former_image = rollout.image = "";
     if (stateful_set.strategy != kOnDelete) rollout.former_strategy = {};
     rollout.is_finished = false;
@@ -257,7 +258,7 @@ Result<void> StatefulSetClient::end_run() {
                                          stateful_set.strategy)};
   };
   TRY(change_set(clear));
-  return restore_owners({});  // also those of a natsctl that died between its two patches
+  return restore_owners({});  // in case an earlier run crashed between its two patches
 }
 
 Result<void> StatefulSetClient::check_unchanged(const StatefulSet& set) const {
@@ -316,7 +317,7 @@ Result<void> StatefulSetClient::restore_update_strategy() {
     if (rollout.former_strategy.is_null() || !TRY(is_rolled_out(stateful_set))) return Change();
     const auto former = std::exchange(rollout.former_strategy, {});
     if (stateful_set.strategy != kOnDelete) return Change{.annotations = annotations_with(rollout)};
-    // Without a fingerprint, the client of another Pod has ended the run, and has decided this.
+    // An empty fingerprint means that another Pod's client has ended the run and kept OnDelete.
     if (rollout.fingerprint.empty() || !check_unchanged(stateful_set)) return Change();
     rollout.fingerprint = fingerprint_of(
         stateful_set, node_.executor.container, stateful_set.image, former["type"].text());

@@ -142,8 +142,7 @@ bool has_current_sources(Kubectl& kubectl,
   const auto sources = read_sources(kubectl, set, container);
   return sources && std::ranges::all_of(*sources, [&](const base::Json& source) {
            const auto changed = kubectl.change_time(source);
-           return changed &&
-                  *changed <= *started + std::chrono::seconds(1);  // both have whole seconds
+           return changed && *changed <= *started + std::chrono::seconds(1);  // 1s resolution
          });
 }
 

@@ -9,7 +9,7 @@ namespace {
 
 using base::Json;
 
-constexpr const char* kDirectoryVolume = "natsctl-folder";  // names of the volumes
+constexpr const char* kDirectoryVolume = "natsctl-folder";
 constexpr const char* kFilesVolume = "natsctl-files";
 
 Json labels_of(const TemporaryPod& temporary) {

@@ -25,14 +25,15 @@ using base::Json;
 using base::Result;
 
 constexpr base::nanoseconds kTemporaryPodPollInterval = std::chrono::milliseconds(100);
-// min grace period after which the kubelet kills the process
+// Shortest grace period before the kubelet kills the process.
 constexpr std::chrono::seconds kMinTemporaryPodGracePeriod(1);
 constexpr base::nanoseconds kMinTemporaryPodLifetime = std::chrono::hours(12);
 constexpr int kMaxSecretUpdateAttempts = 10;  // conflicts with other changes of the Secret
 constexpr int kMaxTemporaryPodErrorLines = 15;
 
-// Returns the Pod with the smallest requests that Kubernetes admits. A node that a run already depends
-// on, as its Secret shows, may also get lower limits: the members may have grown since it started.
+// Returns the Pod with the smallest requests that Kubernetes admits. If a run already depends on
+// the temporary node (its Secret exists), also tries lower limits, because the members may use more
+// resources by now.
 Result<Json> admitted_pod(Kubectl& kubectl, const StatefulSet& set, TemporaryPod temporary) {
   const auto small = pod_of(set, temporary);
   const auto admitted = kubectl.try_create(small);
@@ -225,7 +226,8 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
         return !TRY(has_blocked_member(kubectl_, stateful_set));
       })))
     return pod_error("not created, because a Pod of the StatefulSet is waiting for resources");
-  // A Service that exists may lead elsewhere, and members would send their route password there.
+  // Recreate an existing Service: it may point elsewhere, and members would send their route
+  // password there.
   if (const auto service = TRY(find("service"))) TRY(kubectl_.remove(*service));
   const auto pod = TRY(admitted_pod(kubectl_, stateful_set, server_pod));
   for (const auto& object : {service_of(stateful_set, server_pod), pod}) {
@@ -255,7 +257,7 @@ Result<base::ProcessId> TemporaryPodExecutor::wait_until_running() {
   return process_of(pod);
 }
 
-// The server is the first process of its container, because the Pod does not share processes.
+// The server is PID 1, because the Pod does not share a process namespace.
 Result<void> TemporaryPodExecutor::signal(Signal signal, const base::ProcessId& expected) {
   const auto pod = TRY(current_pod());
   if (!pod.running || process_of(pod) != expected)

@@ -16,7 +16,7 @@ using base::Json;
 constexpr int kMaxLifetimeSeconds =
     900;  // max lifetime if it is not deleted; a trial takes seconds
 
-// Keeps the kinds of requests and limits of a container or Pod, with amounts that suffice for a trial.
+// Sets the existing CPU and memory requests and limits of a container or Pod to what a trial needs.
 void shrink_resources(Json& owner) {
   static const auto amounts =
       Json::object({{"requests", Json::object({{"cpu", "10m"}, {"memory", "32Mi"}})},
@@ -31,13 +31,14 @@ void shrink_resources(Json& owner) {
     };
     const bool has_limit = owner["resources"]["limits"].find(kind) != nullptr;
     if (has_limit) add("limits");
-    // Without a request, the limit would be requested.
+    // Kubernetes defaults a missing request to the limit.
     if (has_limit || owner["resources"]["requests"].find(kind)) add("requests");
   }
   owner.set("resources", std::move(small));
 }
 
-// The config then has the same values as in that Pod, and so the same digest.
+// Replaces downward API variables with the values they have in `pod`, so that the config has the
+// same values and digest as in that Pod.
 Json with_identity(const Json& variables, const StatefulSet& set, const std::string& pod) {
   auto fields = Json::object(
       {{"metadata.name", pod},
@@ -72,7 +73,7 @@ Json trial_pod(const StatefulSet& set, const Trial& trial) {
   spec.set("terminationGracePeriodSeconds", 0);
   spec.set("containers", Json(Json::Array{container}));
   if (!trial.node_name.empty()) spec.set("nodeName", trial.node_name);
-  // Equal trials have the same name.
+  // Identical trials from one natsctl process get the same name.
   const auto digest = base::sha256(fmt::format("{} {}", ::getpid(), spec.dump()));
   const auto name = fmt::format("natsctl-trial-{}-{}", trial.target_pod, digest.substr(0, 6));
   const auto meta =

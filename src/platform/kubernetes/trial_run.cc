@@ -24,11 +24,11 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// an image of 20 MiB over a slow connection
+// Allows for pulling a 20 MiB image over a slow connection.
 constexpr base::nanoseconds kTrialTimeout = std::chrono::minutes(10);
-// allows for a retry by the kubelet
+// Allows the kubelet to retry the pull.
 constexpr base::nanoseconds kImageErrorTimeout = std::chrono::seconds(20);
-// allows an autoscaler to add a node
+// Allows an autoscaler to add a node.
 constexpr base::nanoseconds kTrialSchedulingTimeout = std::chrono::minutes(2);
 constexpr base::nanoseconds kTrialPollInterval = std::chrono::milliseconds(100);
 // A quota counts a deleted Pod until its controller has noticed the deletion.
@@ -46,8 +46,8 @@ Result<void> remove_finished_trials(Kubectl& kubectl, const std::string& target_
   return {};
 }
 
-// After a conflict, the Pod exists already if the response to an earlier request was lost. Otherwise
-// the conflict was about the usage of a quota.
+// A conflict means either that the Pod exists because an earlier response was lost, or that a
+// quota's usage was updated concurrently.
 Result<Json> create_trial(Kubectl& kubectl, const Json& pod) {
   auto created = kubectl.create(pod);
   if (created || created.error().code != ErrorCode::protocol) return created;
@@ -80,7 +80,7 @@ Result<Json> create_trial_within_quota(Kubectl& kubectl, const Json& pod, base::
                                : ""));
 }
 
-// An admission webhook may have added other containers.
+// Finds the trial container's status by name, because an admission webhook may add containers.
 Json trial_status(const Json& pod) {
   for (const auto& status : pod["status"]["containerStatuses"].items()) {
     if (status["name"].text() == kTrialContainer) return status;
@@ -152,8 +152,8 @@ Result<Json> wait_for_trial(Kubectl& kubectl, const Json& trial) {
   return pod.object;
 }
 
-// Removes one difference from a server's next Pod: first the fixed node, then the small size.
-// Returns false if neither is left.
+// Makes the trial more like the server's next Pod: first unpins the node, then uses a member's
+// resources. Returns false if both are already done.
 bool make_more_faithful(Trial& trial) {
   if (!std::exchange(trial.node_name, {}).empty()) return true;
   return std::exchange(trial.size, Trial::Size::member) == Trial::Size::small;
@@ -165,7 +165,8 @@ bool is_denied_by_policy(const Error& error) {
          error.what.find("denied request") != std::string::npos;
 }
 
-// A policy may require labels or probes that only a server Pod has.
+// Marks a policy denial as inconclusive if the policy would admit a server Pod. It may require
+// labels or probes that a trial Pod does not have.
 Error explain_rejection(Kubectl& kubectl, const StatefulSet& set, Error error) {
   if (!is_denied_by_policy(error)) return error;
   const auto member = preview_member(kubectl, set);
@@ -173,7 +174,7 @@ Error explain_rejection(Kubectl& kubectl, const StatefulSet& set, Error error) {
   return error;
 }
 
-// The trials of all servers run together. One that exceeds a quota is repeated while no other runs.
+// Trials run concurrently. A trial that exceeds a quota is retried while no other trial runs.
 Result<base::CommandResult> run_trial(Kubectl& kubectl, const StatefulSet& set, Trial trial) {
   static std::shared_mutex turn;
   static std::atomic<base::Time> last_removal;

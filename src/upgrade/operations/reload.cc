@@ -41,7 +41,8 @@ base::Result<void> check_backups(const Session& session) {
           ".\nHosts keep backups of the last two reloads only. Use `natsctl reload --edit`.");
 }
 
-// Monitoring shows what the server runs with, whatever has happened to its files.
+// Compares against monitoring data, which shows the running settings even if the files have
+// changed.
 void add_changed_settings(ConfigChange& change,
                           const Session& session,
                           const plan::Node& node,
@@ -105,7 +106,7 @@ rules::ReloadPrediction predict_reload(const Session& session,
 
 struct Examination {
   ConfigChange change;
-  bool is_known = false;  // otherwise the checks say why not
+  bool is_known = false;  // if false, the checks report the reason
   bool may_change_route_login = false;
   bool toggles_jetstream = false;
 };
@@ -134,7 +135,8 @@ Examination examine_server(const Session& session,
       change.edited.push_back(file);
   }
   change.prediction = predict_reload(session, node, *sample, *next, change);
-  // In doubt, a split cluster is worse than losing the chance to stop after the first server.
+  // If unsure, assume a change: a split cluster is worse than not being able to stop after one
+  // server.
   result.may_change_route_login =
       (edit || !change.differences.empty()) &&
       checks::changes_route_credentials(session.plan, server, *next).value_or(true);
@@ -185,7 +187,7 @@ Texts keys_of_change(const ConfigChange& change) {
   return keys;
 }
 
-// Returns the names of the files that the keys do not account for.
+// Returns the names of the changed files that the listed config keys do not cover.
 Texts other_files_of(const ConfigChange& change) {
   Texts names;
   for (const plan::fs::path file :
@@ -263,7 +265,7 @@ class Reload final : public Operation {
       review.now = session.poller->fetch();
     }
     review.change_lines = collect(review, lines_of_change, true);
-    view.left_over.restarted.clear();  // what a server has loaded decides
+    view.left_over.restarted.clear();  // only the loaded config counts, not earlier restarts
   }
 
   std::optional<std::string> describe_idle(const Session&, const Review& review) const override {

@@ -63,7 +63,8 @@ class Repair final : public Operation {
     return {};
   }
 
-  // An unfinished repair may have removed them. Other findings explain why no peers are known.
+  // Checks the --remove-peer names. Skipped if an unfinished repair may already have removed the
+  // peers, or if error findings explain why no peers are known.
   base::Result<void> verify_names(const Session& session, const Review& review) const override {
     if (review.predecessor || review.has_error()) return {};
     const auto gone = cluster::peers_outside_of(review.now);

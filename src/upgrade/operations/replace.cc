@@ -78,7 +78,8 @@ class Replace final : public Operation {
     return {};
   }
 
-  // Elections follow the requests of an unfinished replacement. Afterwards the checks say what is wrong.
+  // Waits for the elections that an unfinished replacement has triggered. The checks then report
+  // any remaining problem.
   int settle(Session& session, const run::RunRecord&, bool, const RunOptions&) const override {
     playbook::Step step;
     step.args[playbook::kLeaving] = session.source.replacement.leaving;

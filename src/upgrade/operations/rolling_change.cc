@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An upgrade, a downgrade, a restart or the maintenance of hosts: each member has a
-// turn.
+// Upgrades, downgrades, restarts and host maintenance, which all change one member at a time.
 #include "base/text.h"
 #include "checks/jetstream_checks.h"
 #include "output/console.h"
