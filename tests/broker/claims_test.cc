@@ -113,7 +113,7 @@ TEST_SUITE("broker: claims") {
     }
   }
 
-  TEST_CASE("a token is found between lines of dashes") {
+  TEST_CASE("a JWT is extracted from between its BEGIN and END lines") {
     CHECK(token_in("-----BEGIN NATS OPERATOR JWT-----\neyJ.a.b\n------END NATS JWT------\n") ==
           "eyJ.a.b");
     CHECK(token_in("eyJ.a.b") == "eyJ.a.b");
@@ -156,7 +156,7 @@ TEST_SUITE("broker: claims") {
     CHECK(blocked(21));
   }
 
-  TEST_CASE("a network contains its addresses") {
+  TEST_CASE("addresses are matched against CIDR blocks, and invalid blocks are rejected") {
     CHECK(network_contains("10.1.0.0/16", "10.1.2.3"));
     CHECK_FALSE(network_contains("10.1.0.0/16", "10.2.2.3"));
     CHECK(network_contains("10.1.2.3/32", "10.1.2.3"));

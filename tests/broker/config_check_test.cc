@@ -143,7 +143,7 @@ TEST_SUITE("broker: config check") {
             at("2:1", "failed to parse root ca certificate")}});
   }
 
-  TEST_CASE("warnings come first, and an empty line ends a list") {
+  TEST_CASE("warnings precede errors, and the list ends with an empty line") {
     const std::string reconnect = at(
         "3:2", "invalid use of field \"reconnect\": reconnect should be converted to a duration");
     check({{"leafnodes {\n foo: 1\n reconnect: 1 }",
@@ -195,7 +195,7 @@ TEST_SUITE("broker: config check") {
            {"cluster { write_timeout: soon }", at("1:10", wrong)}},
           "newest");
   }
-  TEST_CASE("blocks of services that a core server does not have") {
+  TEST_CASE("errors in jetstream, mqtt and syslog options") {
     check(
         {{"jetstream {\n foo: 1 }", at("2:2", "unknown field \"foo\"")},
          {"jetstream {\n cipher: x }", at("2:2", "Unknown cipher type: \"x\"")},

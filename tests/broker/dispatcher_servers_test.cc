@@ -223,7 +223,7 @@ TEST_SUITE("broker: interest of leaf nodes") {
   }
 
   // If a peer ends interest without naming a cluster, one entry per subject remains.
-  TEST_CASE("interest names a leaf cluster while that is its only source") {
+  TEST_CASE("interest has an origin only while a single leaf cluster is its source") {
     DispatcherFixture fixture;
     const auto edge = fixture.leaf(10, "edge");
     const auto remote = fixture.leaf(11, "far");

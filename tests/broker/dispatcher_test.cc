@@ -32,8 +32,8 @@ TEST_SUITE("broker: dispatcher") {
   }
 
   TEST_CASE(
-      "a route gets one message however much of its interest matches, with the groups chosen for "
-      "it") {
+      "a route gets a message once, with its queue groups, even if several subscriptions "
+      "match") {
     DispatcherFixture fixture;
     fixture.subscribe(fixture.route, "a");
     fixture.subscribe(fixture.route, ">");
@@ -100,7 +100,7 @@ TEST_SUITE("broker: dispatcher") {
     CHECK(fixture.route.take() == "RMSG $G a 2\r\nhi\r\n");
   }
 
-  TEST_CASE("nothing more is staged for a full connection of another worker") {
+  TEST_CASE("messages are not staged for a congested connection on another worker") {
     DispatcherFixture fixture;
     RecordingEndpoint remote(fixture.workers.at(1), ConnectionHandle::Kind::client, 4);
     fixture.subscribe(remote, "a");

@@ -107,7 +107,7 @@ TEST_SUITE("broker: parts of gateways") {
   }
 
   // Observed with real servers: "$SYS.LATENCY.M2.TPEvOT1J" belongs to the server named B1.
-  TEST_CASE("every server makes the same hash of a name") {
+  TEST_CASE("name hashes are the same on every server") {
     CHECK(name_hash("B1", 8) == "TPEvOT1J");
     CHECK(name_hash("WEST", 6) == "KOMZkc");
   }

@@ -139,7 +139,7 @@ void check_two_and_two(const std::array<Release, 2>& of_east,
 }  // namespace
 
 TEST_SUITE("broker: gateways") {
-  TEST_CASE("requests to all servers and services of other accounts reach other clusters") {
+  TEST_CASE("system requests and service imports work across gateways") {
     const Pair pair(Release::broker(), Release::broker());
     check_system_requests(pair.a);
     check_system_requests(pair.b);
@@ -357,7 +357,7 @@ TEST_SUITE("broker: gateways with real servers") {
     check_pair(Release::real("newest"), Release::broker());
   }
 
-  TEST_CASE("requests to all servers and services of other accounts, with a real server") {
+  TEST_CASE("system requests and service imports work across a gateway to a real server") {
     for (const char* line : {"2.9", "2.10", "newest"}) {
       CAPTURE(line);
       const Pair pair(Release::broker(), Release::real(line));

@@ -34,7 +34,7 @@ TEST_SUITE("broker: gossip") {
     CHECK(url.port == 6333);
   }
 
-  TEST_CASE("a configured route is known by host and port, whatever its user") {
+  TEST_CASE("a configured route is matched by host and port, ignoring credentials") {
     broker::ClusterSettings settings;
     settings.routes = {route("nats://r:secret@127.0.0.1:6222")};
     CHECK(broker::is_configured(settings, route("nats-route://127.0.0.1:6222")));

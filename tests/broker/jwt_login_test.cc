@@ -113,7 +113,7 @@ TEST_SUITE("broker: logins by JWT") {
     CHECK(ann.grant->until == base::WallTime(std::chrono::seconds(2000)));
   }
 
-  TEST_CASE("a login expires with its JWT or its time range, whichever is first") {
+  TEST_CASE("an authorization expires with its JWT or its time range, whichever ends first") {
     JwtLoginFixture fixture;
     fixture.keep(fixture.account_jwt());
     const std::string hours =

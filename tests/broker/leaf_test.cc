@@ -97,7 +97,7 @@ TEST_SUITE("broker: leaf nodes") {
     }
   }
 
-  TEST_CASE("a loop is refused") {
+  TEST_CASE("a leaf node loop is rejected") {
     const int one = free_port();
     const int two = free_port();
     const auto both = [](int listener, int other) {
@@ -188,7 +188,7 @@ TEST_SUITE("broker: leaf nodes") {
     }
   }
 
-  TEST_CASE("accounts have different names at both ends") {
+  TEST_CASE("a leaf node connection binds accounts that have different names") {
     const std::string hub_accounts =
         "accounts { H: { users: [ {user: h, password: pw} ] }, X: { users: [ {user: x, password: "
         "pw} "

@@ -72,7 +72,7 @@ TEST_SUITE("broker: monitoring port") {
     }
   }
 
-  TEST_CASE("pipelined requests are answered in order, also to a peer that only reads") {
+  TEST_CASE("pipelined requests are answered in order, even on a half-closed connection") {
     for (const Release& release : {Release::broker(), Release::real("2.10")}) {
       CAPTURE(release.binary.string());
       const ServerProcess server(monitored(release));

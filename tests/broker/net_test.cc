@@ -317,7 +317,7 @@ TEST_SUITE("broker: connections") {
     });
   }
 
-  TEST_CASE("errors are worded as Go's") {
+  TEST_CASE("network error messages match those of Go") {
     RunningLoop running;
     std::unique_ptr<Dialer> dialer;
     std::unique_ptr<Listener> first;
@@ -442,7 +442,7 @@ TEST_SUITE("broker: reconnector") {
           std::vector<std::string>{"attempt", "connected to " + std::to_string(acceptor.port())});
   }
 
-  TEST_CASE("if none accepts, all are dialed again after the delay, until there is none") {
+  TEST_CASE("if all addresses fail, dialing is retried after a delay until no address is left") {
     const auto closed = local_url(support::free_port());
     CHECK(events_of({closed, closed}) ==
           std::vector<std::string>{"attempt", "failed", "attempt", "failed", "attempt", "failed"});

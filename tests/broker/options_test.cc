@@ -379,7 +379,7 @@ TEST_SUITE("broker: options") {
           "configuration");
   }
 
-  TEST_CASE("plain passwords are noticed, hashed ones are fine") {
+  TEST_CASE("plaintext passwords are detected, and bcrypt hashes and tokens are ignored") {
     CHECK(has_plain_passwords(good("authorization { user: a, password: b }")));
     CHECK(has_plain_passwords(good("authorization { users: [{user: a, password: b}] }")));
     CHECK_FALSE(has_plain_passwords(good("authorization { token: t }")));

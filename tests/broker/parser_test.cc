@@ -6,7 +6,7 @@
 using namespace parser_feed;
 
 TEST_SUITE("broker: parser, clients") {
-  TEST_CASE("a PUB has a subject, perhaps a reply, and a payload") {
+  TEST_CASE("a PUB has a subject, an optional reply subject and a payload") {
     const ParsedOperation plain = only(Dialect::client, "PUB orders.eu 5\r\nhello\r\n");
     CHECK(plain.verb == Verb::pub);
     CHECK(plain.subject == "orders.eu");
@@ -63,7 +63,7 @@ TEST_SUITE("broker: parser, clients") {
     CHECK(only(Dialect::client, "+OK\r\n").verb == Verb::ok);
   }
 
-  TEST_CASE("a payload may hold anything, also what looks like operations") {
+  TEST_CASE("a payload may contain any bytes, including protocol operations") {
     const std::string payload("PING\r\n\0\n PUB a 1\r\n", 18);
     CHECK(only(Dialect::client, "PUB a 18\r\n" + payload + "\r\n").body == payload);
   }
@@ -85,7 +85,7 @@ TEST_SUITE("broker: parser, clients") {
     }
   }
 
-  TEST_CASE("wrong arguments are another kind of error") {
+  TEST_CASE("invalid arguments are reported as bad_arguments") {
     for (const std::string bytes : {"PUB \r\n",
                                     "PUB a\r\n",
                                     "PUB a b c 1\r\n",

@@ -42,7 +42,7 @@ TEST_SUITE("broker: permissions") {
         with([](PermissionRules& rules) { rules.publish.allow.emplace(); }).may_publish("a"));
   }
 
-  TEST_CASE("a subscription must lie within what is allowed") {
+  TEST_CASE("a subscription must be a subset of an allowed subject") {
     const auto permissions = with([](PermissionRules& rules) { rules.subscribe.allow = {"a.*"}; });
     CHECK(permissions.may_subscribe("a.b", "") == SubscribeAccess::allowed);
     CHECK(permissions.may_subscribe("a.*", "q") == SubscribeAccess::allowed);

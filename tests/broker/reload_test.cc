@@ -82,7 +82,8 @@ TEST_SUITE("broker: reload") {
     }
   }
 
-  TEST_CASE("a leaf node's remote has the global account, named or not") {
+  TEST_CASE(
+      "a reload treats a leaf node remote without an account as bound to the global account") {
     const std::string remote = "leafnodes { remotes: [ { url: \"nats://a:1\"";
     CHECK(lines(remote + ", account: \"$G\" } ] }", remote + " } ] }") ==
           Lines{"Reloaded: authorization users", "Reloaded: accounts"});

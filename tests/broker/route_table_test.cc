@@ -88,7 +88,7 @@ TEST_SUITE("broker: route table") {
     CHECK(add(table, "N1", connection(2)) == RouteTable::Outcome::first);
   }
 
-  TEST_CASE("a server becomes a lame duck once") {
+  TEST_CASE("a server is marked as a lame duck only once") {
     RouteTable table;
     const auto first = connection(1);
     add(table, "N1", first);

@@ -71,13 +71,13 @@ std::string some_text(std::size_t size, bool noise) {
 }  // namespace
 
 TEST_SUITE("broker: S2") {
-  TEST_CASE("the checksum is Castagnoli's") {
+  TEST_CASE("the checksum is CRC-32C") {
     CHECK(base::crc32c("") == 0);
     CHECK(base::crc32c("123456789") == 0xE3069283);
     CHECK(base::crc32c(std::string(32, '\0')) == 0x8A9136AA);
   }
 
-  TEST_CASE("a block is literals and copies") {
+  TEST_CASE("literals, copies and repeats in a block are decoded") {
     using namespace std::string_literals;
     CHECK(decompressed("\x03\x08"s + "abc") == "abc");
     // "ab", then a copy of eight bytes at offset two, which overlaps its own output.
@@ -156,7 +156,7 @@ TEST_SUITE("broker: S2") {
 }
 
 TEST_SUITE("broker: route compression") {
-  TEST_CASE("modes have several names") {
+  TEST_CASE("compression mode aliases are normalized") {
     const auto parsed_mode = [](const std::string& mode) {
       const auto compression = broker::normalize_compression({.mode = mode});
       return compression ? compression->mode : compression.error().what;

@@ -69,7 +69,7 @@ TEST_SUITE("broker: server") {
     }
   }
 
-  TEST_CASE("both releases are one program with two versions") {
+  TEST_CASE("the two broker builds report different versions in INFO") {
     CHECK(Release::broker().version != Release::broker_next().version);
     for (const Release& release : {Release::broker(), Release::broker_next()}) {
       ServerSettings settings;

@@ -113,7 +113,7 @@ TEST_SUITE("broker: session authentication") {
 
   // Each comparison takes a while; without fair scheduling, valid clients would wait for all of
   // them.
-  TEST_CASE("a known login is not delayed by clients with wrong passwords") {
+  TEST_CASE("previously verified credentials are not delayed by clients with wrong passwords") {
     AuthRules single;
     single.user = "carol";
     single.password = kSlowBcrypt;
@@ -130,7 +130,7 @@ TEST_SUITE("broker: session authentication") {
     CHECK_THROWS_AS(guessers.back().next(std::chrono::milliseconds(1)), support::WireError);
   }
 
-  TEST_CASE("a login in progress during a reload is checked against the new rules") {
+  TEST_CASE("authentication in progress during a reload is checked against the new rules") {
     AuthRules rules;
     rules.users = {{"carol", kSlowBcrypt, "", std::nullopt}, {"bob", "b", "", std::nullopt}};
     SessionHost host({}, 1, rules);
@@ -162,7 +162,7 @@ TEST_SUITE("broker: session authentication") {
   }
 
   // As in real servers since 2.10; 2.9 requires a user with a name.
-  TEST_CASE("no_auth_user may be a key, which then need not sign") {
+  TEST_CASE("no_auth_user may be an nkey user, which then needs no signature") {
     AuthRules rules;
     rules.users = {
         {.name = "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK", .nkey = true}};
@@ -258,7 +258,7 @@ TEST_SUITE("broker: authorization reload") {
     bob.sync();
   }
 
-  TEST_CASE("subscriptions that are no longer allowed end, with their sid named") {
+  TEST_CASE("subscriptions that are no longer allowed are removed, and the error has their sid") {
     SessionHost host({}, 2, two_users());
     Wire bob = host.connect(login("bob", "builder"));
     bob.send_raw("SUB orders.x 1\r\nSUB private.y 2\r\n");

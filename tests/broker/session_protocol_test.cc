@@ -124,7 +124,7 @@ TEST_SUITE("broker: client sessions") {
     CHECK(alice.line() == "MSG a 1 0");
   }
 
-  TEST_CASE("INFO follows the first PONG when it changed before") {
+  TEST_CASE("an INFO update is deferred until after the first PONG") {
     SessionHost host;
     Wire alice(host.port());
     alice.info();
@@ -143,7 +143,7 @@ TEST_SUITE("broker: client sessions") {
     CHECK(alice.info()["client_id"].integer() == 1);
   }
 
-  TEST_CASE("a PING is answered after every delivery before it, also from other workers") {
+  TEST_CASE("a PONG follows all earlier deliveries, including those from other workers") {
     SessionHost host({}, 3);
     Wire alice = host.connect();
     Wire bob = host.connect();
@@ -278,7 +278,7 @@ TEST_SUITE("broker: how client sessions end") {
     CHECK(host.close_reason() == CloseReason::stale_connection);
   }
 
-  TEST_CASE("the round trip is assumed from CONNECT, then measured") {
+  TEST_CASE("the RTT is estimated from CONNECT, then measured with PING") {
     SessionHost host([](broker::ClientRules& rules) {
       rules.limits.first_ping = std::chrono::milliseconds(10);
     });

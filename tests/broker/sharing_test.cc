@@ -70,7 +70,7 @@ TEST_SUITE("broker: sharing") {
     CHECK(exporter_interest(same, ">") == "a.>");
   }
 
-  TEST_CASE("an import needs an export that is for its account") {
+  TEST_CASE("an import requires an export that allows its account") {
     const StreamImport import{.account = "A", .subject = "a.b"};
     const std::string refused = "Error adding stream import \"a.b\": stream import not authorized";
     CHECK(error(a_and_b({}, {.stream_imports = {import}})) == refused);
@@ -136,7 +136,7 @@ TEST_SUITE("broker: sharing") {
     CHECK(host.accounts().add("A").subscriptions().size() == 0);
   }
 
-  TEST_CASE("a service import is not interrupted by a change that leaves it as it is") {
+  TEST_CASE("an unchanged service import stays active when other imports change") {
     SessionHost host({}, 2, two_users());
     auto rules = a_and_b({.service_exports = {{.subject = "svc"}}},
                          {.service_imports = {{.account = "A", .subject = "svc"}}});

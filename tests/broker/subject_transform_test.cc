@@ -115,7 +115,7 @@ TEST_SUITE("broker: subject transforms") {
 }
 
 TEST_SUITE("broker: subject mappings") {
-  TEST_CASE("the first mapping that matches counts, others leave subjects as they are") {
+  TEST_CASE("the first matching mapping applies, and unmatched subjects are unchanged") {
     SubjectMappings mappings;
     REQUIRE(mappings.add({"a.b", {{.subject = "one"}}}));
     REQUIRE(mappings.add({"a.*", {{.subject = "two.$1"}}}));
@@ -126,7 +126,7 @@ TEST_SUITE("broker: subject mappings") {
     CHECK(mapped(mappings, "a.b") == "three");
   }
 
-  TEST_CASE("messages are shared by weight, and what is left keeps its subject") {
+  TEST_CASE("messages are distributed by weight, and the remainder keeps its subject") {
     SubjectMappings mappings;
     REQUIRE(mappings.add({"a", {{"b", 20}, {"c", 30}}}));
     std::map<std::string, int> count;
@@ -139,7 +139,7 @@ TEST_SUITE("broker: subject mappings") {
     CHECK(count["a"] == doctest::Approx(0.5 * kMessages).epsilon(0.15));
   }
 
-  TEST_CASE("with the subject itself among the destinations the rest is lost") {
+  TEST_CASE("the remaining weight is dropped if the source subject is also a destination") {
     SubjectMappings mappings;
     REQUIRE(mappings.add({"a", {{"a", 0}}}));
     CHECK(mapped(mappings, "a").empty());

@@ -73,7 +73,7 @@ TEST_SUITE("broker: sublist") {
     CHECK(tree.match("a").empty());
   }
 
-  TEST_CASE("queue groups of one name are one group, whatever their filters") {
+  TEST_CASE("queue subscriptions with the same name form one group, even with different filters") {
     Sublist tree;
     tree.insert(make("a.b", "crew"));
     tree.insert(make("a.*", "crew"));

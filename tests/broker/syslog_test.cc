@@ -85,7 +85,7 @@ TEST_SUITE("broker: syslog") {
     check_lines(Release::broker());
   }
 
-  TEST_CASE("an unusable syslog address fails the start and is named") {
+  TEST_CASE("an unusable syslog address is reported and fails the start") {
     for (const auto& release : {Release::real("2.10"), Release::broker()}) {
       CAPTURE(release.version);
       support::ServerProcess server(

@@ -148,7 +148,7 @@ TEST_SUITE("broker: TLS listeners") {
     }
   }
 
-  TEST_CASE("the log warns of clients that wait for INFO") {
+  TEST_CASE("handshake_first logs a warning that clients without the option cannot connect") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "first");
     for (const Release& release : both()) {

@@ -316,7 +316,7 @@ TEST_SUITE("broker: TLS") {
     }
   }
 
-  TEST_CASE("a server can be identified by the name in its certificate") {
+  TEST_CASE("verify_cert_and_check_known_urls matches route certificates against configured URLs") {
     const Authority authority;
     const Certificate certificate = authority.issue("server", "route");
     for (const Release& release : both()) {

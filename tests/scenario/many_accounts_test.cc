@@ -44,7 +44,7 @@ UpgradeCost upgrade_tenants(int count, const std::string& options = {}) {
 
 }  // namespace
 
-TEST_CASE("the requests for accounts and subscriptions do not grow with the accounts") {
+TEST_CASE("the number of account and subscription requests is independent of the account count") {
   const auto few = upgrade_tenants(16);
   const auto many = upgrade_tenants(32);
   CHECK(many.requests.at("accountz") == few.requests.at("accountz"));

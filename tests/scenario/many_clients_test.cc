@@ -130,7 +130,8 @@ expect output 'reconnect to the same server'
   CHECK(scenario.world().hosts.at("A").server->closed.size() <= 10);
 }
 
-TEST_CASE("system: a large cluster pauses after the first server if its devices stay away") {
+TEST_CASE(
+    "system: a run on a large cluster pauses after the first server if devices do not reconnect") {
   Devices(2100, {}, "never-reconnects").play(R"(
 $ natsctl upgrade plan.yaml --yes
 expect not exit 0

@@ -236,7 +236,8 @@ TEST_SUITE("reconciler") {
     CHECK(runs.back().has("--accept=no-rollback"));
   }
 
-  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a failed rollout waits for another template") {
+  TEST_CASE_FIXTURE(ManagedSet,
+                    "reconciler: a failed rollout is not retried until the template changes") {
     change_template();
     end_run(run::Reason::step_failed);
     step(1h);
@@ -375,7 +376,9 @@ TEST_SUITE("reconciler") {
     CHECK(runs.size() == 2);
   }
 
-  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a failed trial after a takeover is a refusal") {
+  TEST_CASE_FIXTURE(
+      ManagedSet,
+      "reconciler: a failed trial after a takeover sets the state to Refused, and is retried") {
     change_template();
     leave_record({});
     last_member.clear();
@@ -387,7 +390,7 @@ TEST_SUITE("reconciler") {
     CHECK(runs.size() == 3);
   }
 
-  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a run that has died is repeated") {
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: a crashed run is retried") {
     change_template();
     end_run(run::Reason::internal_error);
     step(10s);
@@ -424,16 +427,16 @@ TEST_SUITE("reconciler") {
     CHECK(evict("uid-1"));
   }
 
-  TEST_CASE_FIXTURE(ManagedSet, "reconciler: an eviction that is given up ends its run") {
+  TEST_CASE_FIXTURE(ManagedSet, "reconciler: an abandoned eviction stops its run") {
     is_cordoned = true;
     evict("uid-1");
     step();
     step(5min);
     CHECK_FALSE(runs.at(0).is_reaped);
-    SUBCASE("by silence") {
+    SUBCASE("the eviction is no longer requested") {
       step(5min);
     }
-    SUBCASE("by an uncordon") {
+    SUBCASE("the node is uncordoned") {
       is_cordoned = false;
       step();
     }
@@ -479,7 +482,7 @@ TEST_SUITE("reconciler") {
 
   TEST_CASE_FIXTURE(
       ManagedSet,
-      "reconciler: a member that leaves unprepared is reported once, even by the next leader") {
+      "reconciler: an unprepared disruption is reported once, even after a leader change") {
     uids[1] = "next";
     controller::Reconciler next(kubectl, evictions, {});
     REQUIRE((next.step() && next.step()));
@@ -503,7 +506,8 @@ TEST_SUITE("reconciler") {
   }
 
   TEST_CASE_FIXTURE(
-      ManagedSet, "leader election: a standby takes over when the leader resigns or falls silent") {
+      ManagedSet,
+      "leader election: a standby takes over when the leader resigns or stops renewing") {
     controller::LeaderElection first(kubectl, "natsctl", "first");
     controller::LeaderElection second(kubectl, "natsctl", "second");
     for (int i = 0; i < 20; ++i, step(3s))
@@ -511,14 +515,14 @@ TEST_SUITE("reconciler") {
     SUBCASE("resigns") {
       first.resign();
     }
-    SUBCASE("falls silent") {
+    SUBCASE("stops renewing") {
       step(controller::LeaderElection::kDuration);
     }
     CHECK(*second.update());
   }
 
   TEST_CASE_FIXTURE(ManagedSet,
-                    "reconciler: a risk holds an eviction up for half of its time limit") {
+                    "reconciler: an unaccepted risk delays an eviction for half of the timeout") {
     const auto start = simulation.world.clock.now();
     while (!base::contains(events, "RisksTaken")) {
       REQUIRE_FALSE(evict("uid-1"));

@@ -249,13 +249,13 @@ TEST_SUITE("protocol: clients of websockets") {
   ON_ALL("other origins are rejected", origins_are_checked)
   ON_ALL("TLS comes first where it is configured", tls_comes_first)
   ON_ALL("users can be restricted to a connection type", connection_types_restrict_users)
-  ON_ALL("websockets may have a login of their own", websockets_may_have_a_login_of_their_own)
+  ON_ALL("WebSockets can have separate credentials", websockets_may_have_a_login_of_their_own)
   ON_ALL("a cookie may hold a JWT", cookies_may_hold_a_jwt)
   ON_ALL("WebSocket URLs are gossiped in the mesh", urls_are_gossiped)
   ON_ALL("monitoring and the log identify WebSocket clients", is_reported_as_websocket)
   ON_ALL("lame duck mode notifies WebSocket clients", lame_duck_notifies_websockets)
 
-  TEST_CASE("since 2.11 cookies may hold a login, and answers have more headers") {
+  TEST_CASE("since 2.11, cookies can carry credentials and responses can have custom headers") {
     for (const Release& release : {Release::broker(), Release::real("newest")}) {
       cookies_may_hold_a_login(release);
       answers_may_have_more_headers(release);

@@ -239,7 +239,7 @@ void browsers_get_small_frames(const Release& release) {
 }  // namespace
 
 TEST_SUITE("protocol: websockets") {
-  ON_ALL("the protocol in frames is the same as on the client port", same_info_on_all_ports)
+  ON_ALL("the WebSocket port speaks the normal client protocol", same_info_on_all_ports)
   ON_ALL("large messages pass", large_messages_pass)
   ON_ALL("an invalid upgrade request is rejected and logged", rejects_invalid_upgrades)
   ON_ALL("the handshake follows RFC 6455", handshake_follows_rfc_6455)

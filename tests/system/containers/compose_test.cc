@@ -69,7 +69,7 @@ void lose_state(ComposeProject& project, int upgraded) {
 }  // namespace
 
 TEST_SUITE("containers: runbook") {
-  TEST_CASE("an ordinary user follows the runbook for Compose, and goes back") {
+  TEST_CASE("an unprivileged user follows the Compose runbook to upgrade and roll back") {
     if (!containers::has_compose()) return;
     const auto file = [](const support::Release& release) {
       return file_with(image_of(release), "", "-js -sd /data");
@@ -127,7 +127,7 @@ services:
     CHECK(project.images() == upgraded);
   }
 
-  TEST_CASE("a Compose project is upgraded from 2.9 to 2.10 by one command, and stays so") {
+  TEST_CASE("a Compose project is upgraded from 2.9 to 2.10, and keeps 2.10 after a restart") {
     if (!containers::has_compose()) return;
     const auto file = [](const support::Release& release) {
       return file_with(image_of(release), "    depends_on: [a]\n");
@@ -153,7 +153,7 @@ services:
     CHECK(project.images().empty());
   }
 
-  TEST_CASE("the laptop is lost in each phase of a node, and the same command finishes the run") {
+  TEST_CASE("the same command finishes a run that loses its local state in each phase of a node") {
     if (!containers::has_compose()) return;
     // With JetStream, each lost run also leaves a temporary node behind.
     const auto file = [](const support::Release& release) {
@@ -187,7 +187,7 @@ services:
     project.check_is_settled_on(new_server());
   }
 
-  TEST_CASE("a member that stays down in a lost run, as after a reboot, is found and started") {
+  TEST_CASE("a takeover finds and starts a member that an abandoned run left stopped") {
     if (!containers::has_compose()) return;
     ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
     const std::vector<std::string> upgrade = {
@@ -200,7 +200,7 @@ services:
     project.check_is_settled_on(new_server());
   }
 
-  TEST_CASE("a variable that all services share is changed in its env file, and back") {
+  TEST_CASE("a shared image tag variable is updated in its env file, and a rollback restores it") {
     if (!containers::has_compose()) return;
     const auto file = file_with("natsctl-lab:${TAG}", "    profiles: [more]\n");
     ComposeProject project(
@@ -218,7 +218,7 @@ services:
     project.check_is_settled_on(old_server());
   }
 
-  TEST_CASE("a read-only Compose file is a risk, and its edit is all that is left to do") {
+  TEST_CASE("a read-only Compose file is a risk, and natsctl prints the command to edit it") {
     if (!containers::has_compose()) return;
     ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
     const auto file = project.natsctl.dir() / "compose.yaml";
@@ -235,7 +235,7 @@ services:
     project.check_is_settled_on(new_server());
   }
 
-  TEST_CASE("another change of the Compose file is a risk, and a restart applies it") {
+  TEST_CASE("a pending change in the Compose file is a risk, and a restart applies it") {
     if (!containers::has_compose()) return;
     ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
     const auto plan = project.write_plan(old_server());
@@ -248,7 +248,7 @@ services:
     project.check_is_settled_on(old_server());
   }
 
-  TEST_CASE("without Compose, the containers are copied and the file is edited all the same") {
+  TEST_CASE("without Compose, the containers are cloned and the Compose file is still updated") {
     if (!containers::has_compose()) return;
     ComposeProject project({{"compose.yaml", file_with(image_of(old_server()))}});
     project.natsctl.dir().file(".docker/cli-plugins/docker-compose", "#!/bin/sh\nexit 1\n");

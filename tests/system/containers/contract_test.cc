@@ -88,12 +88,12 @@ TEST_SUITE("exec: containers") {
     check_contract("docker", EngineAccess::ssh);
   }
 
-  TEST_CASE("a file that was copied into a container is not taken for unchanged") {
+  TEST_CASE("a file that was copied into a container is not assumed to be unchanged") {
     a_copied_file_has_no_known_time("docker");
     a_copied_file_has_no_known_time("podman");
   }
 
-  TEST_CASE("a binary that a server has put into its container does not get to this host") {
+  TEST_CASE("a binary that was replaced inside a container is not copied to the local host") {
     const auto& server = support::old_server();
     for (const auto* type : {"docker", "podman"}) {
       containers::EngineLab engine(type);

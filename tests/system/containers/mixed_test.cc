@@ -143,7 +143,7 @@ class MixedCluster {
 }  // namespace
 
 TEST_SUITE("rehearsal: containers") {
-  TEST_CASE("a host, a container of another engine and a process are upgraded by one plan") {
+  TEST_CASE("one plan upgrades a mixed cluster of a host, a container and a process") {
     MixedCluster cluster;
     const auto plan = cluster.write_plan();
     const auto check = cluster.natsctl.run({"check", plan});

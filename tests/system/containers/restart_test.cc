@@ -58,7 +58,7 @@ TEST_SUITE("exec: restart of a container") {
     });
   }
 
-  TEST_CASE("the next container is in both networks of its predecessor") {
+  TEST_CASE("the new container joins both networks of the old one") {
     with_each_engine([](ActivatedContainer& container) {
       using base::Json;
       auto& engine = container.host.engine;
@@ -89,7 +89,7 @@ TEST_SUITE("exec: restart of a container") {
     });
   }
 
-  TEST_CASE("a server that does not exit is ended by force") {
+  TEST_CASE("a server that does not exit in time is killed") {
     with_each_engine([](ActivatedContainer& container) {
       ::kill(container.old.pid, SIGSTOP);
       container.restart(std::chrono::seconds(1));
@@ -98,7 +98,7 @@ TEST_SUITE("exec: restart of a container") {
     });
   }
 
-  TEST_CASE("the old container serves again if the next one was pruned during the drain") {
+  TEST_CASE("the old container is restarted if the new one was pruned during the drain") {
     with_each_engine([](ActivatedContainer& container) {
       ::kill(container.old.pid, SIGSTOP);
       container.restart(std::chrono::minutes(1));
@@ -110,7 +110,7 @@ TEST_SUITE("exec: restart of a container") {
     });
   }
 
-  TEST_CASE("another operator completes a swap that has ended between its renames") {
+  TEST_CASE("another operator completes a container swap that was interrupted between renames") {
     with_each_engine([](ActivatedContainer& container) {
       auto& host = container.host;
       host.stop_foreign();

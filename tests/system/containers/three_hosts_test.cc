@@ -93,7 +93,7 @@ END)",
 }  // namespace
 
 TEST_SUITE("rehearsal: a container on each of three hosts") {
-  TEST_CASE_FIXTURE(DockerHosts, "containers of docker run are upgraded without sudo") {
+  TEST_CASE_FIXTURE(DockerHosts, "containers started by docker run are upgraded without sudo") {
     start_with(
         "docker run -d --name nats --restart unless-stopped -p 4222:4222 -p 6222:6222 -p 8222:8222 "
         "-v /etc/nats.conf:/etc/nats.conf:ro " +
@@ -101,7 +101,7 @@ TEST_SUITE("rehearsal: a container on each of three hosts") {
     upgrade({"--container", "nats"});
   }
 
-  TEST_CASE_FIXTURE(DockerHosts, "Compose projects of root are upgraded with sudo's password") {
+  TEST_CASE_FIXTURE(DockerHosts, "root-owned Compose projects are upgraded with a sudo password") {
     start_with(fmt::format(R"(echo deploy:secret | chpasswd
 echo 'deploy ALL=(ALL) ALL' >/etc/sudoers.d/deploy
 install -d -m 700 /srv/shop && cd /srv/shop && cat >compose.yaml <<'END'

@@ -181,11 +181,11 @@ void follow_runbook(const std::string& type) {
 }  // namespace
 
 TEST_SUITE("containers: runbook") {
-  TEST_CASE("an ordinary user follows the runbook for Docker, and goes back") {
+  TEST_CASE("an unprivileged user follows the Docker runbook to upgrade and roll back") {
     follow_runbook("docker");
   }
 
-  TEST_CASE("an ordinary user follows the runbook for Podman, and goes back") {
+  TEST_CASE("an unprivileged user follows the Podman runbook to upgrade and roll back") {
     follow_runbook("podman");
   }
 }
@@ -234,7 +234,7 @@ TEST_SUITE("rehearsal: containers") {
     }
   }
 
-  TEST_CASE("an image that is missing, or of another architecture: no container is touched") {
+  TEST_CASE("no container is changed if the image is missing or has the wrong architecture") {
     ContainerCluster cluster("docker", "SIGUSR2");
     const auto image = containers::image_of(new_server());
     cluster.write_plan("");
@@ -254,7 +254,7 @@ TEST_SUITE("rehearsal: containers") {
     fail_and_recover("podman");
   }
 
-  TEST_CASE("a mounted config that was replaced is pending, also after a reload") {
+  TEST_CASE("a mounted config replaced by a rename is reported as possibly edited after a reload") {
     ContainerCluster cluster("docker", "SIGUSR2");
     cluster.write_plan(cluster.archive_of(new_server()));
     const auto reload_and_check = [&] {

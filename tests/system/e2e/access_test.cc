@@ -109,8 +109,7 @@ struct OperatorSetup {
 }  // namespace
 
 TEST_SUITE("e2e: access") {
-  TEST_CASE(
-      "the temporary node of two servers takes their clients, and lets natsctl balance them") {
+  TEST_CASE("with two servers, the temporary node accepts clients and enables rebalancing") {
     Tutorial site(true);
     const std::vector<std::string> upgrade = {"upgrade", "--yes", site.testbed.plan()};
     e2e::run_until(site.testbed, upgrade, "after step_finished C/add-temp-node");
@@ -130,7 +129,7 @@ TEST_SUITE("e2e: access") {
     CHECK(found.has("temp_node:"));
   }
 
-  TEST_CASE("a node that only gives access admits nobody else, also with an old release") {
+  TEST_CASE("an access-only temporary node rejects anonymous clients, even on 2.9") {
     auto options = e2e::quick();
     options.from = options.to = support::Release::real("2.9");
     options.members = {"A", "B", "D"};

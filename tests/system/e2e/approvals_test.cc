@@ -50,7 +50,7 @@ void wait_until_journaled(const e2e::Testbed& testbed,
 }  // namespace
 
 TEST_SUITE("e2e: approvals, holds and notifications") {
-  TEST_CASE("resume approves a live run, and its approvals and its webhook survive kill -9") {
+  TEST_CASE("resume approves a waiting run, and approval and webhook settings survive kill -9") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     e2e::Testbed testbed(options);
@@ -108,7 +108,7 @@ TEST_SUITE("e2e: approvals, holds and notifications") {
                     entry.path());
   }
 
-  TEST_CASE("a terminal approves with y and pauses with n, but not with keys pressed before") {
+  TEST_CASE("the approval prompt continues on y, pauses on n, and ignores earlier keystrokes") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     e2e::Testbed testbed(options);

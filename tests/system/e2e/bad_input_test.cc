@@ -16,7 +16,7 @@ using e2e::TestbedOptions;
 
 TEST_SUITE_BEGIN("e2e: bad input");
 
-TEST_CASE("the argument after the servers of a client command is its subject") {
+TEST_CASE("client commands parse the argument after -s URL as the subject") {
   const support::ServerProcess server({.release = support::Release::broker()});
   const Testbed testbed;
   const auto url = "127.0.0.1:" + std::to_string(server.port());

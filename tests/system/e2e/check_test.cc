@@ -41,7 +41,7 @@ std::vector<std::string> urls_as(const Testbed& testbed, const std::string& user
 }  // namespace
 
 TEST_SUITE("e2e: check") {
-  TEST_CASE("check names JetStream data that would be lost and leaders that cannot be moved") {
+  TEST_CASE("check reports JetStream data that would be lost and leaders that cannot be moved") {
     for (const std::string from : {"2.9", "2.10"}) {
       CAPTURE(from);
       const Testbed testbed(two_accounts(from, from == "2.9" ? "2.10" : "newest"));

@@ -269,7 +269,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("a variable that the server's own environment lacks is named, and none of its values") {
+TEST_CASE("a missing or invalid environment variable is reported without leaking values") {
   const auto release = support::Release::real("2.10");
   const Deployment deployment{
       .title = {},

@@ -51,7 +51,7 @@ class HangingScript {
 }  // namespace
 
 TEST_SUITE("e2e: Ctrl-C") {
-  TEST_CASE("Ctrl-C at the prompt ends the command, and nothing is changed") {
+  TEST_CASE("Ctrl-C at the prompt exits without changing anything") {
     const e2e::Testbed testbed(e2e::quick());
     testbed.up();
     const auto ids = testbed.server_ids();
@@ -63,7 +63,7 @@ TEST_SUITE("e2e: Ctrl-C") {
     CHECK(testbed.server_ids() == ids);
   }
 
-  TEST_CASE("Ctrl-C ends a discovery that hangs on a host, and no plan is written") {
+  TEST_CASE("Ctrl-C cancels a discovery that hangs on a host, and no plan is written") {
     const e2e::Testbed testbed(e2e::quick());
     const HangingScript ssh(testbed, "ssh");
     const support::ScopedVariable path(

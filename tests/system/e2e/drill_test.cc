@@ -65,7 +65,7 @@ bool has_verdict(const std::string& output, const std::string& name, const std::
 }  // namespace
 
 TEST_SUITE("e2e: drill") {
-  TEST_CASE("a drill names the applications that reconnect badly, and leaves nothing behind") {
+  TEST_CASE("a drill reports applications with reconnect problems, and cleans up") {
     DrillCluster test;
     test.connect("orders");
     test.connect("quitter", [](auto* options) { natsOptions_SetAllowReconnect(options, false); });

@@ -76,7 +76,7 @@ TEST_SUITE("e2e: impact") {
   }
 
   TEST_CASE(
-      "a rejected leaf node that knows no old server pauses the run, and a rollback restores it") {
+      "a rejected leaf node with no fallback server pauses the run, and a rollback restores it") {
     auto options = three_real_servers(false);
     options.members = {"A", "B"};
     const e2e::Testbed testbed(options);
@@ -148,7 +148,7 @@ TEST_SUITE("e2e: impact") {
 
   // Source: nats-server issue 7760.
   TEST_CASE(
-      "slow: a consumer that stalls under another leader is reported, and gets its leader back") {
+      "slow: a consumer that stalls after a leader change is reported, and leadership moves back") {
     auto options = three_real_servers(true);
     options.from = options.to;
     const e2e::Testbed testbed(options);

@@ -145,7 +145,7 @@ DrainOutcome drain_six(const PinnedClient::Delays& delays, const std::string& li
 
 TEST_SUITE_BEGIN("e2e: interruption");
 
-TEST_CASE("clients that know only one server are reported and do not keep it down") {
+TEST_CASE("clients that know only one server are reported and do not prolong its downtime") {
   auto options = e2e::quick();
   options.from = Release::real("2.9");
   options.to = Release::real("2.10");

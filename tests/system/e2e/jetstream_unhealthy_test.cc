@@ -250,7 +250,7 @@ TEST_SUITE("e2e: unhealthy although /healthz is ok") {
     CHECK(groups.at("$G/ORDERS").replica_on(away)->stream->state.last_seq >= messages);
   }
 
-  TEST_CASE("a server with another cluster name is not part of the mesh") {
+  TEST_CASE("a server with a different cluster name is not part of the mesh") {
     Servers servers({"A", "B", "D"});
     servers.start("E", "other");
     support::eventually("it answers, and has no routes",

@@ -62,7 +62,7 @@ struct FourServers {
 }  // namespace
 
 TEST_SUITE("e2e: machines") {
-  TEST_CASE("a failed command pauses the run with its output, and is run again") {
+  TEST_CASE("a failed --run command pauses the run and shows its output, and resume retries it") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     const e2e::Testbed testbed(options);
@@ -93,7 +93,7 @@ TEST_SUITE("e2e: machines") {
       CHECK((id == ids.at(node)) == (node == "A"));
   }
 
-  TEST_CASE("natsctl does not reboot its own machine, and knows the servers that are selected") {
+  TEST_CASE("natsctl refuses to reboot its own host, and rejects an unknown server in --only") {
     const e2e::Testbed testbed(e2e::quick());
     testbed.up();
     const auto refused = testbed.natsctl({"restart", "--yes", "--reboot", testbed.before()});
@@ -104,7 +104,7 @@ TEST_SUITE("e2e: machines") {
     CHECK_MESSAGE((unknown.exit_code == run::kUsageError && unknown.has("A, B")), unknown.text);
   }
 
-  TEST_CASE("a process is replaced under load, and an abort before its removal brings it back") {
+  TEST_CASE("a server is replaced under load, and an abort before its removal restarts it") {
     for (const auto* release : {"2.10", "newest"}) {
       CAPTURE(release);
       FourServers site(release);
@@ -128,7 +128,7 @@ TEST_SUITE("e2e: machines") {
     }
   }
 
-  TEST_CASE("an abort cancels the move to a successor that has died") {
+  TEST_CASE("an abort cancels a stream move to a replacement server that has crashed") {
     FourServers site("newest");
     site.add_to_config("A", "server_tags: [disk]");
     site.testbed.up();
@@ -165,7 +165,7 @@ TEST_SUITE("e2e: machines") {
     support::eventually("LOGS accepts messages", [&] { return client.publish("LOGS.new"); });
   }
 
-  TEST_CASE("status shows a JetStream peer that is down, also with a port for leaf nodes") {
+  TEST_CASE("status shows a JetStream peer that is down, even if leaf node ports are configured") {
     FourServers site("2.10");
     for (const auto* node : {"A", "B", "D", "E"})
       site.add_to_config(node,

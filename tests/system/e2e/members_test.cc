@@ -69,7 +69,7 @@ TEST_CASE("a cluster behind gateways must be in the plan, or excluded as a whole
   CHECK_MESSAGE(excluded.exit_code == 0, excluded.text);
 }
 
-TEST_CASE("servers without reachable monitoring are found, and check says what it cannot see") {
+TEST_CASE("discover finds servers without monitoring, and check reports them as not monitored") {
   support::ServerSettings settings{
       .release = Release::real("2.9"), .name = "n1", .clustered = true};
   settings.cluster_name = "demo";

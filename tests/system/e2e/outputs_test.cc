@@ -72,7 +72,7 @@ void check_live_view(const std::string& screen, const e2e::TestbedOptions& optio
 
 TEST_SUITE_BEGIN("outputs");
 
-TEST_CASE("a resumed run has the live view, and so has another terminal that follows it") {
+TEST_CASE("resume and journal --follow both show the live view") {
   const auto options = e2e::quick();
   e2e::Testbed testbed(options);
   testbed.up();

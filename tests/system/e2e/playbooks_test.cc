@@ -27,7 +27,7 @@ CommandOutput play(const Testbed& testbed, const std::string& playbook, const st
 
 TEST_SUITE_BEGIN("e2e: playbooks");
 
-TEST_CASE("restart: every member is another process of the same release, and nothing is lost") {
+TEST_CASE("restart gives every member a new process with the same version, and loses nothing") {
   TestbedOptions options;
   options.plan = "probe: { rate: 50, max_gap: 30s }\n";
   Testbed testbed(options);

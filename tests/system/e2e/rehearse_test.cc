@@ -104,7 +104,7 @@ void check_detected(const Testbed& testbed, const std::vector<std::string>& word
 
 TEST_SUITE("e2e: rehearse") {
   TEST_CASE(
-      "slow: a mirror with gaps, and a single replica that the plan does not mention, are found") {
+      "slow: a rehearsal detects a mirror with gaps and an R1 stream that is not in the plan") {
     const Testbed testbed(three_servers_with_jetstream());
     testbed.up();
     testbed.change_plan("use: always", "use: never");
@@ -207,8 +207,7 @@ TEST_SUITE("e2e: rehearse") {
     check_detected(testbed, {"logtime_utc"});
   }
 
-  TEST_CASE(
-      "slow: a rehearsal executes no command of the operator, and says what it has not tested") {
+  TEST_CASE("slow: a rehearsal skips user-defined commands, and reports what it has not tested") {
     const Testbed testbed;
     testbed.up();
     const support::ScriptedServer webhook;
@@ -275,7 +274,7 @@ TEST_SUITE("e2e: rehearse") {
     check_rehearsal_refused(testbed, {}, {"absent.conf", "config-unreadable"});
   }
 
-  TEST_CASE("a rehearsal removes its sandbox although the reader of its output has ended") {
+  TEST_CASE("a rehearsal removes its sandbox even if its output pipe is closed") {
     const Testbed testbed;
     testbed.up();
     std::filesystem::create_directories(testbed.path("tmp"));

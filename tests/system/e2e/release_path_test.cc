@@ -42,7 +42,8 @@ TEST_CASE_FIXTURE(PathFixture, "the path is computed from the releases of the mi
   CHECK(path.omissions.empty());
 }
 
-TEST_CASE_FIXTURE(PathFixture, "an upgrade is direct if no hop can be had, and says why") {
+TEST_CASE_FIXTURE(PathFixture,
+                  "an upgrade is direct if no intermediate release is available, and reports why") {
   SUBCASE("a binary is given") {
     plan.release.binary = "/opt/nats-server";
   }
@@ -58,8 +59,8 @@ TEST_CASE_FIXTURE(PathFixture, "an upgrade is direct if no hop can be had, and s
   CHECK(path.omissions.starts_with("skipping 2.10.29, 2.11.17, 2.12.15, 2.14.7: "));
 }
 
-TEST_CASE_FIXTURE(PathFixture, "a series that cannot be had is named, and skipping it is a risk") {
-  SUBCASE("the mirror lacks it") {
+TEST_CASE_FIXTURE(PathFixture, "an unavailable series is reported, and skipping it is a risk") {
+  SUBCASE("it is missing from the mirror") {
     std::filesystem::remove_all(mirror.file("v2.11.9"));
   }
   SUBCASE("the nodes cannot get it") {
@@ -71,7 +72,8 @@ TEST_CASE_FIXTURE(PathFixture, "a series that cannot be had is named, and skippi
   CHECK(path.omissions.starts_with("skipping 2.11.17: "));
 }
 
-TEST_CASE_FIXTURE(PathFixture, "release.via replaces the path, whose risks are then shown") {
+TEST_CASE_FIXTURE(PathFixture,
+                  "release.via overrides the computed path, and skipped releases are reported") {
   plan.release.via = Versions{"2.11.9"};
   const auto path = choose();
   CHECK(versions_of(path) == Versions{"2.11.9", "2.15.1"});
@@ -98,7 +100,7 @@ TEST_CASE_FIXTURE(PathFixture, "a given path with a missing or too new release i
   CHECK(support::problem_ids(choose().findings) == support::Ids{"wrong-path"});
 }
 
-TEST_CASE_FIXTURE(PathFixture, "a series and `latest` stand for their last final release") {
+TEST_CASE_FIXTURE(PathFixture, "a series and `latest` resolve to their newest stable release") {
   mirror.publish_script("2.16.0-RC.1", "linux-amd64");
   const auto resolve = [&](const std::string& name) {
     return release::resolve_version(name, {.mirror = mirror.url()});

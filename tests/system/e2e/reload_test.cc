@@ -126,8 +126,7 @@ void check_refused(const CommandOutput& result, const std::string& id) {
 
 TEST_SUITE_BEGIN("e2e: reload");
 
-TEST_CASE(
-    "slow: files in place are reloaded if possible, restarted otherwise, and never if invalid") {
+TEST_CASE("slow: in-place edits are applied by reload or else by restart, and refused if invalid") {
   for (const auto& release : {Release::broker(), Release::real("2.10")}) {
     CAPTURE(release.version);
     const Servers servers{options_for(release)};
@@ -222,7 +221,7 @@ TEST_CASE("slow: a server that fails with its new config gets the old one back")
   CHECK(servers.all_have("max_pending", 64 << 20));
 }
 
-TEST_CASE("a client that would be locked out is named, or stops the run after its server") {
+TEST_CASE("a client lockout is reported in advance, or stops the run after the first server") {
   const Servers servers{options_for(Release::real("2.10"), kUsers)};
   servers.testbed.up();
   const auto client = servers.connect("app:first-word", "A");
@@ -242,7 +241,7 @@ TEST_CASE("a client that would be locked out is named, or stops the run after it
             now, [&](const auto& node) { return node.second != times.at(node.first); }) == 1);
 }
 
-TEST_CASE("slow: a leaf node that would be locked out is named") {
+TEST_CASE("slow: a leaf node that would be locked out is reported") {
   for (const auto* release : {"2.9", "2.10", "newest"}) {
     CAPTURE(release);
     auto options = options_for(Release::real(release), kUsers);
@@ -266,8 +265,9 @@ TEST_CASE("slow: a leaf node that would be locked out is named") {
   }
 }
 
-TEST_CASE_FIXTURE(SecuredRoutes,
-                  "slow: a route password is reloaded on all servers at once, and never rolled") {
+TEST_CASE_FIXTURE(
+    SecuredRoutes,
+    "slow: a new route password is reloaded on all servers at once, never one at a time") {
   const auto& testbed = servers.testbed;
   const auto ids = testbed.server_ids();
   servers.edit("", "", "debug: false");
@@ -292,7 +292,7 @@ TEST_CASE_FIXTURE(SecuredRoutes,
 }
 
 TEST_CASE_FIXTURE(SecuredRoutes,
-                  "slow: the mesh returns if natsctl dies after the first of these reloads") {
+                  "slow: the mesh recovers if natsctl is killed during a route password reload") {
   const auto& testbed = servers.testbed;
   const auto times = servers.load_times();
   servers.edit("", "first-word", "second-word");
@@ -315,7 +315,7 @@ case $5 in */A) /bin/sh "$@"; kill -9 $PPID ;; *) while kill -0 $PPID; do sleep 
   check_succeeded(servers.reload());
 }
 
-TEST_CASE("slow: an authority is replaced in three steps without a risk") {
+TEST_CASE("slow: a CA is rotated in three steps without a risk") {
   const support::Authority first;
   const support::Authority second;
   auto options = options_for(Release::real("2.10"));
@@ -357,7 +357,7 @@ TEST_CASE("slow: an authority is replaced in three steps without a risk") {
   CHECK(testbed.server_ids() == ids);
 }
 
-TEST_CASE("slow: a key that cannot open the store is an error, and one that can is silent") {
+TEST_CASE("slow: an encryption change is an error only if the store could not be opened") {
   for (const std::string cipher : {"aes", "chacha"}) {
     CAPTURE(cipher);
     auto options = options_for(Release::real("newest"));
@@ -392,7 +392,7 @@ TEST_CASE("slow: a key that cannot open the store is an error, and one that can 
   }
 }
 
-TEST_CASE("a single server with streams neither joins a cluster nor leaves its store unnoticed") {
+TEST_CASE("a standalone server with streams is not allowed to join a cluster or change its store") {
   auto options = options_for(Release::real("2.10"));
   options.members = {"A"};
   options.jetstream = true;

@@ -26,7 +26,7 @@ e2e::RunbookOperator::Shell operators_shell(const e2e::Testbed& testbed) {
 }  // namespace
 
 TEST_SUITE("e2e: runbook") {
-  TEST_CASE("the commands of the runbook upgrade processes with a temporary node, and go back") {
+  TEST_CASE("the runbook commands upgrade processes with a temporary node, and roll back") {
     const auto options = e2e::quick();
     e2e::Testbed testbed(options);
     testbed.up();
@@ -51,7 +51,7 @@ TEST_SUITE("e2e: runbook") {
   }
 
   TEST_CASE(
-      "slow: the commands of the runbook keep the streams of an account without a login online") {
+      "slow: the runbook commands keep streams online without credentials for their account") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     options.from = support::Release::real("2.10");

@@ -53,7 +53,7 @@ void check_width(const std::string& screen) {
 }  // namespace
 
 TEST_SUITE("e2e: screens") {
-  TEST_CASE("an upgrade with JetStream shows one screen before and five lines after") {
+  TEST_CASE("a JetStream upgrade shows a plan of at most 24 lines and a five-line summary") {
     auto options = e2e::quick();
     options.members = {"A", "B", "D"};
     options.from = support::Release::real("2.9");
@@ -95,7 +95,7 @@ TEST_SUITE("e2e: screens") {
     CHECK(after[4].ends_with("report.html"));
   }
 
-  TEST_CASE("the demo ends with balanced clients, and its last lines show them") {
+  TEST_CASE("the demo ends with balanced clients, and its summary shows the counts") {
     support::in_own_network([] {
       const auto demo =
           base::run_command({.argv = {support::in_project("examples/two-nodes-local/demo")},

@@ -65,7 +65,7 @@ TEST_CASE("the debug log shows commands and requests, but no secret") {
   CHECK(log.find("sesame") == std::string::npos);
 }
 
-TEST_CASE("passwords in the arguments of servers stay there: no output and no run contains them") {
+TEST_CASE("passwords in server arguments never appear in the output or the run directory") {
   const auto options = e2e::quick();
   Testbed testbed(options);
   start_with_passwords(testbed, options);
@@ -106,7 +106,7 @@ TEST_CASE("passwords in the arguments of servers stay there: no output and no ru
   }
 }
 
-TEST_CASE("a login that the servers refuse is named with its server, and no run begins") {
+TEST_CASE("rejected credentials are reported with the server, and no run starts") {
   auto options = e2e::quick();
   options.users = "authorization { users: [ { user: ann, password: ann } ] }\n";
   options.plan = "probe: {}\nauth: { user: eve, password_env: PATH }\n";

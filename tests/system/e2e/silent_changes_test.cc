@@ -107,7 +107,7 @@ void check_rotation_passes(const e2e::Testbed& testbed) {
 
 TEST_SUITE_BEGIN("e2e: silent changes");
 
-TEST_CASE("a changed route password is named before the temporary node needs it") {
+TEST_CASE("a changed route password is reported before the temporary node needs it") {
   for (const auto* release : {"2.9", "2.10"}) {
     CAPTURE(release);
     auto options = RunningPair::options("max_payload: 4096\n", release);
@@ -128,7 +128,7 @@ TEST_CASE("a changed route password is named before the temporary node needs it"
   }
 }
 
-TEST_CASE("imports and mappings that the config on disk lacks are refused, and no others") {
+TEST_CASE("imports and mappings are refused only if they differ in the config on disk") {
   for (const auto* release : {"2.9", "2.10"}) {
     CAPTURE(release);
     const RunningPair pair(R"(no_auth_user: app
@@ -187,8 +187,7 @@ TEST_CASE("an upgrade does not remove authentication, a leaf node remote or the 
   pair.refuses("client-port-changes");
 }
 
-TEST_CASE(
-    "slow: permissions and limits do not change unnoticed through a file with an older date") {
+TEST_CASE("slow: changed permissions and limits are detected even if the file has an older mtime") {
   const RunningPair pair("no_auth_user: app\ninclude current/users.conf", "newest");
   const auto& testbed = pair.testbed;
   const auto accounts = [](const std::string& limits) {
@@ -215,14 +214,14 @@ TEST_CASE(
     fs::last_write_time(file, fs::last_write_time(testbed.path("second/users.conf")));
     pair.refuses("config-edited");
   }
-  SUBCASE("a plan that names another config than the server runs") {
+  SUBCASE("a plan with a different config than the server uses") {
     testbed.change_plan("A.conf", "other.conf");
     const auto result = testbed.natsctl({"check", testbed.plan()});
     CHECK_MESSAGE(support::finds(result.text, "command-changes", "A"), result.text);
   }
 }
 
-TEST_CASE("a config that is written again with the same content is no edit for 2.11 and later") {
+TEST_CASE("since 2.11, rewriting a config with the same content does not count as an edit") {
   const RunningPair pair("include limits.conf\n", "newest");
   pair.testbed.file("limits.conf", "TOKENS: 20\nmax_sub_tokens: $TOKENS\n");
   pair.testbed.up();
@@ -332,7 +331,7 @@ TEST_CASE("certificates of the other listeners are compared with those in use") 
       testbed, "certificate-invalid", "leafnodes.pem is signed by a different CA");
 }
 
-TEST_CASE("an authority can be added for clients, but not removed without acceptance") {
+TEST_CASE("a client CA can be added, but removing one is a risk that must be accepted") {
   const support::Authority authority;
   const support::Authority second;
   const auto client = authority.issue("client", "client");
@@ -359,7 +358,7 @@ TEST_CASE("an authority can be added for clients, but not removed without accept
                 result.text);
 }
 
-TEST_CASE("authorities that no longer include that of the clients are not loaded") {
+TEST_CASE("a CA bundle that no longer includes the CA of the clients is not loaded") {
   const support::Authority authority;
   const support::Authority of_clients;
   const auto server = authority.issue("server", "server");

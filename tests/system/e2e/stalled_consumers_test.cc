@@ -112,8 +112,8 @@ struct BusyStream {
 }  // namespace
 
 TEST_SUITE("e2e: readers") {
-  TEST_CASE_FIXTURE(BusyStream,
-                    "a reader that has lost its request reconnects, and a slow one does not") {
+  TEST_CASE_FIXTURE(
+      BusyStream, "a client that lost its pull request is reconnected, but a slow client is not") {
     client->make_consumer("JOBS", "fast", R"({"ack_policy":"none"})");
     for (const auto* consumer : {"one-job", "prefetching"})
       client->make_consumer("JOBS", consumer);
@@ -138,7 +138,8 @@ TEST_SUITE("e2e: readers") {
     CHECK(prefetching.reconnects == 0);
   }
 
-  TEST_CASE_FIXTURE(BusyStream, "slow: without access, a reader that is still stalled is named") {
+  TEST_CASE_FIXTURE(BusyStream,
+                    "slow: without system account access, a stalled consumer is only reported") {
     client->make_consumer("JOBS", "fast", R"({"ack_policy":"none"})");
     let_a_lead("fast");
     testbed.change_plan("use: auto", "use: never");

@@ -126,7 +126,7 @@ TEST_CASE("resume on another host is rejected while leases may be live, and then
   check_same_end(testbed, options);
 }
 
-TEST_CASE("slow: printed commands keep the logins of the options, and work in another directory") {
+TEST_CASE("slow: printed commands keep the credential options, and work in any directory") {
   auto options = e2e::quick();
   options.users = e2e::two_accounts();
   options.plan = "hooks: { before_node: 'test -n \"$READY\"' }\n";

@@ -320,7 +320,7 @@ TEST_SUITE("e2e: streams") {
       CHECK(shop.info(consumer)["ack_floor"]["stream_seq"].integer() == 10);
   }
 
-  TEST_CASE("a mirror goes on receiving with more replicas, and a stream with a source gets none") {
+  TEST_CASE("a scaled-up mirror keeps receiving, and a stream with a source is not scaled up") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORIGIN", 3);
     shop.client->make_stream("COPY", 1, R"({"subjects":[],"sources":[{"name":"ORIGIN"}]})");
@@ -341,7 +341,7 @@ TEST_SUITE("e2e: streams") {
     support::eventually("the copies have all messages", are_complete, std::chrono::seconds(60));
   }
 
-  TEST_CASE("a damaged leader is found under load, and a repair that was killed mends it") {
+  TEST_CASE("a damaged leader is detected under load and repaired, even if natsctl is killed") {
     check_repair("2.10", "D", "after replicas_recorded");
   }
 
@@ -349,7 +349,7 @@ TEST_SUITE("e2e: streams") {
     check_backup_and_restore("2.10", "newest");
   }
 
-  TEST_CASE("a new replica that lacks messages is built again before the first restart") {
+  TEST_CASE("a new replica that is missing messages is rebuilt before the first restart") {
     int block = 0;
     SUBCASE("the oldest ones, which cannot have expired yet") {
       block = 1;
@@ -553,14 +553,13 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     });
   }
 
-  TEST_CASE("a repair mends a damaged follower and a damaged leader") {
+  TEST_CASE("a repair fixes a damaged follower and a damaged leader") {
     check_repair("2.10", "A", "");
     check_repair("newest", "A", "after replicas_recorded");
     check_repair("newest", "D", "");
   }
 
-  TEST_CASE(
-      "messages of a minority are shown, and stay until the operator names the good replica") {
+  TEST_CASE("repair requires --good if only a minority of the replicas has some messages") {
     Shop shop("2.10", "2.10");
     shop.add_stream("ORDERS", 3);
     REQUIRE(shop.client->publish_many("ORDERS.large", 600, 32'000) == 600);
@@ -576,7 +575,7 @@ TEST_SUITE("e2e: streams on all releases" * doctest::skip()) {
     CHECK(shop.lacking() == "0 0 0");
   }
 
-  TEST_CASE("a peer is removed only if it is gone, and the operator learns what is lost with it") {
+  TEST_CASE("a peer is removed only if it is down, and the resulting data loss is reported") {
     Shop shop("2.10", "2.10");
     shop.add_stream("FILE", 1);
     const auto gone = shop.client->leader("FILE");

@@ -172,7 +172,7 @@ TEST_SUITE("e2e: super-cluster") {
     CHECK(std::filesystem::is_empty(dir));
   }
 
-  TEST_CASE("subscriptions are compared with what a server knows of them through its gateway") {
+  TEST_CASE("subscriptions that are missing from the interest of a remote gateway are detected") {
     for (const std::string release : {"2.10", "newest"}) {
       CAPTURE(release);
       TestbedOptions options;
@@ -207,7 +207,7 @@ TEST_SUITE("e2e: super-cluster") {
     upgrade_through_c(two_clusters_of_brokers());
   }
 
-  TEST_CASE("slow: either kind of temporary node connects to gateways with TLS and a login") {
+  TEST_CASE("slow: either kind of temporary node connects to gateways with TLS and credentials") {
     const support::Authority authority;
     auto options = two_clusters_of_brokers();
     options.from = Release::real("2.9");

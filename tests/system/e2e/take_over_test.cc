@@ -52,7 +52,7 @@ struct TwoOperators {
 
 TEST_SUITE_BEGIN("e2e: take-over");
 
-TEST_CASE("a server in lame duck mode comes back without natsctl, and a colleague finishes") {
+TEST_CASE("a server in lame duck mode restarts without natsctl, and another operator takes over") {
   auto options = e2e::quick();
   options.grace = "3s";
   TwoOperators site(options);
@@ -88,7 +88,7 @@ TEST_CASE("a server in lame duck mode comes back without natsctl, and a colleagu
   check_same_end(testbed, options);
 }
 
-TEST_CASE("killed in each phase without its journal, the same command reaches the same end") {
+TEST_CASE("the same command finishes a run that is killed and loses its journal in each phase") {
   TwoOperators site;
   for (const auto* place : {"after step_started C/add-temp-node",
                             "before step_finished A/move-clients",
@@ -106,7 +106,7 @@ TEST_CASE("killed in each phase without its journal, the same command reaches th
   check_same_end(site.testbed, site.options);
 }
 
-TEST_CASE("slow: the temporary node ends when natsctl is silent, and the run starts it again") {
+TEST_CASE("slow: the temporary node exits when its TTL expires, and resume starts it again") {
   TwoOperators site;
   auto& testbed = site.testbed;
   testbed.change_plan("use: always,", "use: always, ttl: 5s,");

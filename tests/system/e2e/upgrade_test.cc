@@ -101,7 +101,7 @@ std::string ledger(const Testbed& testbed) {
 
 TEST_SUITE_BEGIN("e2e: upgrade");
 
-TEST_CASE("the tutorial: two brokers that name each other, upgraded under traffic without a loss") {
+TEST_CASE("the tutorial: two brokers with routes to each other are upgraded without message loss") {
   TestbedOptions options;
   options.plan = kTraffic;
   Testbed testbed(options);

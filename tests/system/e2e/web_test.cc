@@ -83,7 +83,7 @@ struct WatchedUpgrade {
 TEST_SUITE_BEGIN("e2e: web page");
 
 TEST_CASE_FIXTURE(WatchedUpgrade,
-                  "slow: a person watches an upgrade, approves it and reads its report") {
+                  "slow: an operator watches an upgrade, approves it and reads its report") {
   if (!has_browser()) return support::skip(kNoBrowser);
   e2e::TestbedOptions setup;
   setup.plan = "probe: { rate: 50, subscribers: 2, max_gap: 20s }\n";
@@ -97,7 +97,7 @@ TEST_CASE_FIXTURE(WatchedUpgrade,
   browse({"report", testbed.newest_run() / "report.html"});
 }
 
-TEST_CASE_FIXTURE(WatchedUpgrade, "a person sees why an upgrade has failed, and what to do") {
+TEST_CASE_FIXTURE(WatchedUpgrade, "an operator sees why an upgrade failed, and the next steps") {
   if (!has_browser()) return support::skip(kNoBrowser);
   e2e::TestbedOptions setup;
   setup.gate_timeout = "8s";

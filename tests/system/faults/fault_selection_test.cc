@@ -57,7 +57,7 @@ TEST_CASE("natsctl is also killed at the records within and between steps") {
   CHECK(distances.size() > 2);
 }
 
-TEST_CASE("the last server of a cluster is never taken away") {
+TEST_CASE("a fault never takes down the last running server of a cluster") {
   const auto plan = plan_of({"A", "B"});
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     for (const auto& fault : faults::draw_faults(seed, plan, steps_of(plan))) {

@@ -54,14 +54,14 @@ TEST_CASE("a node is stopped while another one is down, or has no route, or is u
   CHECK(frozen.violated() == Numbers{1});
 }
 
-TEST_CASE("a failure that natsctl could not know yet is no violation") {
+TEST_CASE("a failure too recent for natsctl to detect is not a violation") {
   auto scenario = two_upgraded();
   scenario.disturb(Disturbance::Effect::server_down, "A", 119, 200);
   scenario.upgrade("C", 120);
   CHECK(scenario.violated() == Numbers{});
 }
 
-TEST_CASE("a step stops the server of another node: I2, and I13 since that has no intent") {
+TEST_CASE("a step stops the server of another node: I2, and I13 since the stop is not journaled") {
   Scenario scenario;
   scenario.begin_run(100);
   scenario.step("A/move-clients", 101, 105);
@@ -69,7 +69,7 @@ TEST_CASE("a step stops the server of another node: I2, and I13 since that has n
   CHECK(scenario.violated() == Numbers{2, 13});
 }
 
-TEST_CASE("a Raft group loses its quorum: I3, unless a fault took a server away") {
+TEST_CASE("a Raft group loses its quorum: I3, unless a fault took a server down") {
   auto scenario = two_upgraded();
   scenario.log("C", 116, "JetStream cluster stream '$G > ORDERS' has NO quorum, stalled");
   CHECK(scenario.violated() == Numbers{3});
@@ -77,7 +77,7 @@ TEST_CASE("a Raft group loses its quorum: I3, unless a fault took a server away"
   CHECK(scenario.violated() == Numbers{});
 }
 
-TEST_CASE("a stop leaves a stream without a majority: I3, whatever else may be offline") {
+TEST_CASE("a stop leaves a stream without quorum: I3, even if another stream may go offline") {
   auto scenario = two_upgraded();
   scenario.evidence.plan.policy.accept.add("stream-offline:SINGLE");
   scenario.evidence.streams = {{"$G > ORDERS", {"A", "B", "C"}}};
@@ -121,7 +121,7 @@ TEST_CASE("a node starts the new release before its activation: I6") {
   CHECK(scenario.violated() == Numbers{6});
 }
 
-TEST_CASE("natsctl waits for a gate, or ends, while a server is stopped: I7") {
+TEST_CASE("natsctl waits for a gate, or exits, while a server is stopped: I7") {
   Scenario stopped;
   stopped.begin_run(100);
   stopped.drain("A", 101.1);
@@ -134,7 +134,7 @@ TEST_CASE("natsctl waits for a gate, or ends, while a server is stopped: I7") {
   CHECK(stopped.violated() == Numbers{7});
 }
 
-TEST_CASE("a release that hangs before its first log line was started: neither I7 nor I13") {
+TEST_CASE("a server that hangs before its first log line counts as started: neither I7 nor I13") {
   Scenario scenario;
   scenario.begin_run(100);
   scenario.drain("A", 101.1);
@@ -170,7 +170,7 @@ TEST_CASE("the meta leadership moves more than once: I9") {
   CHECK(scenario.violated() == Numbers{9});
 }
 
-TEST_CASE("a server starts in another context than its predecessor: I10") {
+TEST_CASE("a server restarts with a different process context: I10") {
   auto scenario = two_upgraded();
   scenario.evidence.contexts = {{600001, "Max open files 65536"}, {600002, "Max open files 65536"}};
   CHECK(scenario.violated() == Numbers{});
@@ -178,7 +178,7 @@ TEST_CASE("a server starts in another context than its predecessor: I10") {
   CHECK(scenario.violated() == Numbers{10});
 }
 
-TEST_CASE("handover subscribers lose messages: I12, unless a fault took a server away") {
+TEST_CASE("handover subscribers lose messages: I12, unless a fault took a server down") {
   auto scenario = two_upgraded();
   scenario.event(lost_messages(3), 120);
   CHECK(scenario.violated() == Numbers{12});
@@ -253,7 +253,7 @@ TEST_CASE("the journal or a log contains a secret: I21, and the message does not
     CHECK(findings::to_line(violation).find("sesame") == std::string::npos);
 }
 
-TEST_CASE("the table has every invariant, each verified or with the reason why not") {
+TEST_CASE("every invariant has either a check or a reason why it is not verified") {
   int number = 0;
   for (const auto& invariant : verify::invariants()) {
     CHECK(invariant.number == ++number);

@@ -54,7 +54,7 @@ TEST_SUITE("fetched sources") {
     CHECK(fetch().ok());
   }
 
-  TEST_CASE_FIXTURE(Sources, "upstream replaces a mirror that has a wrong file") {
+  TEST_CASE_FIXTURE(Sources, "a source is fetched from upstream if the mirror has the wrong file") {
     dir.file("mirror/pool/a.orig", "forged");
     dir.file("upstream/a", content);
     CHECK(fetch().output.find("cache/a-1") != std::string::npos);

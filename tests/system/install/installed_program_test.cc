@@ -57,7 +57,7 @@ struct BareHost {
 }  // namespace
 
 TEST_SUITE("installed program") {
-  TEST_CASE_FIXTURE(BareHost, "version names the commit and a release of each library") {
+  TEST_CASE_FIXTURE(BareHost, "version prints the commit and the version of each library") {
     const auto json = base::Json::parse(natsctl({"version", "--output", "json"}).output);
     REQUIRE(json);
     const auto commit = (*json)["commit"].text();
@@ -74,7 +74,7 @@ TEST_SUITE("installed program") {
     }
   }
 
-  TEST_CASE_FIXTURE(BareHost, "completion knows commands, options and their values") {
+  TEST_CASE_FIXTURE(BareHost, "shell completion suggests commands, options and their values") {
     CHECK(completions({"upg"}) == Words{"upgrade"});
     CHECK(completions({"--output", "json", "upg"}) == Words{"upgrade"});
     CHECK(completions({"upgrade", "--dry"}) == Words{"--dry-run"});
@@ -85,7 +85,7 @@ TEST_SUITE("installed program") {
     CHECK(natsctl({"__complete", "check", "--color=n"}).output == "--color=never\t\n");
   }
 
-  TEST_CASE_FIXTURE(BareHost, "completion knows plans, playbooks, runs and findings") {
+  TEST_CASE_FIXTURE(BareHost, "shell completion suggests plans, playbooks, runs and findings") {
     dir.file("plan.yaml", "");
     dir.file("natsctl/runs/20261123-071530-demo-5c0f1e/journal.jsonl", "");
     dir.file("other/runs/20261124-071530-demo-5c0f1e/journal.jsonl", "");
@@ -118,7 +118,7 @@ TEST_SUITE("installed program") {
     }
   }
 
-  TEST_CASE_FIXTURE(BareHost, "a missing ssh or kubectl is named before anything starts") {
+  TEST_CASE_FIXTURE(BareHost, "a missing ssh or kubectl is reported before anything starts") {
     const auto names = [&](const Words& words, const std::string& program) {
       const auto result = natsctl(words);
       CAPTURE(result.output);

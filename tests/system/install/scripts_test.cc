@@ -31,7 +31,7 @@ struct ScriptFixture {
 }  // namespace
 
 TEST_SUITE("install: scripts") {
-  TEST_CASE_FIXTURE(ScriptFixture, "a failed setup is repeated, and no other failure") {
+  TEST_CASE_FIXTURE(ScriptFixture, "CI retries a test only if it failed during setup") {
     const auto is_forgiven = [&](const std::string& log) {
       dir.file("log", log);
       return succeeds(
@@ -46,7 +46,7 @@ TEST_SUITE("install: scripts") {
     CHECK_FALSE(is_forgiven(failed + setup + "2/2 Test #8: other ...***Timeout 120.00 sec\n"));
   }
 
-  TEST_CASE_FIXTURE(ScriptFixture, "a system without apt is told all that it lacks") {
+  TEST_CASE_FIXTURE(ScriptFixture, "without apt, install-packages lists all missing dependencies") {
     CHECK_FALSE(succeeds(R"(ln -s $(type -P bash dirname id sed cmake) bin
         PATH=$PWD/bin "$PROJECT/.ci/install-packages" build)"));
     CAPTURE(output);
@@ -58,7 +58,7 @@ TEST_SUITE("install: scripts") {
 
   TEST_CASE_FIXTURE(
       ScriptFixture,
-      "without Debian, a test server is the official release, if its checksum is right") {
+      "without a Debian mirror, get-nats-servers downloads and verifies the official release") {
     REQUIRE(succeeds(R"(mkdir -p v2.15.1 servers/{2.9.10,2.10.27,2.16.0}
         touch servers/{2.9.10,2.10.27,2.16.0}/nats-server
         cd v2.15.1

@@ -116,7 +116,7 @@ TEST_SUITE("kubernetes: executor") {
   }
 
   // The kubelet restarts an exited container within a second, unless its Pod was deleted.
-  TEST_CASE("a Pod without a preStop does not serve again between its drain and the next release") {
+  TEST_CASE("a drained Pod without a preStop hook does not restart with the old version") {
     kubernetes::require_private_cluster();
     kubernetes::KubeLab lab;
     load_server_images(lab);
@@ -138,7 +138,7 @@ TEST_SUITE("kubernetes: executor") {
     CHECK(next->release == support::new_server().version);
   }
 
-  TEST_CASE("a temporary Pod ends through lame duck mode when its lifetime is over") {
+  TEST_CASE("a temporary Pod exits through lame duck mode when its TTL expires") {
     kubernetes::require_private_cluster();
     kubernetes::KubeLab lab;
     load_server_images(lab);

@@ -324,8 +324,8 @@ TEST_SUITE("kubernetes: controller") {
   }
 
   TEST_CASE(
-      "a changed variable is rolled out to the Pods that lack it, and an eviction without the "
-      "webhook makes it wait") {
+      "a changed variable is rolled out, skipping a Pod that was evicted without the "
+      "webhook") {
     Served served;
     REQUIRE(served.lab.exec({"kubectl", "delete", "validatingwebhookconfiguration", "natsctl.shop"})
                 .exit_code == 0);
@@ -347,7 +347,7 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a bad image is refused, a drain still ends, and the revert heals the evicted Pod") {
+  TEST_CASE("a bad image is refused, an eviction still proceeds, and a revert restores the Pod") {
     Served served({.eviction_timeout = "10s"});
     const auto version = support::Release::real("newest").version;
     auto before = served.uids();
@@ -370,7 +370,7 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a rollout fails at the first Pod that does not start, and the revert heals it") {
+  TEST_CASE("a rollout fails at the first Pod that does not start, and a revert restores the Pod") {
     Served served;
     const auto release = support::Release::real("newest");
     // It passes the trial, but lacks the directory of the log.
@@ -448,7 +448,7 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("a risk holds an eviction up for half of the time limit") {
+  TEST_CASE("an unaccepted risk delays an eviction for half of the timeout") {
     Served served({.eviction_timeout = "90s"});
     served.lab.kubectl({"create", "quota", "no-temporary-node", "--hard=pods=5"});
     served.evict({e2e::JetStreamClient(served.urls_of("logs")).leader("LINES")});
@@ -476,7 +476,7 @@ TEST_SUITE("kubernetes: controller") {
   }
 
   TEST_CASE(
-      "a dry run and a drain that is given up leave nothing, and no drain depends on the "
+      "dry-run and canceled drains leave nothing behind, and evictions work without the "
       "controller") {
     Served served;
     const auto before = served.uids();
@@ -504,7 +504,7 @@ TEST_SUITE("kubernetes: controller") {
     });
   }
 
-  TEST_CASE("three nodes are drained in turn, and no member leaves unprepared") {
+  TEST_CASE("three nodes are drained in turn, and each Pod is prepared before its eviction") {
     Served served({.has_three_nodes = true});
     const auto before = served.uids();
     served.drain_all_nodes();
@@ -544,7 +544,7 @@ TEST_SUITE("kubernetes: controller") {
     served.check_nothing_lost_or_left();
   }
 
-  TEST_CASE("five Pods become three, and none is removed while it has streams") {
+  TEST_CASE("a scale-down from five Pods to three removes no Pod that still has streams") {
     Served served({.replicas = 5});
     served.add_stream("shop", "WIDE", 3);
     served.add_stream("logs", "AUDIT", 1);

@@ -198,7 +198,7 @@ TEST_SUITE("kubernetes: setups") {
     shop.check_keeps_template(printed);
   }
 
-  TEST_CASE("a subchart like Bitnami's is upgraded within a quota that has room for one trial") {
+  TEST_CASE("a Bitnami-style subchart is upgraded under a quota with room for one trial Pod") {
     const Installation shop;
     const auto old_tag = old_server().version + "-debian-12-r3";
     const auto new_image = "localhost/bitnami/nats:" + new_server().version + "-debian-12-r0";

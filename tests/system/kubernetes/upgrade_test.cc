@@ -265,8 +265,7 @@ TEST_SUITE("kubernetes: upgrades") {
     cluster.check_all_run(new_server());
   }
 
-  TEST_CASE(
-      "after a lost laptop in each phase of a node, all servers run and the same command goes on") {
+  TEST_CASE("if local state is lost in any phase, all servers run and the same command continues") {
     const Cluster cluster;
     const auto command = cluster.upgrade_command();
     const auto lose_laptop = [&](int upgraded) {
@@ -324,7 +323,7 @@ TEST_SUITE("kubernetes: upgrades") {
     cluster.check_all_run(old_server());
   }
 
-  TEST_CASE("the temporary Pod is removed at the end, also if natsctl was killed") {
+  TEST_CASE("the temporary Pod is removed at the end, even if natsctl was killed") {
     const Cluster cluster(kAdvertising, {"rbac.yml", "rbac-temp-node.yml"});
     cluster.write_plan(image_of(new_server()), with_temporary_pod("always"));
     const auto check = cluster.natsctl({"check", "plan.yaml"});
@@ -344,8 +343,7 @@ TEST_SUITE("kubernetes: upgrades") {
     cluster.check_all_run(new_server());
   }
 
-  TEST_CASE(
-      "a Pod that is evicted during the run restarts with the release and counts as upgraded") {
+  TEST_CASE("a Pod evicted during the run restarts with the new version and counts as upgraded") {
     const Cluster cluster;
     cluster.write_plan();
     auto running = cluster.start_upgrade();

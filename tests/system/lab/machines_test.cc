@@ -207,7 +207,7 @@ void require_success(const lab::CommandOutput& result) {
 }  // namespace
 
 TEST_SUITE("lab: machines") {
-  TEST_CASE("three hosts are rebooted under load, and another operator finishes that") {
+  TEST_CASE("three hosts are rebooted under load, and another operator finishes the run") {
     const Machines site(3, 3);
     e2e::StreamWorkload load(site.urls());
     const Words command = {
@@ -226,7 +226,7 @@ TEST_SUITE("lab: machines") {
     }
   }
 
-  TEST_CASE("configs, a route password and an authority are changed under load") {
+  TEST_CASE("configs, a route password and a CA are changed under load") {
     const Machines site(3, 3);
     const support::Authority first;
     const support::Authority second;
@@ -274,7 +274,7 @@ TEST_SUITE("lab: machines") {
     }
   }
 
-  TEST_CASE("root replaces no file that only the server has named") {
+  TEST_CASE("a root-owned config is not replaced if only the server process supplied its path") {
     const Machines site(1, 1);
     site.on(1, R"(set -e; systemctl disable --now nats-server
 mkdir /etc/other && printf 'server_name: n1\nhttp: 8222\n' >/etc/other/root.conf
@@ -309,7 +309,8 @@ setsid -f sh -c "until grep -q debug conf/x.conf; do sleep .02; done; mv conf ol
     CHECK(site.on(1, "cat /etc/other/*; pgrep -u root nats-server || true") == "# of root\n");
   }
 
-  TEST_CASE("root replaces a certificate outside the config directory only if it is named") {
+  TEST_CASE(
+      "root replaces a certificate outside the config directory only if given its full path") {
     const Machines site(1, 1);
     const support::Authority authority;
     const auto issued = authority.issue("server", "server");
@@ -340,7 +341,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     CHECK(site.on(1, "cat /srv/tls/cert.pem") == original);
   }
 
-  TEST_CASE("a host that would not come back is refused, and one that does not pauses the run") {
+  TEST_CASE("an unsafe reboot is refused, and a host that stays down pauses the run") {
     const Machines site(3, 3);
     site.wait_for_meta_group(1, 3);
     site.on(2, "systemctl disable nats-server");
@@ -373,7 +374,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     CHECK(site.boot_of(3) == boots[2]);
   }
 
-  TEST_CASE("a package that changes the release is noticed, and its rules are checked") {
+  TEST_CASE("a version change by a package upgrade is detected, and its rules are checked") {
     const Machines site(3, 3);
     const auto next = support::Release::real("newest");
     for (int k = 1; k <= 3; ++k)
@@ -399,7 +400,7 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
       CHECK(site.ask(k, "varz")["version"].text() == next.version);
   }
 
-  TEST_CASE("a cluster goes to the next series by three replacements under load") {
+  TEST_CASE("a cluster is upgraded to the next series by replacing its three servers under load") {
     // No stream can move between the series that Debian has.
     const auto releases = support::Release::installed();
     if (std::ranges::none_of(releases,

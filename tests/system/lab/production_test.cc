@@ -114,7 +114,8 @@ systemctl enable --now nats-server)";
 }  // namespace
 
 TEST_SUITE("rehearsal: production hosts") {
-  TEST_CASE_FIXTURE(CarefulHosts, "an upgrade asks once for sudo's password, and moves the links") {
+  TEST_CASE_FIXTURE(CarefulHosts,
+                    "an upgrade asks for the sudo password once, and updates the symlinks") {
     support::TerminalProcess natsctl(
         at_terminal(on_hosts({"upgrade", "--binary", support::new_server().binary})));
     natsctl.expect("Password for sudo on h");
@@ -148,7 +149,8 @@ TEST_SUITE("rehearsal: production hosts") {
     }
   }
 
-  TEST_CASE_FIXTURE(CarefulHosts, "a restart takes sudo's password from a file, and no download") {
+  TEST_CASE_FIXTURE(CarefulHosts,
+                    "a restart reads the sudo password from a file, and downloads nothing") {
     const auto done = cluster.natsctl(with_password({"restart", "--yes", "--log-level", "debug"}));
     CAPTURE(done.text);
     REQUIRE(done.exit_code == 0);
@@ -161,7 +163,7 @@ TEST_SUITE("rehearsal: production hosts") {
       CHECK(cluster.on(i, "journalctl -u nats-server | grep -c 'Server is ready'") == "3\n");
   }
 
-  TEST_CASE_FIXTURE(CarefulHosts, "check names what sudo says, and a directory with noexec") {
+  TEST_CASE_FIXTURE(CarefulHosts, "check reports sudo errors and a directory mounted with noexec") {
     const auto without = cluster.natsctl(on_hosts({"check"}));
     CHECK(without.exit_code != 0);
     CHECK_MESSAGE(without.has("password is required"), without.text);

@@ -91,7 +91,8 @@ struct ProgramHost {
 }  // namespace
 
 TEST_SUITE("exec: the program of a unit") {
-  TEST_CASE_FIXTURE(ProgramHost, "a diversion survives apt, and a rollback ends it") {
+  TEST_CASE_FIXTURE(ProgramHost,
+                    "a dpkg diversion survives apt upgrade, and a rollback removes it") {
     on("chown root:nats /usr/sbin/nats-server && chmod 750 /usr/sbin/nats-server");
     host.start_foreign();
     CHECK(from_apt().package == "");
@@ -112,8 +113,9 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK(on("ls /usr/sbin/nats-server*") == "/usr/sbin/nats-server\n");
   }
 
-  TEST_CASE_FIXTURE(ProgramHost,
-                    "the printed command ends a diversion, and so does apt's release") {
+  TEST_CASE_FIXTURE(
+      ProgramHost,
+      "a dpkg diversion is removed by the printed command or by an upgrade through apt") {
     host.start_foreign();
     stage(binary);
     restart_with(new_version);
@@ -135,7 +137,9 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK_FALSE(is_diverted());
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "apt's package keeps the config, the hold and the capabilities") {
+  TEST_CASE_FIXTURE(
+      ProgramHost,
+      "an upgrade through apt keeps the config, the package hold and the capabilities") {
     const std::string capability =
         "python3 -c \"import os; print(os.{}xattr('/usr/sbin/nats-server', "
         "'security.capability'{}))\"";
@@ -164,7 +168,9 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK_FALSE(is_diverted());
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "a package restarts nothing, and a rollback can do without one") {
+  TEST_CASE_FIXTURE(
+      ProgramHost,
+      "installing a package restarts nothing, and a rollback does not need the old package") {
     offer_new_package();
     host.start_foreign();
     stage(from_apt());
@@ -206,7 +212,9 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK(host.facts().running->id == id);
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "apt is not used if it would change more, or go back later") {
+  TEST_CASE_FIXTURE(
+      ProgramHost,
+      "apt is not used if it would change other packages, or if the old version is pinned") {
     offer_new_package();
     host.start_foreign();
     CHECK(from_apt().package != "");
@@ -218,7 +226,7 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK(from_apt().package == "");
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "a program that apt has replaced already can be rolled back") {
+  TEST_CASE_FIXTURE(ProgramHost, "a binary that apt has already replaced can be rolled back") {
     offer_new_package();
     host.start_foreign();
     on("SYSTEMD_OFFLINE=1 apt-get -y -o Dpkg::Options::=--force-confold upgrade && rm /srv/apt/*");
@@ -231,7 +239,8 @@ TEST_SUITE("exec: the program of a unit") {
     restart_with(old_version);
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "links and wrappers stay, and lead to the new release") {
+  TEST_CASE_FIXTURE(ProgramHost,
+                    "symlinks and wrapper scripts are kept, and start the new version") {
     on("install -D /usr/sbin/nats-server /opt/nats/nats-server && ln -s /opt/nats/nats-server "
        "/usr/local/bin/nats-server && printf '#!/bin/sh\\nexec /opt/nats/nats-server \"$@\"\\n' | "
        "install /dev/stdin /usr/local/bin/nats-server.sh");
@@ -255,8 +264,9 @@ TEST_SUITE("exec: the program of a unit") {
     restart_with(old_version);
   }
 
-  TEST_CASE_FIXTURE(ProgramHost,
-                    "a release is installed beside a versioned one, and a link moves") {
+  TEST_CASE_FIXTURE(
+      ProgramHost,
+      "a release is installed next to a versioned directory, and the symlink is updated") {
     const auto in_opt = [&](const std::string& line) {
       return on(fmt::format("cd /opt; old={} new={}; {}", old_version, new_version, line));
     };
@@ -283,7 +293,8 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK(in_opt("stat -c %G:%a nats-$new") == "nats:750\n");
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "a link stays if the server would lose files behind it") {
+  TEST_CASE_FIXTURE(ProgramHost,
+                    "a symlink is not repointed if its target directory holds other server files") {
     on(
         fmt::format("cd /opt; install -D /usr/sbin/nats-server nats-{0}/nats-server && mkdir "
                     "nats-{0}/data && ln -s nats-{0} nats",
@@ -297,7 +308,8 @@ TEST_SUITE("exec: the program of a unit") {
     on("test -d /opt/nats/data");
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "units that share a program each restart with their release") {
+  TEST_CASE_FIXTURE(ProgramHost,
+                    "units that share a binary are upgraded and rolled back one at a time") {
     on("echo 'port: 4223' >/etc/b.conf && sed s/nats-server.conf/b.conf/ /lib/systemd/system/"
        "nats-server.service >/etc/systemd/system/b.service && systemctl start b");
     host.start_foreign();
@@ -325,7 +337,9 @@ TEST_SUITE("exec: the program of a unit") {
     CHECK_FALSE(is_diverted());
   }
 
-  TEST_CASE_FIXTURE(ProgramHost, "a link of the server's user does not redirect root") {
+  TEST_CASE_FIXTURE(
+      ProgramHost,
+      "a symlink under the control of the server user cannot redirect a write by root") {
     on("install -d -o nats /opt/nats && install -o nats /usr/sbin/nats-server /opt/nats/ && "
        "install /usr/sbin/nats-server /usr/bin/precious");
     set_command("/opt/nats/nats-server");
@@ -333,11 +347,11 @@ TEST_SUITE("exec: the program of a unit") {
     host.start_foreign();
     CHECK(audit(binary).empty());
     stage(binary);
-    SUBCASE("its own file is replaced") {
+    SUBCASE("a binary owned by the server user is replaced") {
       restart_with(new_version);
       CHECK(on("stat -c %U /opt/nats/nats-server") == "nats\n");
     }
-    SUBCASE("a file of root is not") {
+    SUBCASE("a binary owned by root is not replaced") {
       on("ln -sf /usr/bin/precious /opt/nats/nats-server");
       CHECK_FALSE(findings::with_id(audit(binary), "program-not-replaceable").empty());
       CHECK_FALSE(executor().activate(new_version));

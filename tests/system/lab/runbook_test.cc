@@ -23,7 +23,7 @@ std::string server_logs_of(const lab::Cluster& cluster) {
 }  // namespace
 
 TEST_SUITE("runbook: hosts behind ssh") {
-  TEST_CASE("the commands of the runbook upgrade three hosts, and take one of them back") {
+  TEST_CASE("the runbook commands upgrade three hosts, and roll one of them back") {
     lab::Cluster cluster;
     cluster.write_discovered_plan();
     const auto old_version = cluster.version(1);
@@ -48,7 +48,8 @@ TEST_SUITE("runbook: hosts behind ssh") {
     CHECK(cluster.on(1, "systemctl is-active nats-server") == "active\n");
   }
 
-  TEST_CASE("an ordinary user follows the runbook, and a stream without a login stays online") {
+  TEST_CASE(
+      "an unprivileged user follows the runbook, and a stream stays online without credentials") {
     const lab::Cluster cluster;
     std::vector<std::string> urls;
     for (std::size_t i = 0; i < cluster.size(); ++i) {

@@ -119,7 +119,7 @@ class Fleet {
 }  // namespace
 
 TEST_SUITE("rehearsal: hosts behind ssh") {
-  TEST_CASE("many hosts are checked in the time of the slowest, not of all, in 100 MiB") {
+  TEST_CASE("many hosts are checked in parallel, within 100 MiB of memory") {
     const int max_hosts = static_cast<int>(support::number_from("NATSCTL_TEST_HOSTS", kMany));
     const Fleet fleet(max_hosts);
     const auto few = fleet.measure_check(kFew);

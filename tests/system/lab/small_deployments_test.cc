@@ -126,7 +126,7 @@ TEST_SUITE("rehearsal: small deployments on hosts") {
     CHECK(cluster.release("h2").find(new_server().version) != std::string::npos);
   }
 
-  TEST_CASE("the servers of a guest are ignored, even with the name of the cluster") {
+  TEST_CASE("servers of another OS user are ignored, even if they have the same cluster name") {
     const SmallHosts cluster;
     cluster.hosts.on("h1", R"(useradd guest
 for more in '-p 5222 -m 5223 --cluster_name small --cluster nats://0.0.0.0:5224' '-p 5225'; do
@@ -150,7 +150,7 @@ done)");
     CHECK(found.output.find("of user guest is ignored") != std::string::npos);
   }
 
-  TEST_CASE("a login goes to no process of another user, whatever it claims") {
+  TEST_CASE("credentials are never sent to a process of another user that poses as a member") {
     const SmallHosts cluster;
     // It has no monitoring, logs each login, and is the main process of a unit, as a web server is.
     cluster.hosts.on(
@@ -220,7 +220,7 @@ nodes:
     CHECK_MESSAGE(swapped.output.find("Host h3 runs") != std::string::npos, swapped.output);
   }
 
-  TEST_CASE("a stopped unit is shown as down, also if only another host is named") {
+  TEST_CASE("a stopped unit is shown as down, even if --ssh lists only a different host") {
     const SmallHosts cluster;
     cluster.hosts.on("h3", "systemctl stop nats-server");
     const auto status_of = [&](const std::string& hosts) {

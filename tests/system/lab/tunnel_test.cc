@@ -167,7 +167,7 @@ system_auth: { user: admin, password_env: NATS_SYSTEM_PASSWORD }
 
 TEST_SUITE("rehearsal: hosts that admit only ssh") {
   TEST_CASE_FIXTURE(FirewalledHosts,
-                    "three hosts are upgraded through tunnels that break meanwhile") {
+                    "three hosts are upgraded through tunnels that break during the run") {
     const int pid = upgrade_until_drain();
     for (const auto& host : names)
       hosts.on(host, "pkill -KILL -f '^sshd: deploy' || true");
@@ -180,7 +180,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
   }
 
   TEST_CASE_FIXTURE(FirewalledHosts,
-                    "a run waits for its network, and the servers do not wait for the run") {
+                    "a run waits during a network outage, and leaves no server stopped") {
     const int pid = upgrade_until_drain();
     for (const auto& host : names)
       hosts.block(host, "22");
@@ -197,7 +197,8 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     check_upgraded();
   }
 
-  TEST_CASE_FIXTURE(FirewalledHosts, "an sshd that forbids tunnels is one finding") {
+  TEST_CASE_FIXTURE(FirewalledHosts,
+                    "an sshd that forbids tunnels is reported as a single finding") {
     const auto plan = write_plan();
     hosts.on("h2",
              "echo AllowTcpForwarding no >/etc/ssh/sshd_config.d/no.conf; systemctl restart ssh");
@@ -207,7 +208,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     CHECK(checked.has("AllowTcpForwarding"));
   }
 
-  TEST_CASE_FIXTURE(FirewalledHosts, "without tunnels, a run does without its temporary node") {
+  TEST_CASE_FIXTURE(FirewalledHosts, "without tunnels, a run continues without a temporary node") {
     open_only_servers();
     const auto done = natsctl(on_cluster({"upgrade", "--yes", "--accept", "no-rollback"}));
     CAPTURE(done.text);
@@ -218,7 +219,7 @@ TEST_SUITE("rehearsal: hosts that admit only ssh") {
     hosts.on("h1", "test ! -e /var/lib/natsctl/temp");
   }
 
-  TEST_CASE_FIXTURE(FirewalledHosts, "without tunnels, a closed monitoring port is named") {
+  TEST_CASE_FIXTURE(FirewalledHosts, "without tunnels, a closed monitoring port is reported") {
     open_only_servers();
     const auto plan = write_plan();
     hosts.block("h2", "8222");

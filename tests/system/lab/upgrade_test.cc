@@ -87,7 +87,8 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     cluster.check_consistent(version);
   }
 
-  TEST_CASE("the same command finishes an upgrade that loses its laptop in each phase of a node") {
+  TEST_CASE(
+      "the same command finishes an upgrade that loses its local state in each phase of a node") {
     lab::Cluster cluster;
     cluster.write_discovered_plan();
     const Words upgrade = {"upgrade", cluster.plan(), "--yes", "--take-over"};
@@ -131,7 +132,7 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     }
   }
 
-  TEST_CASE("apt provides the release without a download, and a colleague goes back") {
+  TEST_CASE("apt provides the release without a download, and another operator downgrades") {
     const lab::Cluster cluster;
     const auto& version = support::new_server().version;
     for (std::size_t i = 0; i < cluster.size(); ++i) {
@@ -157,7 +158,8 @@ TEST_SUITE("rehearsal: hosts behind ssh") {
     change("ann", support::old_server().version, "downgrade");
   }
 
-  TEST_CASE("a missing permission is one finding, and one URL is enough with it") {
+  TEST_CASE(
+      "missing sudo privileges are reported once, and with sudo one URL is enough to discover") {
     lab::Cluster cluster;
     const auto without_sudo = cluster.end_of(start_on_hosts(cluster, "deploy", {"check"}));
     CHECK(without_sudo.exit_code != 0);

@@ -271,7 +271,7 @@ TEST_SUITE("actions: an upgrade of servers") {
     CHECK(site.poller.fetch().nodes["A"].varz);
   }
 
-  TEST_CASE("a server is not stopped if the cluster cannot do without it at that moment") {
+  TEST_CASE("a server is not stopped if the cluster needs it at that moment") {
     UpgradeFixture site;
     auto local = site.local();
     REQUIRE(reason(rehearsal::up(local)) == "");

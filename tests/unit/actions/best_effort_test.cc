@@ -100,7 +100,8 @@ TEST_SUITE("actions: help") {
     CHECK(step_downs < 10);
   }
 
-  TEST_CASE_FIXTURE(StubbornLeaders, "help that fails is undone, and is a risk until accepted") {
+  TEST_CASE_FIXTURE(StubbornLeaders,
+                    "a failed best-effort task is undone, and blocks until its risk is accepted") {
     actions::GroupKeys undone;
     const actions::BestEffortTask task{
         .failure = "task failed",
@@ -124,7 +125,7 @@ TEST_SUITE("actions: help") {
     CHECK(actions::run_best_effort(context, task));
   }
 
-  TEST_CASE_FIXTURE(StubbornLeaders, "help without a risk never fails its step") {
+  TEST_CASE_FIXTURE(StubbornLeaders, "a best-effort task without a risk never fails its step") {
     const auto fail = []() -> base::Result<Failures> {
       return base::Error(base::ErrorCode::timeout, "no response");
     };

@@ -46,7 +46,8 @@ struct ManyGroups {
 }  // namespace
 
 TEST_SUITE("actions: for each group") {
-  TEST_CASE_FIXTURE(ManyGroups, "as many groups as the bound are in progress, and are counted") {
+  TEST_CASE_FIXTURE(ManyGroups,
+                    "groups are processed up to the concurrency limit, and progress is reported") {
     constexpr int kBound = static_cast<int>(Concurrency::requests);
     std::atomic<bool> is_counted = false;
     on_progress = [&](const std::string& text) {
@@ -61,7 +62,7 @@ TEST_SUITE("actions: for each group") {
     CHECK(begun == kCount);
   }
 
-  TEST_CASE_FIXTURE(ManyGroups, "the progress of a group follows the count of all") {
+  TEST_CASE_FIXTURE(ManyGroups, "the progress of one group is appended to the overall count") {
     std::atomic<bool> is_reported = false;
     on_progress = [&](const std::string& text) {
       if (text == "working: 199 of 200; ORDERS: 5 MiB") is_reported = true;
@@ -75,7 +76,7 @@ TEST_SUITE("actions: for each group") {
     }));
   }
 
-  TEST_CASE_FIXTURE(ManyGroups, "no further group is begun after an error") {
+  TEST_CASE_FIXTURE(ManyGroups, "no more groups are started after an error") {
     const auto result = for_each(Concurrency::transfers, [](int) -> base::Result<void> {
       return base::Error(base::ErrorCode::io, "disk full");
     });
@@ -84,7 +85,7 @@ TEST_SUITE("actions: for each group") {
     CHECK(begun <= static_cast<int>(Concurrency::transfers));
   }
 
-  TEST_CASE_FIXTURE(ManyGroups, "no further group is begun after a stop request") {
+  TEST_CASE_FIXTURE(ManyGroups, "no more groups are started after a stop request") {
     const auto result = for_each(Concurrency::transfers, [&](int) {
       stop.request_stop();
       return base::Result<void>();

@@ -25,22 +25,22 @@ std::string objection_to(const actions::StreamReadings& readings) {
 }  // namespace
 
 TEST_SUITE("actions: the good replica") {
-  TEST_CASE("a replica is good if it has exactly the messages of the majority") {
+  TEST_CASE("a replica can be the repair source if it has exactly the messages of the majority") {
     CHECK(objection_to(readings_of({7}, {7}, {7, 20, 21})) == "");
     CHECK(objection_to(readings_of({}, {5, 6}, {20, 21})) == "");
   }
 
-  TEST_CASE("the fullest replica is not good if only it has a message") {
+  TEST_CASE("a replica cannot be the repair source if it has messages that no other has") {
     CHECK(objection_to(readings_of({}, {7, 20, 21}, {7, 20, 21})) ==
           "A has 3 messages (sequence 7, 20 to 21) that B and D are missing");
   }
 
-  TEST_CASE("no replica is given up that has a message which the candidate lacks") {
+  TEST_CASE("a replica is not discarded if it has a message that the repair source is missing") {
     CHECK(objection_to(readings_of({7}, {7}, {20, 21})) ==
           "D has 1 message (sequence 7) that A is missing");
   }
 
-  TEST_CASE("messages that arrive or are removed between the readings are no difference") {
+  TEST_CASE("messages added or removed between reads do not count as a difference") {
     auto readings = readings_of({}, {7}, {7, 8});
     readings.others[0].last = 110;
     readings.others[1].first = 3;
@@ -50,14 +50,14 @@ TEST_SUITE("actions: the good replica") {
     CHECK(actions::check_equal(readings));
   }
 
-  TEST_CASE("acknowledged messages of a queue are no difference") {
+  TEST_CASE("acked messages of a queue do not count as a difference") {
     auto readings = readings_of({1, 2, 3}, {1, 2, 3}, {});
     CHECK(objection_to(readings) != "");
     readings.acknowledged = 3;
     CHECK(objection_to(readings) == "");
   }
 
-  TEST_CASE("a replica that has stored a rejected message is neither chosen nor given up") {
+  TEST_CASE("a replica that stored a rejected message is neither the repair source nor discarded") {
     const auto time = base::WallTime() + std::chrono::hours(1);
     auto readings = readings_of({}, {}, {});
     readings.candidate_before.anchor_time = readings.candidate_after.anchor_time = time;

@@ -163,7 +163,7 @@ TEST_SUITE("streams") {
     CHECK(has(decision(), "max_ha_assets"));
   }
 
-  TEST_CASE_FIXTURE(SingleReplica, "a move and a repair need the zones of unique_tag, too") {
+  TEST_CASE_FIXTURE(SingleReplica, "moves and repairs also need enough zones for unique_tag") {
     fixture.stream() = {.copies = {"A", "B"}, .replicas = 2};
     fixture.show([&](const std::string&, nats::Jsz& jsz) {
       jsz.config.max_storage = space;
@@ -193,7 +193,7 @@ TEST_SUITE("streams") {
     CHECK(decision() == "kept online");
   }
 
-  TEST_CASE_FIXTURE(SingleReplica, "a bucket gets no replicas on its way back to 2.9") {
+  TEST_CASE_FIXTURE(SingleReplica, "a KV bucket is not scaled up during a downgrade to 2.9") {
     const auto bucket = [](auto&, auto& stream) { stream.config.max_msgs_per_subject = 1; };
     CHECK(decision(bucket) == "kept online");
     fixture.plan.release.version = "2.9.25";
@@ -247,7 +247,7 @@ TEST_SUITE("streams") {
     }
   }
 
-  TEST_CASE("between two readings a message may be removed, but neither change nor appear") {
+  TEST_CASE("between two reads, a stored message may be removed but not changed or inserted") {
     const actions::ReplicaContent earlier{"on A", 4, {{1, 11}, {3, 33}}};
     const auto compare = [&](std::vector<actions::ReplicaContent::Message> messages) {
       const auto removed = actions::compare_content(earlier, {"on B", 5, std::move(messages)});

@@ -51,7 +51,9 @@ struct DisconnectedWorkers {
 }  // namespace
 
 TEST_SUITE("actions: wait-for-reconnects") {
-  TEST_CASE_FIXTURE(DisconnectedWorkers, "lost instances stop the step until that is resolved") {
+  TEST_CASE_FIXTURE(
+      DisconnectedWorkers,
+      "missing instances fail the step until they reconnect or the risk is accepted") {
     const auto waited = wait();
     REQUIRE_FALSE(waited);
     CHECK(waited.error().risks == std::vector<std::string>{"missing-clients:worker-*"});

@@ -179,7 +179,7 @@ TEST_SUITE("architecture") {
     check_order(kBroker);
   }
 
-  TEST_CASE("only the catalog names releases of nats-server to compare with") {
+  TEST_CASE("only the catalog hard-codes nats-server versions for comparisons") {
     const std::regex release(R"(\{2, \d+, \d+\}|\.major = 2)");
     for (const auto& file : sources(fs::path(support::in_project()) / "src")) {
       if (file.parent_path().filename() != "rules")
@@ -187,7 +187,7 @@ TEST_SUITE("architecture") {
     }
   }
 
-  TEST_CASE("only the definitions of the operations ask which operation runs") {
+  TEST_CASE("only the playbook and operations modules branch on the kind of operation") {
     for (const auto& file : sources(path_of(""))) {
       const auto directory = file.parent_path().filename();
       const auto text = text_of(file);

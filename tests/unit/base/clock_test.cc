@@ -15,7 +15,7 @@ TEST_SUITE("base: clock") {
     CHECK(clock->now() - before >= 5ms);
   }
 
-  TEST_CASE("a stop ends a wait at once, also one that was requested before") {
+  TEST_CASE("a stop request ends a wait immediately, even if it was made before the wait") {
     base::Clock* const clock = &base::current_clock();
     std::stop_source stop;
     const auto before = clock->now();

@@ -100,7 +100,7 @@ TEST_SUITE("base: files") {
     CHECK_FALSE(base::write_file("/nowhere/a", "x"));
   }
 
-  TEST_CASE("a named pipe is refused at once, the shell's <(…) is read") {
+  TEST_CASE("a named pipe is rejected immediately, but process substitution works") {
     const Directory dir;
     REQUIRE(::mkfifo((dir / "pipe").c_str(), 0600) == 0);
     CHECK_FALSE(base::read_file(dir / "pipe"));

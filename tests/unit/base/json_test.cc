@@ -41,7 +41,7 @@ TEST_SUITE("base: JSON") {
     CHECK(json.find("missing") == nullptr);
   }
 
-  TEST_CASE("a field set twice has the later value in its first place") {
+  TEST_CASE("setting a field again replaces its value and keeps its position") {
     auto json = Json::object({{"a", 1}, {"b", 2}});
     json.set("a", 3);
     CHECK(json.dump() == R"({"a":3,"b":2})");

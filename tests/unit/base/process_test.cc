@@ -45,13 +45,13 @@ TEST_SUITE("base: process") {
     CHECK(outcome->output == "out\nerr\n");
   }
 
-  TEST_CASE("a command ended by a signal has 128 and the signal as its status") {
+  TEST_CASE("the status of a command killed by a signal is 128 plus the signal number") {
     const auto outcome = base::run_command(shell("kill -9 $$"));
     REQUIRE(outcome);
     CHECK(outcome->status == 137);
   }
 
-  TEST_CASE("a command that hangs is ended at its deadline, with all that it started") {
+  TEST_CASE("a hanging command and its children are killed at the deadline") {
     support::TempDir dir;
     const auto file = (dir / "pid").string();
     const auto started_at = std::chrono::steady_clock::now();
@@ -65,7 +65,7 @@ TEST_SUITE("base: process") {
     support::eventually("the grandchild is gone", [&] { return !base::identify(grandchild); });
   }
 
-  TEST_CASE("a command is done when it ends, also when something it left behind holds its output") {
+  TEST_CASE("a command completes on exit, even if a background child keeps its output open") {
     const auto outcome = base::run_command(shell("sleep 60 & echo $!", 30s));
     REQUIRE(outcome);
     CHECK(::kill(std::stoi(outcome->output), SIGKILL) == 0);  // it was still there
@@ -78,7 +78,7 @@ TEST_SUITE("base: process") {
     CHECK(outcome.error().what.find("/nowhere/nats-server") != std::string::npos);
   }
 
-  TEST_CASE("a file that is no program cannot be started") {
+  TEST_CASE("starting an invalid or missing binary is an error") {
     support::TempDir dir;
     const auto file = dir.file("program", "no machine code");
     std::filesystem::permissions(file, std::filesystem::perms::owner_all);
@@ -161,7 +161,7 @@ TEST_SUITE("base: process") {
     CHECK(result.find("own session") != std::string::npos);
   }
 
-  TEST_CASE("a zombie is no running process, and a pid alone is no identity") {
+  TEST_CASE("a zombie or a process with a reused PID does not count as alive") {
     const auto pid = base::start_detached({{"/bin/sleep", "60"}, "/dev/null", {}, {}});
     REQUIRE(pid);
     const auto id = base::identify(*pid);

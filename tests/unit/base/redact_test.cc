@@ -4,12 +4,12 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("base: redact") {
-  TEST_CASE("a command line without secrets stays as it is") {
+  TEST_CASE("a command line without secrets is unchanged") {
     CHECK(base::redacted_line({"kubectl", "get", "pods", "-l", "app=nats", "-o", "json"}) ==
           "kubectl get pods -l app=nats -o json");
   }
 
-  TEST_CASE("no secret of a command line remains") {
+  TEST_CASE("all secrets in a command line are redacted") {
     const std::vector<std::vector<std::string>> lines = {
         {"nats-server", "--user", "ann", "--pass", "sesame"},
         {"nats-server", "-pass=sesame"},
@@ -28,7 +28,7 @@ TEST_SUITE("base: redact") {
     }
   }
 
-  TEST_CASE("quoted server output loses its secrets") {
+  TEST_CASE("secrets in server output are redacted") {
     for (const auto* line :
          {R"(a.conf:4:9: error parsing route url ["nats://route:sesame/k+9w=@127.0.0.1:6222"])",
           R"(parse "nats://r:sesame/x@h:1": invalid port ":sesame" after host)",

@@ -33,7 +33,7 @@ TEST_SUITE("base: archives of one file") {
     }
   }
 
-  TEST_CASE("what tar writes is read: files, links, and names that need a header of their own") {
+  TEST_CASE("files and symlinks are read from ustar, pax and GNU archives") {
     const support::TempDir dir;
     dir.file("nats.conf", "port: 4222\n");
     std::filesystem::create_symlink("nats.conf", dir / "link");

@@ -50,7 +50,7 @@ TEST_SUITE("base: wait") {
     CHECK(done.error().what == "gone");
   }
 
-  TEST_CASE("a cancellation ends a wait in its pause") {
+  TEST_CASE("cancellation interrupts a wait between polls") {
     support::FakeClock clock;
     std::stop_source stop;
     const std::jthread canceler([&] {
@@ -78,7 +78,7 @@ TEST_SUITE("base: wait") {
     CHECK(renewals > 0);
   }
 
-  TEST_CASE("after a cancellation only clean-up runs commands, until it is canceled too") {
+  TEST_CASE("after cancellation, only cleanup can run commands, until it is canceled too") {
     std::stop_source stop;
     std::stop_source stop_cleanup;
     const base::WaitScope scope(

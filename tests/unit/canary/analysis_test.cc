@@ -120,7 +120,7 @@ struct Canary : BeforeRollout {
 }  // namespace
 
 TEST_SUITE("canary: requests") {
-  TEST_CASE("a request counts for the side of the server that responds") {
+  TEST_CASE("a request is attributed to the version of the server that responds") {
     for (const auto& row : std::vector<Names>{{"ABDD", "healthy"},
                                               {"Ad", "suspected"},
                                               {"Addd", "inconclusive"},
@@ -133,7 +133,7 @@ TEST_SUITE("canary: requests") {
   }
 
   TEST_CASE_FIXTURE(
-      Canary, "a request that the meta leader validates passes only with a canary in that role") {
+      Canary, "a request validated by the meta leader passes only if a canary is the meta leader") {
     operation = "CONSUMER.CREATE";
     request("AADD");
     CHECK(analysis.describe_coverage() ==
@@ -145,8 +145,8 @@ TEST_SUITE("canary: requests") {
           "Canary analysis: 1 request type passed; not covered: 1 idle stream");
   }
 
-  TEST_CASE_FIXTURE(Canary,
-                    "an error from the meta leader is compared by meta leader, whoever responds") {
+  TEST_CASE_FIXTURE(
+      Canary, "an error from the meta leader is attributed to it, whichever server responds") {
     operation = "CONSUMER.CREATE";
     for (int round = 0; round < 2; ++round) {
       elect_meta_leader("D");
@@ -172,13 +172,14 @@ TEST_SUITE("canary: requests") {
     CHECK(analysis.servers_on(canary::Side::old_server) == std::set<std::string>{"A"});
   }
 
-  TEST_CASE_FIXTURE(Canary, "a resumed run knows what used to work") {
+  TEST_CASE_FIXTURE(Canary, "a resumed run remembers which applications had successful requests") {
     analysis.assume_worked("APP/shop");
     request("ddd");
     CHECK(result() == "inconclusive");
   }
 
-  TEST_CASE_FIXTURE(Canary, "frequent requests are awaited, but not a past burst") {
+  TEST_CASE_FIXTURE(
+      Canary, "the analysis waits for frequent requests, but not for a past burst to repeat") {
     request("AA");
     CHECK_FALSE(analysis.expects_traffic());
     CHECK(analysis.untested_streams() == Names{"APP/ORDERS"});
@@ -237,7 +238,7 @@ TEST_SUITE("canary: streams") {
     CHECK(result() == "inconclusive");
   }
 
-  TEST_CASE_FIXTURE(Canary, "a count from another subscription says nothing about arrivals") {
+  TEST_CASE_FIXTURE(Canary, "message counts from different subscriptions are not compared") {
     publish("++D.");
     analysis.add_arrivals("APP/ORDERS", {"other", 1000, steady_time()});
     CHECK_FALSE(analysis.has_publishes_in_flight());
@@ -245,7 +246,8 @@ TEST_SUITE("canary: streams") {
     CHECK(analysis.has_publishes_in_flight());
   }
 
-  TEST_CASE_FIXTURE(BeforeRollout, "long-lived watchers are missed until they are recreated") {
+  TEST_CASE_FIXTURE(BeforeRollout,
+                    "long-lived watchers are reported as missing until they are recreated") {
     orders.consumers = {
         {.name = "a"}, {.name = "b"}, {.name = "brief", .created = base::format_time(time)}};
     observe();
@@ -273,8 +275,8 @@ TEST_SUITE("canary: logins") {
     CHECK(analysis.untested_clients() == std::set<std::string>{"leaf node APP/edge-*", "shop"});
   }
 
-  TEST_CASE_FIXTURE(Canary,
-                    "a rejection is a regression once that client logs in to an old server") {
+  TEST_CASE_FIXTURE(
+      Canary, "a rejection is a regression once the same client authenticates to an old server") {
     reject("D", {"shop-1"});
     CHECK(result() == "reported");
     cluster.change("A", [](auto& a) { a.clients = {"shop-2"}; });
@@ -287,8 +289,8 @@ TEST_SUITE("canary: logins") {
     CHECK(canary::find_locked_out(before, {}, "D").instances.empty());
   }
 
-  TEST_CASE_FIXTURE(Canary,
-                    "clients that an old server has rejected stay excused after its upgrade") {
+  TEST_CASE_FIXTURE(
+      Canary, "clients that an old server also rejected are still ignored after its upgrade") {
     reject("D", {"shop-1", "shop-2"});
     CHECK(result() == "inconclusive");
     reject("A", {"shop-1", "shop-2"});

@@ -67,7 +67,7 @@ TEST_CASE("the observer subscribes once to each account that it can access, and 
   CHECK(subscribers() == first);
 }
 
-TEST_CASE("the observer tells rejected publishes from silence on real servers") {
+TEST_CASE("the observer distinguishes rejected publishes from an idle stream on real servers") {
   for (const auto* series : {"2.9", "2.15"}) {
     INFO(series);
     const support::TempDir store;

@@ -31,7 +31,7 @@ TEST_SUITE("checks: cluster") {
     CHECK(finds(findings(checks::check_cluster), "server-unhealthy", "B"));
   }
 
-  TEST_CASE_FIXTURE(CheckFixture, "an expired account is a risk for that account, and no error") {
+  TEST_CASE_FIXTURE(CheckFixture, "an expired account is a risk for that account, not an error") {
     cluster.change("B", [](auto& b) {
       b.healthy = false;
       b.health_error = R"(JetStream can not lookup account "TRIAL": account expired)";
@@ -61,7 +61,7 @@ TEST_SUITE("checks: cluster") {
     CHECK(finds(findings(checks::check_cluster), "generated-cluster-name"));
   }
 
-  TEST_CASE_FIXTURE(CheckFixture, "too little room for the clients of a server is noted") {
+  TEST_CASE_FIXTURE(CheckFixture, "insufficient capacity for the clients of a server is noted") {
     cluster.change("A", [](auto& a) { a.clients = {"one", "two"}; });
     cluster.change("B", [](auto& b) { b.max_connections = 1; });
     CHECK(finds(findings(checks::check_cluster), "client-capacity", "A"));
@@ -69,7 +69,8 @@ TEST_SUITE("checks: cluster") {
     CHECK_FALSE(finds(findings(checks::check_cluster), "client-capacity"));
   }
 
-  TEST_CASE_FIXTURE(CheckFixture, "the temporary node cannot help if servers do not advertise") {
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "disabled advertising is reported only if a temporary node is used") {
     cluster.change("A", [](auto& a) { a.advertises = false; });
     CHECK(finds(findings(checks::check_cluster), "temp-node-not-advertised", "A"));
     steps.list.clear();  // as with `use: auto` if no server advertises

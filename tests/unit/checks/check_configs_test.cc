@@ -49,7 +49,7 @@ TEST_SUITE("checks: configs") {
     CHECK(found.size() == 1);
   }
 
-  TEST_CASE("a test of the config that cannot be run is no rejection") {
+  TEST_CASE("a config test that cannot run is reported as blocked, not as a rejection") {
     CheckFixture before;
     before.host("B").fail["run"] = "exceeded quota";
     const auto found = before.findings(checks::check_release_accepts_configs);

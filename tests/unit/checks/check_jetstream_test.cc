@@ -49,7 +49,7 @@ TEST_SUITE("checks: JetStream") {
   }
 
   TEST_CASE_FIXTURE(JetStreamPair,
-                    "a replica that lacks messages is a risk, and equal ones are none") {
+                    "a replica with missing messages is a risk, but equal replicas are not") {
     CHECK(found_by(check_recorded_damage).empty());
     for (int poll = 0; poll < 2; ++poll) {
       jetstream.show(cluster, [](const std::string& node, nats::Jsz& jsz) {
@@ -59,7 +59,8 @@ TEST_SUITE("checks: JetStream") {
     CHECK(finds(findings(check_recorded_damage), "stream-damaged", "APP/PAIR"));
   }
 
-  TEST_CASE_FIXTURE(JetStreamPair, "a stream without a leader is a risk, also if it is accepted") {
+  TEST_CASE_FIXTURE(JetStreamPair,
+                    "a stream without a leader is reported even if the risk is accepted") {
     jetstream.streams[0].leader.clear();
     plan.policy.accept.add("stream-unhealthy");
     CHECK(finds(found_by(checks::check_jetstream), "stream-unhealthy", "APP/PAIR"));
@@ -243,7 +244,7 @@ TEST_SUITE("checks: streams") {
 }
 
 TEST_SUITE("checks: store") {
-  TEST_CASE_FIXTURE(JetStreamPair, "a store outside any volume is a risk for its only replicas") {
+  TEST_CASE_FIXTURE(JetStreamPair, "a store outside any volume is a risk for its R1 streams") {
     dir.file("B.conf", "jetstream { store_dir: /data }");
     host("B").state.persistent_directories = std::vector<std::string>{"/database"};
     CHECK(finds(found_by(checks::check_store), "store-not-on-volume", "B"));

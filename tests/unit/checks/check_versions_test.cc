@@ -28,7 +28,9 @@ nats::StreamDetail stream(const std::string& name, const std::string& settings) 
 }  // namespace
 
 TEST_SUITE("checks: versions") {
-  TEST_CASE_FIXTURE(CheckFixture, "a restart of a half upgraded cluster asks for the upgrade") {
+  TEST_CASE_FIXTURE(
+      CheckFixture,
+      "a restart of a half-upgraded cluster reports the servers still to be upgraded") {
     release_change = playbook::ReleaseChange::none;
     cluster.change("A", [&](auto& server) { server.version = plan.release.version; });
     const auto found = findings(checks::check_release_change);
@@ -37,7 +39,7 @@ TEST_SUITE("checks: versions") {
     CHECK_FALSE(finds(found, "wrong-playbook"));
   }
 
-  TEST_CASE_FIXTURE(CheckFixture, "the release must be the change that the playbook requires") {
+  TEST_CASE_FIXTURE(CheckFixture, "the version change must match what the playbook requires") {
     using playbook::ReleaseChange;
     const auto found_with = [&](ReleaseChange change) {
       release_change = change;
@@ -104,8 +106,9 @@ TEST_SUITE("checks: versions") {
     CHECK(finds(findings(checks::check_versions), "raft-delete-range"));
   }
 
-  TEST_CASE_FIXTURE(CheckFixture,
-                    "a source counts for its origin, in its account unless it is external") {
+  TEST_CASE_FIXTURE(
+      CheckFixture,
+      "the origin of a source is looked up in the same account unless it is external") {
     plan.release.version = "2.14.5";
     const auto timers = stream(
         "TIMERS", R"({"retention":"workqueue","num_replicas":3,"allow_msg_schedules":true})");
@@ -195,7 +198,8 @@ TEST_SUITE("checks: versions") {
     }
   }
 
-  TEST_CASE_FIXTURE(CheckFixture, "the server's own streams count only for retained messages") {
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "internal MQTT streams are reported only if they have retained messages") {
     plan.release.version = "2.15.1";
     nats::Jsz jsz;
     jsz.account_details = {
@@ -216,7 +220,7 @@ TEST_SUITE("checks: versions") {
     CHECK(problem_ids(findings(checks::check_versions)) == Ids{"no-automatic-rollback"});
   }
 
-  TEST_CASE_FIXTURE(CheckFixture, "accepting no-rollback does not allow one") {
+  TEST_CASE_FIXTURE(CheckFixture, "accepting no-rollback does not permit an unsafe rollback") {
     enable_jetstream(*this);
     plan.policy.accept.add("no-rollback");
     const auto now = cluster.snapshot(clock.now());

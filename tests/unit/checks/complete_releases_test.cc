@@ -68,7 +68,7 @@ TEST_SUITE("checks: release") {
     CHECK(before.plan.release_of(before.plan.nodes[0]).package == expected);
   }
 
-  TEST_CASE("a container without a planned image gets the one that it runs, in the new version") {
+  TEST_CASE("the target image defaults to the running image with the new version") {
     CheckFixture before;
     before.plan.temp_node.reset();
     before.plan.release = {.version = "2.10.27", .binary = {}, .sha256 = {}};
@@ -130,7 +130,7 @@ TEST_SUITE("checks: release") {
     }
   }
 
-  TEST_CASE("the new image has the variant of the running one, also if that has only a digest") {
+  TEST_CASE("the new image keeps the variant of the running one, even if pinned only by digest") {
     const auto image_after = [](const std::string& running, const std::string& file = "/none") {
       CheckFixture before;
       before.plan.temp_node.reset();

@@ -21,7 +21,7 @@ TEST_SUITE("checks: hosts") {
   using support::Ids;
   using support::problem_ids;
 
-  TEST_CASE("an unreachable host is one finding, and the other checks are silent about it") {
+  TEST_CASE("an unreachable host is reported once, without follow-up findings") {
     CheckFixture before;
     const auto healthy = before.findings();
     CHECK_FALSE(support::finds(healthy, "host-unreachable"));

@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("clients: applications") {
-  TEST_CASE("the instances of an application have one name") {
+  TEST_CASE("instances of an application map to the same application name") {
     const auto name_of = [](const std::string& name, const std::string& account = "$G") {
       return clients::application_of({.ip = "10.0.0.7", .name = name, .account = account}).name;
     };

@@ -28,7 +28,7 @@ TEST_SUITE("clients: disconnect rate") {
     CHECK_FALSE(has_backlog(60'000, ""));
   }
 
-  TEST_CASE("a batch settles without its slowest clients") {
+  TEST_CASE("a batch settles without waiting for its slowest clients") {
     clients::ReconnectWindow window(10'000);
     window.update(1000, 9000);
     CHECK(window.is_open());

@@ -144,7 +144,7 @@ TEST_SUITE("clients: fleets") {
     CHECK(expected.find_locked_out({rejected}).size() == 1);
   }
 
-  TEST_CASE_FIXTURE(Fleet, "the run pauses if most moved devices stay away, despite churn") {
+  TEST_CASE_FIXTURE(Fleet, "the run pauses if most moved devices do not reconnect, despite churn") {
     for (std::size_t i = 0; i < 40; ++i)
       others[i] = closed_at(others[i], kListed + 9s);
     SUBCASE("their connections were old") {}
@@ -177,7 +177,9 @@ TEST_SUITE("clients: fleets") {
 }
 
 TEST_SUITE("clients: lost instances") {
-  TEST_CASE_FIXTURE(Workers, "most of the disconnected ones stay away while the others stay") {
+  TEST_CASE_FIXTURE(
+      Workers,
+      "the run pauses if most moved instances are missing while the others stay connected") {
     SUBCASE("the server has closed them") {}
     SUBCASE("they have left at its notification") {
       expected.remove_finished(times(9, closed_at(old, kListed + 1s)));
@@ -195,7 +197,8 @@ TEST_SUITE("clients: lost instances") {
     CHECK(expected.findings().empty());
   }
 
-  TEST_CASE_FIXTURE(Workers, "what an application does by itself is no loss") {
+  TEST_CASE_FIXTURE(
+      Workers, "an application that scales down, stops or is redeployed does not pause the run") {
     ConnectionList now;
     SUBCASE("half of them are back") {
       now = together({others, times(5, fresh)});
@@ -217,7 +220,8 @@ TEST_SUITE("clients: lost instances") {
     CHECK(support::problem_ids(expected.findings()).empty());
   }
 
-  TEST_CASE_FIXTURE(Workers, "young connections count unless their application has short ones") {
+  TEST_CASE_FIXTURE(
+      Workers, "recent connections must reconnect unless their application has short-lived ones") {
     const auto young = started_at(old, kListed - 5s);
     expected = expecting(times(10, young), others);
     auto with_jobs = expected;
@@ -226,7 +230,9 @@ TEST_SUITE("clients: lost instances") {
     CHECK_FALSE(pauses(with_jobs, others));
   }
 
-  TEST_CASE_FIXTURE(Workers, "one instance proves nothing, but a second one at the next server") {
+  TEST_CASE_FIXTURE(
+      Workers,
+      "one missing instance does not pause the run, but a second at the next server does") {
     expected = expecting({old}, {old, old});
     CHECK_FALSE(pauses(expected, {old, old}));
     expected.add({old}, {old, old}, kListed + 1min);
@@ -235,7 +241,8 @@ TEST_SUITE("clients: lost instances") {
     CHECK_FALSE(pauses(returning, {old, fresh}));
   }
 
-  TEST_CASE_FIXTURE(Workers, "a run with nothing more to lose goes on, but does not succeed") {
+  TEST_CASE_FIXTURE(Workers,
+                    "a run continues but does not succeed if no more instances are at risk") {
     expected = expecting(times(10, old));
     CHECK_FALSE(pauses(expected, {fresh}));
     CHECK(verdict(expected, {fresh}) == Names{"missing-clients:worker-*"});
@@ -247,7 +254,7 @@ TEST_SUITE("clients: lost instances") {
     CHECK(expected.count().instances_back == 30);
   }
 
-  TEST_CASE_FIXTURE(Workers, "instances are counted against the start") {
+  TEST_CASE_FIXTURE(Workers, "instance counts are compared with those at the start of the run") {
     expected.update(together({others, times(15, fresh)}));
     CHECK(expected.count().instances_back == 30);
     expected.update({fresh});
@@ -257,7 +264,7 @@ TEST_SUITE("clients: lost instances") {
     CHECK(count.instances_back == 1);
   }
 
-  TEST_CASE("a run does not go on without its auth callout service") {
+  TEST_CASE("a run pauses until the auth callout service reconnects") {
     auto service = go_client("gatekeeper");
     service.subscriptions_list = {"$SYS.REQ.USER.AUTH"};
     auto expected = expecting({service, go_client("billing")});
@@ -268,7 +275,7 @@ TEST_SUITE("clients: lost instances") {
 }
 
 TEST_SUITE("clients: expected clients") {
-  TEST_CASE("a new application takes the place only of one with whose subjects it deals") {
+  TEST_CASE("a new application replaces a missing one only if their subjects overlap") {
     const auto subscriber = [](const std::string& name, const std::string& subject) {
       auto client = go_client(name);
       client.subscriptions_list = {"_INBOX.a.*", subject};
@@ -287,7 +294,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK(expected.count().expected == 1);
   }
 
-  TEST_CASE("an application that is gone altogether is a risk, and other ones do not replace it") {
+  TEST_CASE("a missing application is a risk, even if other applications gain instances") {
     const auto other = go_client("other");
     auto expected = expecting({go_client("orders")}, {other});
     CHECK(verdict(expected, {other, other}) == Names{"missing-clients:orders"});
@@ -297,7 +304,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK(expected.count().back == 0);
   }
 
-  TEST_CASE("instances are awaited with their subscriptions, but fewer of them are only a note") {
+  TEST_CASE("instances are awaited until they resubscribe, but a lower count is only a note") {
     const auto first = go_client("orders-1");
     auto logging_in = go_client("orders-2");
     logging_in.subscriptions = 0;
@@ -312,7 +319,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK(verdict(expected, {}) == Names{"missing-clients:orders-*"});
   }
 
-  TEST_CASE("a deployment replaces instances, their library, their names and their addresses") {
+  TEST_CASE("a deployment may change the names, addresses and library version of instances") {
     auto replacement = go_client("users-5c6b7d8f9-bcdfg", "10.0.0.2");
     replacement.version = "2.0.0";
     CHECK(verdict(expecting({go_client("users-7d9f8b6c5-xkqzp")}), {replacement}).empty());
@@ -327,7 +334,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK(verdict(expecting({go_client("blue")}), {stranger}) == Names{"missing-clients:blue"});
   }
 
-  TEST_CASE("an application that has come back may stop afterwards") {
+  TEST_CASE("an application that has reconnected may stop afterwards") {
     const auto job = go_client("job");
     const auto later = started_at(job, kListed + 1s);
     auto expected = expecting({job});
@@ -343,14 +350,14 @@ TEST_SUITE("clients: expected clients") {
     CHECK(verdict(expected, {}) == stopped);
   }
 
-  TEST_CASE("a young connection of an application that comes and goes may stay away") {
+  TEST_CASE("a recent connection need not reconnect if its application has short-lived ones") {
     const auto request = started_at(go_client("php"), kListed - 1s);
     const auto earlier = closed_at(started_at(request, kListed - 9s), kListed - 8s);
     CHECK(verdict(expecting({request}), {earlier}) == Names{"fewer-clients:php"});
     CHECK(verdict(expecting({request}), {}) == Names{"missing-clients:php"});
   }
 
-  TEST_CASE("a client may finish on the draining server, but not because of the notification") {
+  TEST_CASE("a client may exit during a drain, but not because of the lame duck notification") {
     const auto quitter = go_client("quitter");
     const auto job = go_client("job");
     auto expected = expecting({quitter, job});
@@ -363,7 +370,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK_FALSE(scaled_down.is_waiting());
   }
 
-  TEST_CASE("an optional step answers for every instance") {
+  TEST_CASE("a best-effort step requires every instance to reconnect") {
     const auto app = go_client("app");
     auto expected = expecting({app}, {app}, ExpectedClients::Demand::every_instance);
     CHECK(verdict(expected, {app}) == Names{"missing-clients:app"});
@@ -372,7 +379,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK(verdict(expected, {app}) == Names{"fewer-clients:app"});
   }
 
-  TEST_CASE("a leaf node may stay away, but not because its login is rejected") {
+  TEST_CASE("a leaf node need not reconnect, but its authentication failure is reported") {
     const nats::ConnInfo leaf{.kind = "Leafnode", .name = "edge", .account = "APP"};
     auto expected = expecting({leaf});
     CHECK(verdict(expected, {}) == Names{"fewer-clients:APP/leaf nodes"});
@@ -383,7 +390,7 @@ TEST_SUITE("clients: expected clients") {
     CHECK(expected.find_locked_out(rejected).empty());
   }
 
-  TEST_CASE("a rejected login counts if its application lacks an instance, accepted or not") {
+  TEST_CASE("an auth failure counts if its application is missing an instance, even if accepted") {
     auto billing = go_client("billing-1");
     billing.account = "APP";
     auto expected = expecting({billing});

@@ -148,7 +148,7 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(identified() == ClientNames{"one", "two"});
   }
 
-  TEST_CASE_FIXTURE(Pulling, "a subscriber of what the worker publishes is left alone") {
+  TEST_CASE_FIXTURE(Pulling, "a downstream subscriber is not mistaken for the stalled worker") {
     subscribers = {{"downstream", 2, "results"}};
     SUBCASE("the client may be behind a leaf node") {
       misses_clients = true;
@@ -162,7 +162,8 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(identified().empty());
   }
 
-  TEST_CASE_FIXTURE(Pulling, "so is the reader of a stream that the stalled workers fill") {
+  TEST_CASE_FIXTURE(Pulling,
+                    "the consumer of a downstream stream is not mistaken for a stalled worker") {
     subscribers = {{"one", 1}, {"two", 1}, {"next stage"}};
     consumers().push_back({.name = "NEXT"});
     pass(10s);
@@ -171,7 +172,9 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(identified() == ClientNames{"one", "two"});
   }
 
-  TEST_CASE_FIXTURE(Pulling, "a long job is no pause, and a break only delays the help") {
+  TEST_CASE_FIXTURE(
+      Pulling,
+      "a long job is not a pause, and an earlier idle period only delays stall detection") {
     pass(6s);
     delivers = is_asked = false;
     unacknowledged = 1;
@@ -191,7 +194,8 @@ TEST_SUITE("clients: stalled readers") {
     CHECK(watch.stalled_consumers() == std::vector<std::string>{"APP/ORDERS/DUR"});
   }
 
-  TEST_CASE_FIXTURE(Pulling, "a reader that is slow or idle by itself has lost no request") {
+  TEST_CASE_FIXTURE(Pulling,
+                    "a slow or idle consumer is not reported as having lost a pull request") {
     pass(6s);
     SUBCASE("it works on its messages") {
       unacknowledged = 5;

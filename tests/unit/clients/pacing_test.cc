@@ -48,7 +48,7 @@ TEST_SUITE("clients: batches") {
     CHECK(clients::describe_applications(clients::choose_batch(candidates, all, 2)) == "shop");
   }
 
-  TEST_CASE("an optional step spares the only subscriber of a subject, and short-lived clients") {
+  TEST_CASE("a best-effort step skips short-lived clients and the sole subscriber of a subject") {
     const clients::Connections all = {connection_on("A", 1, "pricing", {"price"}),
                                       connection_on("B", 1, "pricing", {"price"}),
                                       connection_on("A", 2, "mailer", {"mail"}),
@@ -62,7 +62,8 @@ TEST_SUITE("clients: batches") {
               clients::find_safe_to_disconnect("A", all, {finished}, {}, now)) == "pricing, shop");
   }
 
-  TEST_CASE("an only subscriber may move if it has come back before, and its traffic has pauses") {
+  TEST_CASE(
+      "a sole subscriber may be moved if it has reconnected before and its traffic has pauses") {
     clients::Connections all = {connection_on("A", 1, "mailer", {"mail"}),
                                 connection_on("A", 2, "ticker", {"ticks"}),
                                 connection_on("A", 3, "callout", {"$SYS.REQ.USER.AUTH"})};
@@ -78,7 +79,7 @@ TEST_SUITE("clients: batches") {
     CHECK(clients::find_safe_to_disconnect("A", all, {}, expected, {}).empty());
   }
 
-  TEST_CASE("a client has arrived when it has its account and its subscriptions") {
+  TEST_CASE("a client counts as moved once it has authenticated and resubscribed") {
     auto orders = connection_on("A", 1, "orders", {"orders"});
     orders.client.account = "APP";
     const clients::Connections before = {orders, connection_on("B", 1, "orders", {"orders"})};

@@ -16,7 +16,7 @@ TEST_SUITE("clients: pauses in traffic") {
     }
   }
 
-  TEST_CASE("only clients with frequent pauses are worth a delay") {
+  TEST_CASE("a disconnect is delayed only for clients whose traffic has frequent pauses") {
     const auto interval_of = [](int sent, int received) {
       return clients::message_interval(
           {.last_activity = base::WallTime(10s), .in_msgs = sent, .out_msgs = received});

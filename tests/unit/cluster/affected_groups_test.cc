@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("cluster: dependence") {
-  TEST_CASE("two of three replicas on one host are a quorum that a reboot would take away") {
+  TEST_CASE("a group loses quorum if two of its three servers stop together") {
     support::FakeCluster cluster{{"A", "B", "D"}, "C"};
     support::FakeJetStream jetstream;
     support::FakeClock clock;

@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 TEST_SUITE("cluster: clients") {
-  TEST_CASE("a health check is no rejected client, although the server says so") {
+  TEST_CASE("a health check closed with an auth failure does not count as a rejected client") {
     nats::ConnInfo closed{.ip = "10.0.0.9", .reason = "Authentication Failure"};
     CHECK_FALSE(cluster::is_rejected(closed));
     closed.lang = "go";

@@ -48,7 +48,8 @@ nats::StreamState state(std::uint64_t messages, std::uint64_t last, std::uint64_
 }  // namespace
 
 TEST_SUITE("cluster: damage") {
-  TEST_CASE_FIXTURE(Replicas, "a hole shows while messages arrive, whoever is ahead") {
+  TEST_CASE_FIXTURE(Replicas,
+                    "missing messages are detected under load, whichever replica is ahead") {
     poll({state(600, 600), state(599, 599), state(471, 601)});
     poll({state(620, 620), state(621, 621), state(489, 619)});
     CHECK(lacking() == Lacking{{"D", 130}});
@@ -79,13 +80,13 @@ TEST_SUITE("cluster: damage") {
     CHECK_FALSE(damage());
   }
 
-  TEST_CASE_FIXTURE(Replicas, "limits that remove messages under load are no damage") {
+  TEST_CASE_FIXTURE(Replicas, "messages removed by limits under load do not count as damage") {
     poll({state(100, 600, 501), state(100, 590, 491), state(100, 605, 506)});
     poll({state(100, 700, 601), state(100, 704, 605), state(100, 690, 591)});
     CHECK_FALSE(damage());
   }
 
-  TEST_CASE_FIXTURE(Replicas, "a purge between the requests to two servers is no damage") {
+  TEST_CASE_FIXTURE(Replicas, "a purge between the polls of two servers does not count as damage") {
     poll({state(0, 600, 601), state(600, 600), state(600, 600)});
     poll({state(5, 605, 601), state(5, 605, 601), state(5, 605, 601)});
     CHECK_FALSE(damage());
@@ -109,8 +110,7 @@ TEST_SUITE("cluster: damage") {
     CHECK(lacking() == Lacking{{"D", 50}});
   }
 
-  TEST_CASE_FIXTURE(Replicas,
-                    "a queue is damaged only if it lacks messages that were not delivered") {
+  TEST_CASE_FIXTURE(Replicas, "a queue is damaged only if it is missing undelivered messages") {
     for (const std::string retention : {"workqueue", "interest"}) {
       CAPTURE(retention);
       configure = [&](auto& stream) {
@@ -144,7 +144,7 @@ TEST_SUITE("cluster: damage") {
     CHECK_FALSE(add_up(std::vector<std::string>(300, "a"), "b"));  // too many to compare
   }
 
-  TEST_CASE_FIXTURE(Replicas, "a replica that has stopped is damaged while its leader goes on") {
+  TEST_CASE_FIXTURE(Replicas, "a replica is damaged if it stalls while its leader advances") {
     poll({state(240, 240), state(240, 240), state(78, 78)});
     poll({state(250, 250), state(249, 249), state(78, 78)});
     REQUIRE(damage());
@@ -166,7 +166,7 @@ TEST_SUITE("cluster: damage") {
     CHECK(findings::blocking(found, {}).empty());
   }
 
-  TEST_CASE("a loss is accepted only with its number") {
+  TEST_CASE("accepting dropped messages requires the stream and a sufficient message count") {
     const auto accepts = [](const std::string& entry) {
       return cluster::accepts_dropping({{entry}}, "APP/ORDERS", 20);
     };
@@ -180,14 +180,15 @@ TEST_SUITE("cluster: damage") {
       CHECK_FALSE_MESSAGE(accepts(entry), entry);
   }
 
-  TEST_CASE_FIXTURE(Replicas, "messages that only a minority has may be too many") {
+  TEST_CASE_FIXTURE(Replicas,
+                    "damage shows when the majority is missing messages that one replica has") {
     poll_twice({state(595, 600), state(595, 600), state(600, 600)});
     CHECK(lacking() == Lacking{{"A", 5}, {"B", 5}});
     CHECK_FALSE(damage()->is_majority_full());
   }
 
   TEST_CASE_FIXTURE(Replicas,
-                    "a replica that ends early is damaged if its leader calls it current") {
+                    "a truncated replica is damaged if its leader reports no lag for it") {
     poll_twice({state(600, 600), state(600, 600), state(520, 520)});
     REQUIRE(lacking() == Lacking{{"D", 80}});
     CHECK(damage()->truncated == std::set<std::string>{"D"});

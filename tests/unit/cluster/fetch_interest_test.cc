@@ -28,7 +28,7 @@ struct CountingClient final : cluster::MonitoringClient {
 
 }  // namespace
 
-TEST_CASE("the interest of many accounts takes few requests, and accounts for imports") {
+TEST_CASE("fetching the interest of many accounts takes few requests and includes imports") {
   std::string config = R"(no_auth_user: app
     accounts {
       HUB { exports: [{stream: news}, {service: time}] }

@@ -59,7 +59,8 @@ struct Flowing {
 }  // namespace
 
 TEST_SUITE("cluster: flow watch") {
-  TEST_CASE_FIXTURE(Flowing, "a consumer that stops with a step is reported once, and its end") {
+  TEST_CASE_FIXTURE(
+      Flowing, "a consumer stall that begins with a step is reported once, as is its recovery") {
     step("A/step-down");
     consumer().leader = "B";
     delivers = false;
@@ -85,7 +86,8 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls().empty());
   }
 
-  TEST_CASE_FIXTURE(Flowing, "no leader returns for a consumer whose clients do not ask") {
+  TEST_CASE_FIXTURE(Flowing,
+                    "leadership is not moved back for a consumer that gets no pull requests") {
     step("A/step-down");
     consumer().leader = "B";
     delivers = false;
@@ -96,7 +98,8 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls()[0].previous_leader.empty());
   }
 
-  TEST_CASE_FIXTURE(Flowing, "a stream without a leader stands for its consumers") {
+  TEST_CASE_FIXTURE(Flowing,
+                    "a leaderless stream is reported as one stall, without its consumers") {
     step("A/restart-node");
     stream().leader.clear();
     publishes = delivers = false;
@@ -106,7 +109,7 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls()[0].cause == Cause::no_leader);
   }
 
-  TEST_CASE_FIXTURE(Flowing, "a publisher that ends does not hide a consumer that stalls") {
+  TEST_CASE_FIXTURE(Flowing, "a stopped publisher does not hide a stalled consumer") {
     step("A/step-down");
     publishes = delivers = false;
     pass(20);
@@ -115,7 +118,7 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls()[1].cause == Cause::no_deliveries);
   }
 
-  TEST_CASE_FIXTURE(Flowing, "what applications do by themselves is no stall") {
+  TEST_CASE_FIXTURE(Flowing, "pauses caused by the application do not count as stalls") {
     step("A/step-down");
     SUBCASE("a pause of ten seconds") {
       delivers = false;

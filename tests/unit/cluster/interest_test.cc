@@ -18,7 +18,7 @@ Interest server(const std::string& id) {
 
 }  // namespace
 
-TEST_CASE("a subscription that another server of the cluster does not know is missing there") {
+TEST_CASE("a subscription that has not propagated over a route is reported as missing") {
   std::map<std::string, Interest> cluster = {{"A", server("1")}, {"B", server("2")}};
   CHECK(cluster::missing_interest(cluster).empty());
   cluster["A"].own[kOrders] = {kClient};
@@ -45,7 +45,7 @@ TEST_CASE("interest is not expected for unknown accounts or denied subjects") {
   CHECK(cluster::missing_interest(cluster).empty());
 }
 
-TEST_CASE("a subscription that a server of another cluster does not know is missing there") {
+TEST_CASE("a subscription that has not propagated over a gateway is reported as missing") {
   const auto of_cluster = [](const std::string& id, const std::string& name) {
     return Interest{.server_id = id, .accounts = {"APP"}, .gateway = name};
   };

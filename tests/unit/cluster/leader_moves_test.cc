@@ -50,7 +50,7 @@ struct LedByA {
 }  // namespace
 
 TEST_SUITE("cluster: leader moves") {
-  TEST_CASE("leaders go to servers that do not restart anymore, or else to the last one") {
+  TEST_CASE("leaders move to servers with no pending restart, or else to the last to restart") {
     const LedByA leaders("2.11.0", 3);
     CHECK(leaders.next_leaders({"B", "D"}) == "DDDD");
     CHECK(leaders.next_leaders({"D", "B"}) == "BBBB");

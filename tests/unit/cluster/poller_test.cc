@@ -71,7 +71,7 @@ TEST_SUITE("cluster: poller") {
     CHECK_FALSE(fixture.poller.fetch().nodes.at("A").varz);
   }
 
-  TEST_CASE("requests beside the polls follow a server through its restart") {
+  TEST_CASE("on-demand requests work again after a server restarts") {
     PollerFixture fixture;
     const auto lists_clients = [&] { return static_cast<bool>(fixture.poller.clients("A")); };
     support::eventually("A responds", lists_clients);

@@ -73,7 +73,7 @@ TEST_SUITE("cluster: stream access") {
     }
   }
 
-  TEST_CASE("a config that a client has sent is not used, and it cannot guess the next inbox") {
+  TEST_CASE("a stream config forged by a client is rejected, and reply inboxes are unpredictable") {
     Tenant tenant(support::Release::real("2.10"), true);
     auto forged = tenant.stream;
     auto config = forged["config"];

@@ -125,7 +125,7 @@ TEST_SUITE("cluster: logging in") {
   const char* const kSeed = "SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y";
   const char* const kPublic = "UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK";
 
-  TEST_CASE("a user's seed logs in from a file, the environment and a command") {
+  TEST_CASE("an NKey seed from a file, the environment or a command authenticates a user") {
     const auto releases = {
         Release::broker(), Release::real("2.9"), Release::real("2.10"), Release::real("2.15")};
     for (const auto& release : releases) {
@@ -148,7 +148,7 @@ TEST_SUITE("cluster: logging in") {
     }
   }
 
-  TEST_CASE("credentials of an operator's user log in") {
+  TEST_CASE("a credentials file authenticates a user in operator mode") {
     support::JwtIssuer jwt_issuer;
     const std::string limits =
         R"("limits":{"subs":-1,"data":-1,"payload":-1,"imports":-1,"exports":-1,"conn":-1})";

@@ -59,7 +59,7 @@ TEST_SUITE("config: authentication") {
                       "user 'c' is unexpected"});
   }
 
-  TEST_CASE("a different secret is named by its user, and salted hashes are not compared") {
+  TEST_CASE("a password difference names the user, and salted hashes are not compared") {
     const auto with = [](const std::string& password) {
       return "accounts { APP { users: [ {user: a, password: '" + password + "'} ] } }";
     };
@@ -77,7 +77,7 @@ TEST_SUITE("config: authentication") {
           Differences{"client authentication"});
   }
 
-  TEST_CASE("a health check and a client with a login of its listener need no user in the config") {
+  TEST_CASE("health checks and clients with listener-specific auth need no user in the config") {
     const auto config = support::server_config("websocket { port: 80, no_auth_user: web }");
     const auto is_subject = [&](const nats::ConnInfo& client) {
       return config::uses_client_auth(client, config);

@@ -31,7 +31,7 @@ TEST_CASE("a config without secrets has the same structure and none of its passw
   CHECK(nats::parse_config(text, "again.conf"));
 }
 
-TEST_CASE("an added user locks nobody out who has a password, or needs none") {
+TEST_CASE("adding a user preserves existing password or anonymous access") {
   auto single = support::server_config("authorization { username: ann, pass: p }");
   CHECK(config::ConfigEditor(single).add_user("$G", "natsctl", "q"));
   CHECK(single.client_auth()->accounts ==

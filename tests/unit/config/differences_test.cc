@@ -20,7 +20,7 @@ std::string lines_between(const std::string& present, const std::string& next) {
 }  // namespace
 
 TEST_SUITE("config: differences") {
-  TEST_CASE("another spelling or order of the same config is no difference") {
+  TEST_CASE("configs that differ only in spelling or order are equal") {
     CHECK(lines_between("max_conn: 5 # five\nauthorization { users: [ { user: a }, { user: b } ] "
                         "}, server_tags: [x, y]",
                         "N: 5, Max_Connections: $N, server_tags: [y, x], authorization { users: [ "

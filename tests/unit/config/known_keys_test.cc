@@ -67,7 +67,7 @@ TEST_CASE("a confined config keeps all harmless keys, and a real server accepts 
   CHECK_MESSAGE(outcome->ok(), outcome->output);
 }
 
-TEST_CASE("a confined config loses each key that reaches outside, however it is spelled") {
+TEST_CASE("confining a config removes keys that reach outside the sandbox, in any spelling") {
   const std::pair<const char*, const char*> kCases[] = {
       {"LogFile: /evil", "log_file"},
       {"\"log_f\u0130le\": /evil", "log_file"},
@@ -101,7 +101,7 @@ TEST_CASE("a confined config loses each key that reaches outside, however it is 
   }
 }
 
-TEST_CASE("a confined config has the values of its variables, which are no loss") {
+TEST_CASE("confining a config expands its variables without reporting them as removed") {
   auto config = support::server_config(
       "SECRET: p\naccounts { ALL: { publish: '>' }\n"
       "  APP { users: [ { user: u, password: $SECRET, permissions: $ALL } ] } }");
@@ -111,7 +111,7 @@ TEST_CASE("a confined config has the values of its variables, which are no loss"
   CHECK(config.client_auth()->passwords.at("u") == "p");
 }
 
-TEST_CASE("a confined server does not ask the account server that its operator names") {
+TEST_CASE("a confined server does not contact the account server in its operator JWT") {
   auto without = support::server_config("operator: eyJ.a.b");
   confine_to_box(without);
   CHECK(without.tree().find("resolver")->as_text() == "MEMORY");

@@ -31,7 +31,7 @@ TEST_SUITE("config: permissions") {
       CHECK_MESSAGE(!subscribe.allows(subject), subject);
   }
 
-  TEST_CASE("entries with a queue group decide for queue subscriptions") {
+  TEST_CASE("permissions with a queue group apply to queue subscriptions") {
     const auto subscribe = permissions("sub: { allow: ['a v1.*', b], deny: 'b dev' }").subscribe;
     CHECK(subscribe.allows("a", "v1.x"));
     CHECK(subscribe.allows("b", "prod"));

@@ -131,7 +131,7 @@ TEST_SUITE("config: temporary node config") {
     CHECK(config.find("cluster")->find("advertise")->as_text() == "natsctl-c.shop:6444");
   }
 
-  TEST_CASE("a temporary node with other rights than the member gets only harmless keys") {
+  TEST_CASE("a temporary node with different privileges than the member gets only safe keys") {
     Derivation derive;
     const config::ServerConfig member(*nats::parse_config(
         kUsers + "max_payload: 2MB, ocsp_cache { local_store: /evil }, tomorrow: /evil", "a.conf"));
@@ -198,7 +198,7 @@ TEST_SUITE("config: temporary node config") {
     CHECK(*text != *config::write_access_config(derive.plan, configs));  // another password
   }
 
-  TEST_CASE("a real access-only node admits only natsctl, for any login of the members") {
+  TEST_CASE("a real access-only node admits only natsctl, whatever auth the members use") {
     for (const auto* member : {"",
                                "authorization { token: t }",
                                "authorization { user: u, password: p }",
@@ -221,7 +221,7 @@ TEST_SUITE("config: temporary node config") {
     }
   }
 
-  TEST_CASE("natsctl needs neither the authority nor a client certificate of the members") {
+  TEST_CASE("access to the temporary node needs neither the cluster CA nor a client certificate") {
     const support::Authority authority;
     const auto member = authority.tls_block(authority.issue("server", "A"), "verify_and_map: true");
     Derivation derive;
@@ -275,7 +275,7 @@ TEST_SUITE("config: temporary node config") {
     CHECK(refused.error().what.find("p w") == std::string::npos);
   }
 
-  TEST_CASE("a member that has arguments only, as in the tutorial, is enough to derive from") {
+  TEST_CASE("the config can be derived from a member that has only command-line arguments") {
     Derivation derive;
     derive.plan.nodes[0].args = {
         "-p", "4222", "-cluster", "nats://127.0.0.1:6222", "--user", "u", "--pass", "p"};

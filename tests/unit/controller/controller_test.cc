@@ -114,9 +114,8 @@ TEST_SUITE("controller: decisions") {
     CHECK(decide("nats-0").job->evicted.empty());
   }
 
-  TEST_CASE_FIXTURE(
-      Namespace,
-      "a Pod that is not ready makes it wait, unless an earlier template has broken it") {
+  TEST_CASE_FIXTURE(Namespace,
+                    "an unready Pod delays the rollout, unless an earlier template broke it") {
     workload().pods[0].revision = "old";
     workload().pods[1] = {.name = "nats-1",
                           .uid = "1",
@@ -165,8 +164,7 @@ TEST_SUITE("controller: decisions") {
     CHECK(decide().job->accept == Entries{"unfinished-run:R"});
   }
 
-  TEST_CASE_FIXTURE(Namespace,
-                    "what the preparation of an eviction has left is cleaned up without a person") {
+  TEST_CASE_FIXTURE(Namespace, "an unfinished eviction run is cleaned up automatically") {
     set_state(State::waiting);
     workload().record = {
         .run = "R", .playbook = playbook::kEviction, .failed_step = "nats-1/restart-node"};
@@ -186,7 +184,8 @@ TEST_SUITE("controller: decisions") {
     CHECK_FALSE(decide("nats-0").job);
   }
 
-  TEST_CASE_FIXTURE(Namespace, "it leaves the run of a person and a rolling update alone") {
+  TEST_CASE_FIXTURE(Namespace,
+                    "the controller does not interfere with a manual run or a rolling update") {
     workload().pods[0].revision = "old";
     set_lease("natsctl@controller", 1min);
     CHECK(decide().job);
@@ -215,7 +214,8 @@ TEST_SUITE("controller: admission") {
   }
 
   TEST_CASE_FIXTURE(
-      Namespace, "dry runs, other Pods and members that are not ready are admitted without help") {
+      Namespace,
+      "dry runs and evictions of other Pods or unready members are admitted immediately") {
     CHECK(admits("nats-0", R"(,"dryRun":true)"));
     CHECK(admits("nats-0", R"(,"object":{"deleteOptions":{"dryRun":["All"]}})"));
     for (const auto* pod : {"natsctl-nats-temp", "nats-box", "nats-3", "web-0", ""})
@@ -236,7 +236,7 @@ TEST_SUITE("controller: admission") {
 
   TEST_CASE_FIXTURE(
       Namespace,
-      "an evictor that is slower than the limit finds its Pod prepared at the third request") {
+      "an eviction retried less often than the time limit is admitted at the third request") {
     CHECK_FALSE(admits("nats-0"));
     CHECK_FALSE(evictions.pending("uid of nats-0", now += 30min));
     CHECK_FALSE(admits("nats-0"));
@@ -296,7 +296,7 @@ TEST_SUITE("controller: admission") {
     CHECK(*count == 0);
   }
 
-  TEST_CASE_FIXTURE(Namespace, "a lower count removes Pods counted from spec.ordinals.start") {
+  TEST_CASE_FIXTURE(Namespace, "a scale-down counts Pods from spec.ordinals.start") {
     auto object = workload().set.object;
     auto spec = object["spec"];
     spec.set("ordinals", Json::object({{"start", 5}}));
@@ -307,7 +307,7 @@ TEST_SUITE("controller: admission") {
     CHECK_FALSE(scale_to(1)["allowed"].boolean());
   }
 
-  TEST_CASE_FIXTURE(Namespace, "a lower count is refused while it would remove streams") {
+  TEST_CASE_FIXTURE(Namespace, "a scale-down is refused while it would remove streams") {
     for (const int count : {0, 2, 3, 5})
       CHECK(scale_to(count)["allowed"].boolean());
     CHECK_FALSE(scale_to(1)["allowed"].boolean());

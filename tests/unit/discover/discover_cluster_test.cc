@@ -81,7 +81,7 @@ TEST_SUITE("discover: running servers") {
     });
   }
 
-  TEST_CASE("a member that is recovering its store is found from any URL, unlike a stranger") {
+  TEST_CASE("a member recovering its store is found from any URL, but an unrelated server is not") {
     support::in_own_network([] {
       const auto settings = [](const std::string& name, int port, const std::string& store) {
         return support::ServerSettings{.release = support::Release::real("2.10"),
@@ -140,7 +140,7 @@ TEST_SUITE("discover: running servers") {
     CHECK(untrusted.error().what.find("--tlsca") != std::string::npos);
   }
 
-  TEST_CASE("a client URL without a login of the system account leads to the monitoring") {
+  TEST_CASE("the monitoring port is found from a client URL without system account credentials") {
     const support::ServerProcess server({.monitored = true});
     const auto found =
         discover::discover_cluster({.urls = {fmt::format("nats://127.0.0.1:{}", server.port())}});

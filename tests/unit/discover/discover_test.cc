@@ -148,7 +148,7 @@ TEST_SUITE("discover: discover") {
     CHECK(found.comments.at("release").starts_with("The running version."));
   }
 
-  TEST_CASE("a server without a name of its own gets one, and a made-up cluster name is left out") {
+  TEST_CASE("an unnamed server is given a name, and a generated cluster name is omitted") {
     auto nameless = server("NDZ4", 0);
     nameless.varz.server_name = nameless.varz.server_id;
     nameless.varz.cluster.name = "p4kkTqTYrDu6tjcyhJX1Vd";
@@ -220,7 +220,7 @@ TEST_SUITE("discover: discover") {
     CHECK(found.comments.contains("nodes[0].args"));
   }
 
-  TEST_CASE("the temporary node takes ports that are free, servers of another cluster name it") {
+  TEST_CASE("the temporary node gets free ports, and nodes of other clusters get a cluster name") {
     auto discovery_options = to();
     discovery_options.is_free = [](int port) { return port != 4323; };
     auto other = server("b", 100);
@@ -258,7 +258,7 @@ TEST_SUITE("discover: discover") {
     CHECK(discover::discover({}, to()).plan.nodes.empty());
   }
 
-  TEST_CASE("only the users who evidently run the cluster can have members") {
+  TEST_CASE("only processes of users known to run the cluster can be members") {
     const auto process = [](const std::string& host, const std::string& user, int port = 4222) {
       return platform::Candidate{
           .name = host,

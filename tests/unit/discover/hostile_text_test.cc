@@ -151,7 +151,7 @@ base::Json instructions_in(plan::Plan plan) {
 }  // namespace
 
 TEST_SUITE("discover: hostile text") {
-  TEST_CASE("no text of a server or a process is expanded, or becomes an instruction") {
+  TEST_CASE("text from a server or process is never expanded or treated as an instruction") {
     const auto h2 = server_that_says(honest_words("h2"), "h2");
     const auto discover_with = [&](std::vector<DiscoveredServer> servers) {
       servers.push_back(h2);

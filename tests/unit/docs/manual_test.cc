@@ -247,7 +247,7 @@ TEST_SUITE("manual") {
     CHECK(natsctl({"explain", "step-failed"}).find("exit code") != std::string::npos);
   }
 
-  TEST_CASE("a test names every error and every risk, other than to say that it is absent") {
+  TEST_CASE("every error and risk ID appears in a test, not counting negative assertions") {
     std::string tests;
     for (const auto& file : fs::recursive_directory_iterator(support::in_project("tests"))) {
       const bool is_scenario = file.path().parent_path().filename() == "cases";

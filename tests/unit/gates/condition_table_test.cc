@@ -106,7 +106,8 @@ TEST_SUITE("gates: what conditions report") {
     CHECK(results("no-new-auth-failures").at(0).actual == "no new authentication failures");
   }
 
-  TEST_CASE_FIXTURE(Scene, "a condition about stopping a server is unknown in a step without one") {
+  TEST_CASE_FIXTURE(
+      Scene, "a condition about stopping a server is unknown if the step targets no server") {
     step.node.clear();
     for (const std::string condition :
          {"capacity-for-clients", "clients-drained", "meta-quorum-without-node", "loss-accepted"}) {
@@ -251,7 +252,8 @@ TEST_SUITE("gates: what conditions report") {
     CHECK(outcome_of(results("replicas-current")) == "unknown: D: still recovering its store");
   }
 
-  TEST_CASE_FIXTURE(Scene, "only an asset that the changed server cannot load blames the change") {
+  TEST_CASE_FIXTURE(
+      Scene, "a health error blames the change only if the changed server cannot load an asset") {
     const auto blames = [&](const std::string& node, const std::string& error) {
       fail_healthz(node, error);
       return std::ranges::any_of(results(node == "D" ? "healthz-ok" : "other-nodes-healthy"),

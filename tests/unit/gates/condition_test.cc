@@ -224,7 +224,7 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.unmet("other-nodes-healthy").node == "B");  // checked before a node is stopped
   }
 
-  TEST_CASE("the server that is about to stop does not pass for another one") {
+  TEST_CASE("the server about to stop is not mistaken for another healthy node") {
     ConditionFixture fixture;
     CHECK(fixture.is_met("other-nodes-healthy"));
     auto now = fixture.cluster.snapshot(fixture.clock.now());
@@ -279,7 +279,7 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.unmet("other-nodes-healthy").actual == "a new route to C");
   }
 
-  TEST_CASE("clients have moved when the node has none, or has ended") {
+  TEST_CASE("clients are drained once the node has none or has stopped") {
     ConditionFixture fixture;
     fixture.change("A", [](auto& a) { a.clients = {"one", "two"}; });
     CHECK(mentions(fixture.unmet("clients-drained"), "2 clients from one"));
@@ -292,7 +292,7 @@ TEST_SUITE("gates: conditions") {
           ConditionStatus::unknown);  // stopped is not ended
   }
 
-  TEST_CASE("only the rejection of an application that could log in before counts as new") {
+  TEST_CASE("an auth failure is new only if the application could authenticate before") {
     ConditionFixture fixture;
     const auto instances = [](const std::string& name, int count) {
       cluster::AuthResults logins;
@@ -372,8 +372,9 @@ TEST_SUITE("gates: conditions") {
     CHECK(fixture.is_met("healthz-ok"));
   }
 
-  TEST_CASE_FIXTURE(ConditionFixture,
-                    "natsctl's own users on the temporary node are no difference") {
+  TEST_CASE_FIXTURE(
+      ConditionFixture,
+      "users that natsctl adds to the temporary node are ignored in the auth comparison") {
     const support::TempDir dir;
     start_temp();
     plan.temp_node->node.executor.dir = dir.path();

@@ -107,7 +107,7 @@ TEST_SUITE("gates: progress, freshness and blame") {
     CHECK(jsz_requests == 2);
   }
 
-  TEST_CASE_FIXTURE(TimedGate, "a gate that does not depend on /jsz does not renew it") {
+  TEST_CASE_FIXTURE(TimedGate, "a gate that does not depend on /jsz does not refresh it") {
     CHECK(wait({"healthz-ok"}, 5s).end == Outcome::passed);
     CHECK(jsz_requests == 1);
   }

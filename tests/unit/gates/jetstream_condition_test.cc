@@ -185,7 +185,7 @@ TEST_SUITE("gates: jetstream") {
     }
   }
 
-  TEST_CASE("a peer called current and offline is offline") {
+  TEST_CASE("a peer reported as both current and offline counts as offline") {
     JetStreamFixture fixture;
     fixture.show([](const auto& node, auto& jsz) {
       if (node == "A") support::meta_peer(jsz, "B").offline = true;
@@ -196,7 +196,7 @@ TEST_SUITE("gates: jetstream") {
               "would leave the 3-member meta group without a quorum (remaining: A)"));
   }
 
-  TEST_CASE("a server that was removed from the meta group is no peer after its restart") {
+  TEST_CASE("a restarted server that was removed from the meta group is reported as missing") {
     JetStreamFixture fixture;  // its /healthz returns 200
     fixture.jetstream.peers = {"A", "B"};
     fixture.show_twice();
@@ -205,7 +205,7 @@ TEST_SUITE("gates: jetstream") {
     CHECK(has(fixture.unmet("meta-peers-current"), "D: not listed as a peer by meta leader A"));
   }
 
-  TEST_CASE("a name that was removed and used again is a peer that never becomes current") {
+  TEST_CASE("a reused server name is reported as an extra meta peer that is not current") {
     JetStreamFixture fixture;
     fixture.jetstream.peers = {"A", "B", "D", "D"};
     fixture.show_twice([](const auto& node, auto& jsz) {

@@ -157,7 +157,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_damaged("no-stream-data-lost"));
   }
 
-  TEST_CASE("such a stream is found although publishers have refilled it") {
+  TEST_CASE("a stream emptied by a restart is detected even if publishers have refilled it") {
     DuringRun fixture;
     fixture.before[cluster::kWholeCluster].jetstream->streams["APP/ORDERS"].last_time =
         *base::parse_time(DuringRun::kBefore);
@@ -200,7 +200,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(sentences(fixture.evaluate(kStop)) == "");
   }
 
-  TEST_CASE("a replica with a later creation time does not make its stream another one") {
+  TEST_CASE("a later creation time on one replica does not mean that the stream was recreated") {
     DuringRun fixture;
     fixture.stream().last = fixture.stream().messages = 50;
     fixture.show_twice([](const auto& node, auto& jsz) {
@@ -292,7 +292,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(is_met_with("D", 41));
   }
 
-  TEST_CASE("a replica that lacks messages in its middle is found under load") {
+  TEST_CASE("a replica with missing interior messages is detected under load") {
     JetStreamFixture fixture;
     const auto is_met_with_hole_on = [&](const std::string& on) {
       for (int sample = 0; sample < 2; ++sample) {
@@ -309,7 +309,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(is_met_with_hole_on("A"));
   }
 
-  TEST_CASE("the consumers of the server's own streams come and go") {
+  TEST_CASE("changes to the consumers of internal streams are ignored") {
     DuringRun fixture({.name = "$MQTT_msgs", .consumers = {{.name = "a"}, {.name = "b"}}});
     fixture.stream().consumers = {{.name = "a", .ack_floor = 0},
                                   {.name = "c", .leader = "D", .replicas = 1, .in_memory = true}};
@@ -318,7 +318,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(sentences(fixture.evaluate(kStop)) == "");
   }
 
-  TEST_CASE("what is created during the run needs no acceptance, unless messages would be lost") {
+  TEST_CASE("a stream created during the run needs no acceptance unless messages would be lost") {
     DuringRun fixture;
     fixture.jetstream.streams.push_back({.name = "JOB",
                                          .copies = {"D"},
@@ -510,7 +510,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(fixture.is_met({"no-consumer-state-lost"}));
   }
 
-  TEST_CASE("a replica that a server does not report is not to be recreated from others") {
+  TEST_CASE("no repair is suggested for a replica that its server does not report") {
     JetStreamFixture fixture;
     fixture.show_twice([](const auto& node, auto& jsz) {
       if (node == "D") jsz.account_details[0].stream_detail.clear();
@@ -560,7 +560,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(fixture.is_met(kStop));  // a hung server has not exited
   }
 
-  TEST_CASE("in a cluster of five a group that lost two of its three servers cannot spare one") {
+  TEST_CASE("no server may stop if two of five meta peers are offline") {
     support::FakeCluster five({"A", "B", "D", "E", "F"});
     JetStreamFixture fixture;
     fixture.jetstream.peers = {"A", "B", "D", "E", "F"};
@@ -675,7 +675,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK(has(fixture.unmet("no-stream-data-lost"), "ended at sequence 100 and now ends at 50"));
   }
 
-  TEST_CASE("a meta group of two cannot spare one, unless the plan accepts that") {
+  TEST_CASE("no server of a two-member meta group may stop unless the risk is accepted") {
     JetStreamFixture fixture;
     fixture.jetstream.peers = {"A", "D"};
     fixture.show_twice();
@@ -693,7 +693,7 @@ TEST_SUITE("gates: jetstream data and quorum") {
     CHECK_FALSE(fixture.is_met({"meta-quorum-without-node"}));
   }
 
-  TEST_CASE("accepting the loss of memory does not hide the loss of replicated data") {
+  TEST_CASE("accepting the loss of memory streams does not hide the loss of replicated data") {
     JetStreamFixture fixture(FakeStream{.consumers = {{}}});
     fixture.plan.policy.accept = {{"stream-lost", "store-lost", "stream-offline"}};
     fixture.stream().consumers[0].ack_floor = 0;

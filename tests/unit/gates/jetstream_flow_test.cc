@@ -24,7 +24,7 @@ TEST_SUITE("gates: jetstream flow") {
     CHECK(fixture.is_met({"sources-followed"}));
   }
 
-  TEST_CASE("a source without contact is unhealthy if it had contact, and its origin is here") {
+  TEST_CASE("a source that loses contact is unhealthy if its origin stream is in the cluster") {
     JetStreamFixture fixture({FakeStream{}, FakeStream{.name = "ORIGIN"}});
     const auto show = [&](int seconds) {
       fixture.show_twice([&](const auto&, nats::Jsz& jsz) {

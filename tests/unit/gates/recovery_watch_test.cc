@@ -42,7 +42,7 @@ struct Rejoining : JetStreamFixture {
 }  // namespace
 
 TEST_SUITE("gates: rejoining") {
-  TEST_CASE_FIXTURE(Rejoining, "a replica that nobody hears is stuck, whatever other streams do") {
+  TEST_CASE_FIXTURE(Rejoining, "a cut-off replica is stuck, even if other streams make progress") {
     auto& busy = jetstream.streams.back();
     const auto lag = pass(45, [&] { busy.messages = ++busy.last; });
     CHECK(lag.describe() == "D cannot rejoin stream APP/ORDERS, and has made no progress for 45s");
@@ -67,7 +67,8 @@ TEST_SUITE("gates: rejoining") {
     CHECK_FALSE(lag.cannot_rejoin());
   }
 
-  TEST_CASE_FIXTURE(Rejoining, "a copy that keeps starting over is neither progress nor a stall") {
+  TEST_CASE_FIXTURE(Rejoining,
+                    "a catch-up that keeps restarting counts as neither progress nor a stall") {
     const auto copy_and_reset = [&] {
       stream().ends_at["D"] = 50 + (stream().ends_at["D"] + 1) % 10;
     };
@@ -110,7 +111,9 @@ TEST_SUITE("gates: rejoining") {
     CHECK(watch.describe() == "");
   }
 
-  TEST_CASE_FIXTURE(Rejoining, "a silent server and an accepted risk are no evidence") {
+  TEST_CASE_FIXTURE(
+      Rejoining,
+      "lag is ignored if another server is down or the stream is accepted as unhealthy") {
     SUBCASE("another server is down") {
       cluster.change("B", [](auto& b) { b.up = false; });
     }
@@ -136,7 +139,7 @@ TEST_SUITE("gates: rejoining") {
   }
 
   TEST_CASE_FIXTURE(JetStreamFixture,
-                    "one rejected leaf node counts if the old release serves it") {
+                    "a single rejected leaf node is significant if the old version accepts it") {
     cluster.change("D", [](auto& d) {
       d.restart("2.10.29");
       d.logins.rejected = {{"edge (10.0.0.7)", "edge"}};

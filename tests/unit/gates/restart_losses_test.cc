@@ -84,7 +84,8 @@ struct Restart : JetStreamFixture {
 }  // namespace
 
 TEST_SUITE("gates: losses in a restart") {
-  TEST_CASE_FIXTURE(Restart, "what is gone after a start is lost, also if applications act later") {
+  TEST_CASE_FIXTURE(Restart,
+                    "data missing after a restart counts as lost, despite later API requests") {
     stop();
     std::string expected;
     std::string risk = "data-lost:APP/ORDERS";
@@ -132,7 +133,8 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
-  TEST_CASE_FIXTURE(Restart, "a request may delete even a stream that denies removals") {
+  TEST_CASE_FIXTURE(Restart,
+                    "an API request may delete a stream even with deny_delete and deny_purge") {
     configure = [](auto& orders) { orders.config.deny_delete = orders.config.deny_purge = true; };
     stop();
     SUBCASE("the stream") {
@@ -163,7 +165,7 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
-  TEST_CASE_FIXTURE(Restart, "a request explains the changes of one stream") {
+  TEST_CASE_FIXTURE(Restart, "one API request explains the changes to only one stream") {
     stop();
     remove_oldest(100);
     api["D"].total = 1;
@@ -174,7 +176,8 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(results().size() == 2);
   }
 
-  TEST_CASE_FIXTURE(Restart, "no request explains a loss in a stream that denies removals") {
+  TEST_CASE_FIXTURE(
+      Restart, "API requests do not explain missing messages with deny_delete and deny_purge") {
     configure = [](auto& orders) { orders.config.deny_delete = orders.config.deny_purge = true; };
     stop();
     remove_oldest(30);
@@ -183,7 +186,9 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(has(losses(), "is missing 30"));
   }
 
-  TEST_CASE_FIXTURE(Restart, "what applications were seen to delete may go in the last moment") {
+  TEST_CASE_FIXTURE(
+      Restart,
+      "deletions just before a stop are not losses if applications made similar ones earlier") {
     jetstream.streams.push_back({.name = "JOB", .copies = {"D"}, .leader = "D", .replicas = 1});
     jetstream.streams.push_back({.name = "KEPT", .copies = {"D"}, .leader = "D", .replicas = 1});
     stream().consumers.push_back({.name = "SESSION"});
@@ -242,7 +247,7 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
-  TEST_CASE_FIXTURE(Restart, "an expiring consumer may go, and its messages with it") {
+  TEST_CASE_FIXTURE(Restart, "the expiry of an inactive consumer and its messages is not a loss") {
     stream().retention = "interest";
     configure = [](auto& orders) {
       if (orders.consumer_detail.size() == 2)
@@ -256,7 +261,8 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
-  TEST_CASE_FIXTURE(Restart, "a stream in memory and an accepted loss of the store are silent") {
+  TEST_CASE_FIXTURE(
+      Restart, "no loss is reported for a memory stream or if the loss of the store is accepted") {
     SUBCASE("memory") {
       stream().storage = "memory";
     }
@@ -269,7 +275,8 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(losses() == "");
   }
 
-  TEST_CASE_FIXTURE(Restart, "in a cluster, only a client can have deleted what is gone") {
+  TEST_CASE_FIXTURE(
+      Restart, "a missing consumer in a cluster is lost unless a client could have deleted it") {
     is_standalone = false;
     bool is_lost = false;
     SUBCASE("with a client") {
@@ -310,7 +317,8 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(has(losses(), "is missing 30 of its 100 messages") == is_lost);
   }
 
-  TEST_CASE_FIXTURE(Restart, "a stream that shrinks by more than was delivered is in doubt") {
+  TEST_CASE_FIXTURE(Restart,
+                    "work queue removals that exceed the deliveries are recorded in the baseline") {
     stream().retention = "workqueue";
     configure = [](auto& orders) {
       orders.config.allow_rollup_hdrs = orders.config.allow_msg_schedules = true;
@@ -345,7 +353,7 @@ TEST_SUITE("gates: losses in a restart") {
     CHECK(has(losses(), "is missing 100 of its 100 messages"));
   }
 
-  TEST_CASE_FIXTURE(Restart, "a loss for which the run has stopped stays until it is accepted") {
+  TEST_CASE_FIXTURE(Restart, "a loss that stopped the run is reported until it is accepted") {
     stop();
     start();
     before["D"].lost = {"APP/ORDERS"};

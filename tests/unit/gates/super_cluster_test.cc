@@ -105,7 +105,7 @@ TEST_SUITE("gates: super-cluster") {
               "A: gateways to WEST, expected gateways to NORTH, WEST"));
   }
 
-  TEST_CASE("a temporary node is gone when no other cluster sends to it any more") {
+  TEST_CASE("a temporary node counts as removed once no other cluster has a gateway to it") {
     SuperCluster fixture;
     fixture.plan.temp_node.emplace();
     fixture.plan.temp_node->node.name = "C";
@@ -123,7 +123,7 @@ TEST_SUITE("gates: super-cluster") {
     CHECK(has(fixture.unmet("temp-node-removed"), "E: no /gatewayz"));
   }
 
-  TEST_CASE("a temporary node of a cluster with gateways has its own to every other cluster") {
+  TEST_CASE("a temporary node in a supercluster needs gateways to all other clusters") {
     SuperCluster fixture;
     fixture.plan.temp_node.emplace();
     fixture.plan.temp_node->node.name = "C";
@@ -148,7 +148,7 @@ TEST_SUITE("gates: super-cluster") {
     }));
   }
 
-  TEST_CASE("a leaf node of the plan must reconnect to a hub, but one outside it may stay away") {
+  TEST_CASE("only leaf nodes in the plan must reconnect to a hub") {
     SuperCluster fixture;
     fixture.now.nodes["A"].leafz->leafs.clear();
     CHECK(fixture.is_met("leafnodes-connected"));
@@ -186,7 +186,7 @@ TEST_SUITE("gates: super-cluster") {
     CHECK(playbook::order_nodes(fixture.plan, order, view).nodes.front() == "B");
   }
 
-  TEST_CASE("each cluster that can spare a server has a probe of its own") {
+  TEST_CASE("each cluster with more than one server has its own probe") {
     SuperCluster fixture;
     fixture.plan.probe.emplace();
     const auto all = probe::probe_settings(fixture.plan);
@@ -213,7 +213,7 @@ TEST_SUITE("gates: super-cluster") {
 }
 
 TEST_SUITE("gates: a plan of several clusters") {
-  TEST_CASE("a node names its cluster, or is in the plan's, and one that is alone needs no route") {
+  TEST_CASE("a node defaults to the cluster of the plan, and needs no route if it is alone") {
     const auto text = plan_test::with(
         "  - { name: B, client: 127.0.0.1:4333, route: 127.0.0.1:6333, monitor: 127.0.0.1:8333 }\n",
         "  - { name: B, client: 127.0.0.1:4333, monitor: 127.0.0.1:8333, cluster: west }\n");
@@ -233,7 +233,7 @@ TEST_SUITE("gates: a plan of several clusters") {
 }
 
 TEST_SUITE("gates: JetStream's domains") {
-  TEST_CASE("each domain has a meta group of its own, and a server of none has no part in it") {
+  TEST_CASE("Raft groups are identified by their JetStream domain") {
     jetstream_fixture::JetStreamFixture fixture;
     for (const auto& condition : jetstream_fixture::kBack)
       CHECK(fixture.is_met({condition}));

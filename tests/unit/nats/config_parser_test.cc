@@ -166,7 +166,7 @@ TEST_SUITE("nats: config parser") {
     CHECK(config.find("d")->find("e")->place().text() == "t.conf:6:5");
   }
 
-  TEST_CASE("a variable is a key read before, from the nearest map outwards, or the environment") {
+  TEST_CASE("a variable resolves to an earlier key in the nearest scope, or else the environment") {
     const nats::Environment env = [](const std::string& name) -> std::optional<std::string> {
       if (name == "PORT") return "4333";
       if (name == "LIST") return "[a, b]";

@@ -100,14 +100,14 @@ TEST_SUITE("nats: jetstream") {
     }
   }
 
-  TEST_CASE("numbers above 2^63 are read whole: an account without limits") {
+  TEST_CASE("numbers above 2^63 are parsed exactly for an account without limits") {
     for (const auto& version : kVersions) {
       CHECK(answer(version, "A").account_details.at(0).reserved_memory ==
             std::numeric_limits<std::uint64_t>::max());
     }
   }
 
-  TEST_CASE("a lame duck of 2.10 and later has its JetStream switched off") {
+  TEST_CASE("JetStream is disabled in lame duck mode since 2.10") {
     for (const std::string version : {"2.10.27", "2.15.1"}) {
       CAPTURE(version);
       const auto jsz = answer(version, "lame-duck");

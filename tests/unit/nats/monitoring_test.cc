@@ -64,14 +64,14 @@ TEST_SUITE("nats: monitoring") {
     CHECK_FALSE(sparse->remotes);
   }
 
-  TEST_CASE("a /varz that is read and written again is the same text") {
+  TEST_CASE("/varz round-trips") {
     const Json original = answer("varz-2.10.27");
     auto varz = Varz::from_json(original);
     REQUIRE(varz);
     CHECK(varz->to_json().dump_pretty() == original.dump_pretty());
   }
 
-  TEST_CASE("a /routez that is read and written again is the same text") {
+  TEST_CASE("/routez round-trips") {
     for (const std::string version : {"2.9.10", "2.10.27"}) {
       CAPTURE(version);
       const Json original = answer("routez-" + version);
@@ -175,7 +175,7 @@ TEST_SUITE("nats: monitoring") {
       CHECK_FALSE_MESSAGE(varz_with(version), version);
   }
 
-  TEST_CASE("the name of a client can neither start a line nor set a color") {
+  TEST_CASE("a client name cannot inject line breaks or color codes") {
     const auto connz = nats::Connz::from_json(
         *base::Json::parse(R"({"server_id": "A", "connections": [{"name": "ü\n\u001b[32m"}]})"));
     CHECK(connz->connections.at(0).name == "ü\\u000a\\u001b[32m");

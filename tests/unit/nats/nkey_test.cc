@@ -49,7 +49,7 @@ TEST_SUITE("nats: nkey") {
                         nats::NkeyKind::account));
   }
 
-  TEST_CASE("what a seed signs, its public key verifies") {
+  TEST_CASE("a signature made with a seed is verified by its public key") {
     constexpr const char* kSeed = "SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y";
     const auto signature = nats::nkey_sign(kSeed, "nonce");
     REQUIRE(signature);
@@ -61,7 +61,7 @@ TEST_SUITE("nats: nkey") {
     CHECK_FALSE(nats::nkey_sign(*key, "nonce"));
   }
 
-  TEST_CASE("32 bytes are written as a key of a kind, which the first letter shows") {
+  TEST_CASE("the first letter of an encoded key shows its kind") {
     const std::string bytes(32, '\7');
     for (const auto& [kind, letter] : {std::pair{nats::NkeyKind::server, 'N'},
                                        std::pair{nats::NkeyKind::root, 'O'},

@@ -7,7 +7,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("the delaying proxy takes a round trip to connect, and one for an answer") {
+TEST_CASE("the delaying proxy adds one round trip to connecting and one to each response") {
   constexpr std::chrono::milliseconds kRoundTrip(100);
   support::WireListener listener;
   const support::DelayingProxy proxy({"127.0.0.1", listener.port()}, kRoundTrip);

@@ -61,7 +61,7 @@ constexpr const char* kBehindFirewall = "127.0.0.77";
 }  // namespace
 
 TEST_SUITE("net: the dialer") {
-  TEST_CASE("a server that this host reaches needs no tunnel, also to see that it has stopped") {
+  TEST_CASE("a directly reachable server needs no tunnel, even to detect that it has stopped") {
     const TunneledHost host("127.0.0.1");
     std::optional<support::ServerProcess> server(support::ServerSettings{});
     const auto address = host.at(server->port());
@@ -103,7 +103,7 @@ TEST_SUITE("net: the dialer") {
     CHECK(host.status().interruptions > 0);
   }
 
-  TEST_CASE("a direct refusal counts if the tunnel confirms it or is forbidden") {
+  TEST_CASE("a refused connection is trusted if the tunnel confirms it or tunneling is forbidden") {
     const TunneledHost host("127.0.0.1");
     const auto closed = host.at(support::free_port());
     CHECK(net::refuses_connections(closed, 10s));
@@ -150,7 +150,7 @@ TEST_SUITE("net: the dialer") {
     CHECK_FALSE(net::NatsConnection::open(settings));
   }
 
-  TEST_CASE("the program of a tunnel is started again, and leaves nothing behind") {
+  TEST_CASE("a killed tunnel process is restarted, and its sockets are cleaned up") {
     const auto command = [](const plan::fs::path& socket) {
       return std::vector<std::string>{
           "sh", "-c", R"(echo $$ >"$0"; echo ready; exec sleep 600)", socket.string()};

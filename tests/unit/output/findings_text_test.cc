@@ -18,7 +18,7 @@ findings::Finding offline(const std::string& stream) {
 }  // namespace
 
 TEST_SUITE("output: findings") {
-  TEST_CASE("equal findings of several nodes are one") {
+  TEST_CASE("identical findings for several nodes are merged") {
     const findings::Findings found = {disk_full("n1"), disk_full("n2")};
     CHECK(output::findings_text(found, {}, {}) ==
           "error disk-full  n1, n2\n      It is full.\n      Staging fails.\n      Free space.\n");

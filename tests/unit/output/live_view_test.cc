@@ -29,7 +29,7 @@ TEST_SUITE("output: live view") {
     CHECK(screen.find("stream-lost:APP/CACHE") != std::string::npos);
   }
 
-  TEST_CASE("the forecast of the next members is corrected by what the first ones took") {
+  TEST_CASE("the forecast for the remaining members is adjusted by the measured durations") {
     using namespace std::chrono_literals;
     run::RunStarted started;
     for (const std::string node : {"A", "B", "D"}) {
@@ -53,8 +53,7 @@ TEST_SUITE("output: live view") {
     CHECK(progress.forecast.at("D/restart-node") == 40s);
   }
 
-  TEST_CASE(
-      "an overdue step of the cluster adds to the remaining time, and corrects its repetition") {
+  TEST_CASE("an overdue cluster step extends the remaining time and the forecast for its repeat") {
     using namespace std::chrono_literals;
     run::RunStarted started;
     for (const auto* id : {"cluster/verify-content", "cluster/verify-content-2"}) {

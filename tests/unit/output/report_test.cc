@@ -113,7 +113,7 @@ TEST_CASE("a table's columns are as wide as their widest cell") {
   CHECK(lines == std::vector<std::string>{"a         b", "long one  x", "s         y"});
 }
 
-TEST_CASE("a terminal overprints the block, a pipe shows none") {
+TEST_CASE("the status block is redrawn on a terminal and omitted in a pipe") {
   CapturedOutput terminal;
   output::LinePrinter smart(terminal.file(), {.smart = true, .width = 20});
   smart.show({"one", "two"});
@@ -209,7 +209,7 @@ TEST_CASE("the text report fits the terminal, except for commands") {
     CHECK_MESSAGE((output::columns(line) <= 50 || line.starts_with("  natsctl ")), line);
 }
 
-TEST_CASE("the result counts the instances against the start") {
+TEST_CASE("the result compares the instance count with that at the start of the run") {
   const run::Ending ending{.applications = {1, 1, 30, 1}};
   CHECK(output::describe_verification({}, ending) ==
         "1 of 1 application reconnected (1 of 30 instances)");
@@ -251,7 +251,7 @@ TEST_CASE("the JUnit report counts failed and unstarted steps") {
   CHECK(has(bad, "name=\"a &lt; b\""));
 }
 
-TEST_CASE("traffic that lost messages is a failed case, with the ledger in words") {
+TEST_CASE("lost probe messages are a failed JUnit case with the message counts") {
   auto events = upgraded();
   probe::ProbeResult traffic;
   traffic.confirmed = 120;
@@ -262,7 +262,7 @@ TEST_CASE("traffic that lost messages is a failed case, with the ledger in words
   CHECK(has(output::text_report(events), "handover subscribers lost 2"));
 }
 
-TEST_CASE("unconfirmed traffic is a failed case, with the reason") {
+TEST_CASE("unconfirmed probe traffic is a failed JUnit case with the reason") {
   auto events = upgraded();
   probe::ProbeResult traffic;
   traffic.sent = 12;
@@ -300,7 +300,7 @@ TEST_CASE("a report states whether JetStream data was preserved") {
   CHECK_FALSE(has(output::text_report(upgraded()), "jetstream"));
 }
 
-TEST_CASE("the result counts against the start, and calls only verified streams complete") {
+TEST_CASE("the result is compared with the baseline, and only verified streams count as complete") {
   auto events = upgraded();
   cluster::Baseline baseline;
   auto& held = baseline[cluster::kWholeCluster].jetstream.emplace();

@@ -79,7 +79,7 @@ TEST_SUITE("plan: files a plan names") {
           "releases/2.10.29/nats-server\n");
   }
 
-  TEST_CASE("a binary with another digest than planned is rejected") {
+  TEST_CASE("a binary whose digest differs from the plan is rejected") {
     Cluster cluster;
     const auto sha256 = [](const std::string& digest) {
       return with("  binary:", "  sha256: " + digest + "\n  binary:");

@@ -167,7 +167,7 @@ TEST_SUITE("plan: plan reader") {
           "export it, or use a literal value\n");
   }
 
-  TEST_CASE("all further parts of a plan are read") {
+  TEST_CASE("the optional sections of a plan are read") {
     const auto [plan, problems] =
         read(kRight + R"(  gates: { stable_for: 3s, timeout: 1m, max_sample_age: 4s }
   canary: { nodes: 1, soak: 2m }

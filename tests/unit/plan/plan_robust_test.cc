@@ -31,7 +31,7 @@ std::vector<std::string> texts_near(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("plan: damaged files") {
-  TEST_CASE("a damaged plan is a plan or has problems, and every problem has a place in the file") {
+  TEST_CASE("a corrupted plan either parses or yields problems with line numbers") {
     for (const auto& text : texts_near(kRight)) {
       base::Problems problems;
       const auto plan = plan::parse_plan("/cluster/plan.yaml", text, problems);
@@ -41,7 +41,7 @@ TEST_SUITE("plan: damaged files") {
     }
   }
 
-  TEST_CASE("a damaged playbook is a playbook or has problems") {
+  TEST_CASE("a corrupted playbook either parses or yields problems") {
     const std::string right(playbook::built_in_playbooks().back().text);
     for (const auto& text : texts_near(right)) {
       base::Problems problems;

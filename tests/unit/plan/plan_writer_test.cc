@@ -80,7 +80,7 @@ hooks: { after_node: ["say: 'done' # {node}", "- x"] }
     CHECK(accepted > 50);
   }
 
-  TEST_CASE("the name of a node cannot lead out of natsctl's directory") {
+  TEST_CASE("a node name cannot escape the natsctl directory") {
     for (const auto* name : {"name: ..", "name: .", "name: a/b"})
       CHECK_FALSE(read(with("name: B", name)).plan);
     CHECK(read(with("name: B", "name: b.example.net")).plan);

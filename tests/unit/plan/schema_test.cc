@@ -70,7 +70,7 @@ TEST_SUITE("plan: schemas and examples") {
     }
   }
 
-  TEST_CASE("what the reader refuses as unknown, the schema refuses too") {
+  TEST_CASE("the plan and playbook schemas reject unknown keys") {
     const auto json = support::json_of_yaml(
         *base::read_file(support::in_project("examples/two-nodes-local/plan.yaml")));
     for (const auto* part : {"release", "policy", "temp_node"}) {

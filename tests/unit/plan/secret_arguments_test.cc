@@ -40,7 +40,7 @@ TEST_SUITE("plan: secrets among arguments") {
     }
   }
 
-  TEST_CASE("a secret that the running server does not have is an error, not a password") {
+  TEST_CASE("a secret placeholder is an error if the running server has no value for it") {
     const auto refused = plan::with_secrets({"--pass", "<secret>"}, {"nats-server", "--auth", "x"});
     REQUIRE_FALSE(refused);
     CHECK(refused.error().what.find("'--pass <secret>'") != std::string::npos);

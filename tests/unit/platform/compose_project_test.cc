@@ -96,7 +96,7 @@ class FakeProject {
 }  // namespace
 
 TEST_SUITE("platform: Compose project") {
-  TEST_CASE("a project that agrees with its files has no findings, and nothing is left to do") {
+  TEST_CASE("a project that matches its files has no findings or manual follow-ups") {
     const FakeProject project;
     CHECK(project.open().audit().empty());
     CHECK(project.open().audit_image("nats:2.10.27").empty());
@@ -132,7 +132,7 @@ TEST_SUITE("platform: Compose project") {
     CHECK(project.text_of("calls").empty());
   }
 
-  TEST_CASE("a remote container names files of this host only if the user deploys from here") {
+  TEST_CASE("local files are read for a remote container only if DOCKER_HOST points to its host") {
     const FakeProject project;
     plan::fs::permissions(
         project.dir.file("ssh", "#!/bin/sh\necho 'cat: /x: No such file' >&2; exit 1\n"),
@@ -169,7 +169,7 @@ TEST_SUITE("platform: Compose project") {
     CHECK(reports(project.open().audit(), "compose-pending", "(networks, restart)"));
   }
 
-  TEST_CASE("a shared image changes with the first newer server and with the last older one") {
+  TEST_CASE("a shared image is edited for the first server upgraded or the last one rolled back") {
     FakeProject project;
     REQUIRE(project.open().set_image("nats:2.10.27", Direction::newer));
     REQUIRE(project.open().set_image("nats:2.10.27", Direction::newer));
@@ -196,7 +196,8 @@ TEST_SUITE("platform: Compose project") {
     CHECK(plan::fs::status(file).permissions() == mode);
   }
 
-  TEST_CASE("an image that cannot be edited is a risk, is overridden, and is left to do") {
+  TEST_CASE(
+      "an image that cannot be edited is a risk, is overridden, and needs a manual follow-up") {
     FakeProject project;
     project.dir.file("compose.yaml", shared_image_file("nats:${SET_ONLY_AT_THE_START}"));
     CHECK(reports(project.open().audit_image("nats:2.10.27"), "compose-image"));
@@ -210,7 +211,7 @@ TEST_SUITE("platform: Compose project") {
     CHECK(project.open().manual_follow_ups({}).size() == 1);
   }
 
-  TEST_CASE("a copy, and a server that the files are ahead of, are named at the end") {
+  TEST_CASE("a copied container or a server older than its Compose file needs a manual follow-up") {
     FakeProject project;
     project.container.labels[platform::kSourceLabel] = "5f0c";
     const auto of_copy = project.open().manual_follow_ups({});

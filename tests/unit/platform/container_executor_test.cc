@@ -143,7 +143,7 @@ TEST_SUITE("platform: images are staged") {
     CHECK(has(refusal, "v2.9.10"));
   }
 
-  TEST_CASE("an image with another ID than planned is rejected and never run") {
+  TEST_CASE("an image whose ID differs from the plan is rejected and never run") {
     ContainerFixture fixture;
     fixture.release.image_id.assign(64, '0');
     const auto refusal = fixture.refusal();
@@ -206,7 +206,7 @@ TEST_SUITE("platform: images are staged") {
         is_found("a", base::Error(ErrorCode::io, "more than one result for container ID a")));
   }
 
-  TEST_CASE("a restart is under way only while its script lives") {
+  TEST_CASE("a restart is in progress only while its script is running") {
     ContainerFixture fixture;
     const std::string boot(base::trim(*base::read_file("/proc/sys/kernel/random/boot_id")));
     const auto self = *base::identify(::getpid());
@@ -222,7 +222,7 @@ TEST_SUITE("platform: images are staged") {
     CHECK(facts_with(boot, self.start_ticks).running->listens.empty());
   }
 
-  TEST_CASE("another operator's activation counts until the container gets another image") {
+  TEST_CASE("an activation by another operator applies until the image of the container changes") {
     ContainerFixture fixture;
     const auto active_with = [&](const Json& replaced) {
       fixture.note("next", Json::object({{"version", "2.10.27"}, {"replaces", replaced}}).dump());
@@ -232,7 +232,7 @@ TEST_SUITE("platform: images are staged") {
     CHECK(active_with("sha256:earlier").empty());
   }
 
-  TEST_CASE("the names of a replacement stand for the member, and similar names do not") {
+  TEST_CASE("temporary container names map to their member, but similar names do not") {
     for (const auto* name : {"/a", "a.natsctl-new", "/a.natsctl-previous", "/0123456789ab_a"})
       CHECK(platform::member_name(name) == "a");
     for (const auto* name : {"shop_a", "abc_a", "a.natsctl-trial-7"})

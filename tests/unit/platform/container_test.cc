@@ -99,7 +99,7 @@ TEST_SUITE("platform: container inspection") {
     }
   }
 
-  TEST_CASE("an exited container has no process, one that Podman is stopping has") {
+  TEST_CASE("an exited container is not running, but one that Podman is stopping still is") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       auto state = recorded(engine, "container")["State"];
@@ -128,7 +128,7 @@ TEST_SUITE("platform: container inspection") {
     }
   }
 
-  TEST_CASE("ports are counted as the plan addresses them") {
+  TEST_CASE("container ports map to published ports if the plan uses the host address") {
     const auto reported = container("docker");
     const std::vector<int> inside = {4222, 6222, 8222};
     CHECK(platform::to_plan_ports(reported, inside, "127.0.0.1") ==
@@ -202,8 +202,7 @@ TEST_SUITE("platform: container spec") {
     }
   }
 
-  TEST_CASE(
-      "user and directory stay, also where both were the old image's and the new one has others") {
+  TEST_CASE("a copy keeps its user and working directory if the new image has different defaults") {
     for (const auto& engine : kEngines) {
       CAPTURE(engine);
       const auto copy = [&](const char* user, const char* directory) {
@@ -276,7 +275,7 @@ TEST_SUITE("platform: container spec") {
     }
   }
 
-  TEST_CASE("limits have the names that an engine takes") {
+  TEST_CASE("ulimit names are converted to the form that the engine accepts") {
     const auto limit = Json::object({{"Name", "RLIMIT_NOFILE"}, {"Soft", 10}, {"Hard", 20}});
     const auto model = changed("podman", {"HostConfig", "Ulimits"}, Json(Json::Array{limit}));
     const auto recipe = platform::copy_container_spec(model, recorded("podman", "image"), {});
@@ -300,7 +299,7 @@ TEST_SUITE("platform: container spec") {
 }
 
 TEST_SUITE("platform: container audit") {
-  TEST_CASE("the labels of an image name no unit and no file, but Compose may have built it") {
+  TEST_CASE("labels inherited from an image cannot select a systemd unit or a Compose file") {
     const auto labels =
         Json::object({{"PODMAN_SYSTEMD_UNIT", "ssh.service"},
                       {"com.docker.compose.project", "shop"},

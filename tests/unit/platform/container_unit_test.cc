@@ -47,7 +47,7 @@ TEST_SUITE("platform: container units") {
     CHECK(other.error().code == base::ErrorCode::not_found);
   }
 
-  TEST_CASE("images are the same by their full names") {
+  TEST_CASE("images are compared by their fully qualified names") {
     CHECK(platform::is_same_image("nats", "docker.io/library/nats:latest"));
     CHECK(platform::is_same_image("localhost/nats:1", "nats:1"));
     CHECK_FALSE(platform::is_same_image("registry.example:5000/nats", "nats"));

@@ -237,7 +237,7 @@ TEST_SUITE("platform: process executor") {
     CHECK(own.wait_for_exit() == 128 + SIGKILL);
   }
 
-  TEST_CASE("another operator sees a restart, which ends a hanging server by force") {
+  TEST_CASE("a restart is visible to other operators and kills a hanging server") {
     LocalHost host;
     LocalHost other(host.node.client.port);
     host.start_foreign();
@@ -275,7 +275,7 @@ TEST_SUITE("platform: process executor") {
     host.until_listening();
   }
 
-  TEST_CASE("a server with a ttl runs while it is kept alive, and then ends without its secrets") {
+  TEST_CASE("a server with a TTL exits when keepalives stop, and its secrets are removed") {
     LocalHost host;
     const auto secret = host.node.executor.dir / "A.conf";
     REQUIRE(host.executor->stage(support::to_stage(old_server())));

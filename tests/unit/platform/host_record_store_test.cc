@@ -116,7 +116,7 @@ TEST_SUITE("platform: the record on a host") {
     }
   }
 
-  TEST_CASE("root and the server's user share a record, and nobody gains rights through it") {
+  TEST_CASE("root and the server user share a record without allowing privilege escalation") {
     if (::geteuid() != 0) return support::skip("only root may act as other users");
     RecordedServer server;
     server.start(kRecordOwner);
@@ -174,7 +174,7 @@ TEST_SUITE("platform: the record on a host") {
     }
   }
 
-  TEST_CASE("the group of an engine shares the record of a container") {
+  TEST_CASE("users in the group of the engine socket share the record of a container") {
     if (::geteuid() != 0) return support::skip("only root may act as other users");
     constexpr gid_t kEngineGroup = 4700;
     const support::TempDir dir;

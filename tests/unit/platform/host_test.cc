@@ -104,7 +104,7 @@ TEST_SUITE("platform: hosts") {
     CHECK(platform::read_facts(*answer, "/another").running->release == "");
   }
 
-  TEST_CASE("a record counts for the process it names only") {
+  TEST_CASE("a record applies only to the process with its PID and start time") {
     const std::string process = "natsctl-host\npid 77\nstart 5000\nprogram /usr/sbin/nats-server\n";
     const auto same = HostResponse::read(process + "record 77 5000 2.9.10\n");
     CHECK(platform::read_facts(*same, "/dir").running->release == "2.9.10");

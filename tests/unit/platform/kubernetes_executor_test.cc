@@ -320,7 +320,8 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(host.executor->find_external_change().empty());
   }
 
-  TEST_CASE("a finished run has restored the strategy, and leaves the new image to the owner") {
+  TEST_CASE(
+      "a finished run restores the strategy and reports the new image as a manual follow-up") {
     Pods host;
     host.begin_run();
     CHECK(host.executor->manual_follow_ups().empty());
@@ -559,7 +560,7 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK((tested && tested->ok()));
   }
 
-  TEST_CASE("a trial that Kubernetes refuses or ends is an error, and no result of its command") {
+  TEST_CASE("a trial Pod that Kubernetes rejects or stops is an error, not a command result") {
     Pods host;
     host.start_foreign();
     std::string cause;
@@ -670,7 +671,8 @@ TEST_SUITE("platform: kubernetes executor") {
     CHECK(try_config("port: 4222") == "refused");
   }
 
-  TEST_CASE_FIXTURE(PendingChange, "an injected container does not decide a trial") {
+  TEST_CASE_FIXTURE(PendingChange,
+                    "an injected container does not determine the result of a trial") {
     configure("trial-status", R"({"phase":"Running","containerStatuses":[
         {"name":"proxy","state":{"running":{}}},{"name":"trial","state":{"terminated":{"exitCode":0}}}]})");
     CHECK(try_config("port: 4222") == "passed");
@@ -831,7 +833,7 @@ TEST_SUITE("platform: kubectl") {
     CHECK(renewals > 0);
   }
 
-  TEST_CASE("a recent object is never older than a change by this process") {
+  TEST_CASE("a cached object reflects the changes made by this process") {
     const Pods host;
     REQUIRE(host.api().get("statefulset", "nats"));
     host.set_image("nats:other");

@@ -89,7 +89,8 @@ bool lacks_root() {
 }  // namespace
 
 TEST_SUITE("platform: least privilege") {
-  TEST_CASE_FIXTURE(SharedHost, "line ends in a server's directory and arguments stay data") {
+  TEST_CASE_FIXTURE(SharedHost,
+                    "newlines in the directory and arguments of a server are treated as data") {
     const auto odd = dir / "a\nEND\nuser 1\\nuser 2\n'$(exit)";
     fs::create_directory(odd);
     start_with("cd a*; exec \"$@\" --user 'x\nactive 9' --pass y >'out\nuser 3'");
@@ -124,7 +125,7 @@ TEST_SUITE("platform: least privilege") {
     CHECK(output_as_server("id -u") == "4711");
   }
 
-  TEST_CASE_FIXTURE(SharedHost, "no program of root gets the server's environment") {
+  TEST_CASE_FIXTURE(SharedHost, "no root process inherits the environment of the server") {
     if (lacks_root()) return;
     SUBCASE("natsctl starts the server") {}
     SUBCASE("the operator's command starts it") {
@@ -251,7 +252,7 @@ TEST_SUITE("platform: least privilege") {
     CHECK(response->value("other") == std::to_string(pid));
   }
 
-  TEST_CASE_FIXTURE(SharedHost, "a new server has the rights of its model") {
+  TEST_CASE_FIXTURE(SharedHost, "a new server has the privileges of the server that it copies") {
     if (lacks_root()) return;
     start_with(R"(exec $as_user --no-new-privs --bounding-set -all "$@")");
     const auto model = *executor->context();

@@ -32,7 +32,7 @@ bool asks_for_platform(const std::string& line) {
 }  // namespace
 
 TEST_SUITE("platform: boundary") {
-  TEST_CASE("a question about the platform is recognized") {
+  TEST_CASE("platform-specific source lines are recognized") {
     CHECK(asks_for_platform("  if (node->executor.is_pod())"));
     CHECK(asks_for_platform("  return node.executor.service.empty();"));
     CHECK(asks_for_platform(R"(  if (type == "podman"))"));
@@ -42,7 +42,7 @@ TEST_SUITE("platform: boundary") {
     CHECK_FALSE(asks_for_platform(R"(  fail("Correct executor.service.");)"));
   }
 
-  TEST_CASE("only platform code asks which platform a node has") {
+  TEST_CASE("only platform code branches on the platform of a node") {
     namespace fs = std::filesystem;
     const auto sources = fs::path(support::in_project()) / "src";
     int files = 0;

@@ -241,9 +241,7 @@ TEST_SUITE("platform: pods") {
           Ids{"managed-statefulset"});
   }
 
-  TEST_CASE(
-      "an address that the next Pod will not have stops an upgrade, and so does one that "
-      "cannot be reached") {
+  TEST_CASE("an unstable or unreachable Pod address blocks an upgrade") {
     auto by_address = node();
     by_address.client.host = pod_of().address;
     CHECK(problem_ids(audit_pod(set_of(), pod_of(), by_address, healthy_context())) ==
@@ -386,7 +384,7 @@ TEST_SUITE("platform: pods") {
     CHECK(platform::with_former_owners({}, Json::Array{now.items()[2]}).dump() == "[{}]");
   }
 
-  TEST_CASE("a server is known by its image also after another image of its version was staged") {
+  TEST_CASE("an image still maps to its version after another image of that version is staged") {
     platform::PodRecord record;
     record.stage("2.10.27", "nats:2.10.27");
     record.stage("2.10.27", "nats:2.10.27-alpine");

@@ -141,7 +141,7 @@ bool can_attack() {
 }  // namespace
 
 TEST_SUITE("platform: privileged writes") {
-  TEST_CASE("root writes where it is told to, and the server's user cannot redirect it") {
+  TEST_CASE("the server user cannot redirect writes made by root") {
     if (!can_attack()) return;
     for (const auto& write : privileged_writes()) {
       CAPTURE(write.name);
@@ -157,7 +157,8 @@ TEST_SUITE("platform: privileged writes") {
     }
   }
 
-  TEST_CASE_FIXTURE(AttackedHost, "a file that only the server names is written as its user") {
+  TEST_CASE_FIXTURE(AttackedHost,
+                    "a file whose path comes only from the server is written as the server user") {
     if (!can_attack()) return;
     std::string grant;
     std::string owner = "4711";
@@ -180,7 +181,8 @@ TEST_SUITE("platform: privileged writes") {
     CHECK(run("! reload cert.pem cert.pem").output.find("DIR/rootfs/") != std::string::npos);
   }
 
-  TEST_CASE_FIXTURE(AttackedHost, "a unit can name the binary that its wrapper does not") {
+  TEST_CASE_FIXTURE(AttackedHost,
+                    "a unit with a wrapper can name its binary with AssertFileIsExecutable") {
     if (!can_attack()) return;
     run(R"sh(start $named/wrapper $claimed/nats-server
 host program $state nats.service '' | grep -x "unnamed $claimed/nats-server"

@@ -33,7 +33,7 @@ TEST_SUITE("platform: runbook") {
     CHECK(runbook->request("/varz").starts_with("ssh h1 'curl -s http://127.0.0.1:8222/varz' ||"));
   }
 
-  TEST_CASE("the program of a unit is replaced, and diverted only if a package owns it") {
+  TEST_CASE("the binary of a unit is replaced, and diverted only if a package owns it") {
     plan::ExecutorSpec spec{.dir = "/d", .sudo = true, .service = "nats", .program = "/bin/nats"};
     const std::string install = "sudo install /d/releases/2.10.27/nats-server /bin/nats";
     CHECK(runbook_with(spec)->activate() == platform::Lines{install});

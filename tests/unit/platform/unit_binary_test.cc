@@ -28,7 +28,7 @@ findings::Findings audit_for(const std::string& version, const std::string& othe
 }  // namespace
 
 TEST_SUITE("platform: the program of a unit") {
-  TEST_CASE("a program that cannot be replaced blocks an upgrade, but not a restart") {
+  TEST_CASE("a binary that cannot be replaced blocks an upgrade, but not a restart") {
     CHECK(audit_for("2.10.27").empty());
     for (const auto* obstacle : {"protected yes\n",
                                  "own_root yes\n",
@@ -44,7 +44,7 @@ TEST_SUITE("platform: the program of a unit") {
     CHECK(audit_for("2.10.27", "root no\npackage \n").empty());  // the user's own binary
   }
 
-  TEST_CASE("a program that was replaced already blocks a restart, but not an upgrade") {
+  TEST_CASE("a binary that was already replaced blocks a restart, but not an upgrade") {
     const std::string replaced = "installed nats-server: v2.10.27\n";
     CHECK(support::problem_ids(audit_for("2.9.10", replaced)) ==
           support::Ids{"restart-changes-release"});
@@ -52,7 +52,7 @@ TEST_SUITE("platform: the program of a unit") {
     CHECK(reports(audit_for("2.10.27", replaced), "program-changes-early"));
   }
 
-  TEST_CASE("a shared program and a path with a version are notes") {
+  TEST_CASE("a shared binary and a versioned path are notes") {
     const auto found =
         audit_for("2.10.27", "shared b.service\nprogram /opt/nats-2.9.10/nats-server\n");
     CHECK(support::problem_ids(found).empty());
@@ -72,7 +72,7 @@ TEST_SUITE("platform: the program of a unit") {
     CHECK(change("held yes\n").find("hold") != std::string::npos);
   }
 
-  TEST_CASE("something is left to do only while the program differs from its package") {
+  TEST_CASE("a manual follow-up is needed only while the binary differs from its package") {
     const auto left = [](const std::string& lines) {
       return platform::binary_follow_ups(packaged_program("release 2.10.27\n" + lines));
     };

@@ -42,7 +42,7 @@ TEST_SUITE("playbook: forecast") {
   // Measured on real clusters of three nats-servers with 25 clients. With a temporary node a single
   // run ended with 15, 5, 5 clients, and the mean of many runs is 12.4, 8.7, 3.8. Without one: 12,
   // 13, 0, and 15.6, 9.4, 0.
-  TEST_CASE("three members and 25 clients end as many real upgrades do on average") {
+  TEST_CASE("the forecast for three members and 25 clients matches the average of real upgrades") {
     const auto with = after_upgrade({5, 10, 10}, Temp::with);
     CHECK(with[0] == doctest::Approx(12.4).epsilon(0.1));
     CHECK(with[1] == doctest::Approx(8.7).epsilon(0.1));
@@ -63,8 +63,7 @@ TEST_SUITE("playbook: forecast") {
     CHECK(after_upgrade({9}, Temp::without) == std::vector<double>{9});
   }
 
-  TEST_CASE(
-      "a drain takes the grace period and a little for each client, and nothing without clients") {
+  TEST_CASE("drain time is the grace period plus a delay per client, or zero without clients") {
     const plan::Policy::Drain drain{.duration = 30s, .grace = 10s};
     CHECK(playbook::drain_time(drain, 0) == 0s);
     CHECK(playbook::drain_time(drain, 1) == 10s);

@@ -87,7 +87,7 @@ TEST_SUITE("playbook: compiler") {
     CHECK(last() == "cluster/verify");  // every member is up to date
   }
 
-  TEST_CASE("without a login in the system account, the temporary node gives access to it") {
+  TEST_CASE("the temporary node provides system account access if the plan has no credentials") {
     using Use = plan::TempNode::Use;
     Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
     const auto steps = [&] { return cluster.make_preview().steps.list; };
@@ -123,7 +123,7 @@ TEST_SUITE("playbook: compiler") {
     CHECK_FALSE(gives_access());
   }
 
-  TEST_CASE("every playbook that restarts servers gets that access, and no more") {
+  TEST_CASE("the canary, downgrade, restart and rolling playbooks use only an access-only node") {
     for (const auto* name : {"canary", "downgrade", "restart", "rolling"}) {
       CAPTURE(name);
       Cluster cluster({{"A", 30}, {"B", 30}, {"D", 30}});
@@ -263,7 +263,7 @@ TEST_SUITE("playbook: built-in playbooks") {
 }
 
 TEST_SUITE("playbook: maintenance") {
-  TEST_CASE("commands precede the new release, and a host with two members reboots once") {
+  TEST_CASE("host maintenance precedes activation, and a host with two members reboots once") {
     Cluster cluster({{"A", 1}, {"B", 2}, {"D", 3}});
     for (auto& node : cluster.plan.nodes)
       node.executor = {.type = "ssh", .host = node.name == "B" ? "h2" : "ann@h1"};

@@ -162,7 +162,7 @@ TEST_SUITE("golden") {
       CHECK(Case(dir).renderings() == Case(dir).renderings());
   }
 
-  TEST_CASE("steps survive the journal") {
+  TEST_CASE("steps round-trip through the journal") {
     for (const auto& dir : cases()) {
       const Case at(dir);
       const auto steps = playbook::make_preview(at.plan, at.playbook, at.view).steps;

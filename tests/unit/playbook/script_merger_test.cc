@@ -45,7 +45,7 @@ TEST_SUITE("playbook: script merger") {
     CHECK(merger.merge({{0, ""}, {1, ""}}).empty());
   }
 
-  TEST_CASE("bash executes the same for each server as before, however its commands are quoted") {
+  TEST_CASE("a merged script behaves like the original for each server, whatever the quoting") {
     const std::vector<std::string> servers = {"A", "B", "C"};
     const std::vector<std::string> lines = {R"(echo 'it is @' "@" @_x x-@ '$(@)' 'it'\''s @')",
                                             R"x(echo "$(echo '@' "'@'")" '@!')x",

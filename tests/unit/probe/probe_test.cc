@@ -94,7 +94,7 @@ TEST_SUITE("probe: ledger") {
     CHECK(result.handover.longest_gap == 2s);
   }
 
-  TEST_CASE("a message over a second connection is no duplicate, over the same one it is") {
+  TEST_CASE("a repeated message is a duplicate only on the same connection") {
     MessageLedger ledger;
     const int sub = ledger.add_subscriber(MessageLedger::Kind::handover);
     ledger.next_number(at(1s));
@@ -121,7 +121,7 @@ TEST_SUITE("probe: ledger") {
     CHECK(probe::ProbeResult::from_json(result.to_json()) == result);
   }
 
-  TEST_CASE("each gap is taken once, for the kind of its subscriber") {
+  TEST_CASE("each gap is reported once, by subscriber kind") {
     MessageLedger ledger;
     const int sub = ledger.add_subscriber(MessageLedger::Kind::plain);
     for (int i = 0; i < 2; ++i)

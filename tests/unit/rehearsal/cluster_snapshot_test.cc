@@ -86,7 +86,7 @@ TEST_CASE("a snapshot file contains no secrets and no clients, and reads back as
   CHECK(now.find("A")->varz->version == "2.10.27");
 }
 
-TEST_CASE("a config in a snapshot file gets no variable and no file of this host") {
+TEST_CASE("a config in a snapshot file cannot read local variables or files") {
   const support::TempDir dir;
   dir.file("private.conf", "server_name: private\n");
   const auto read_with = [&](const std::string& line) {

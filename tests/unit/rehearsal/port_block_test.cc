@@ -9,7 +9,7 @@ using rehearsal::PortBlock;
 
 TEST_SUITE_BEGIN("rehearsal: ports");
 
-TEST_CASE("sandboxes get different ports although no server listens yet, or a clear error") {
+TEST_CASE("sandboxes reserve distinct ports, and running out of ports is an error") {
   const auto first = PortBlock::reserve(1);
   const auto second = PortBlock::reserve(1);
   REQUIRE((first && second));

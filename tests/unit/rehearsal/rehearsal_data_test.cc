@@ -64,7 +64,7 @@ TEST_CASE("the load uses the features that a stream allows, and no others") {
         std::set{Kind::message, Kind::expiring, Kind::batch, Kind::scheduled});
 }
 
-TEST_CASE("the load of a work queue has distant schedules, and messages for its filtered source") {
+TEST_CASE("work queue load includes far-future schedules and messages for a filtered source") {
   const rehearsal::StreamModel timers{
       .config = json(
           R"({"name":"TIMERS","subjects":["t.>"],"retention":"workqueue","allow_msg_schedules":true})")};
@@ -95,7 +95,7 @@ TEST_CASE("the load expects a rejection only from a stream that still has the fi
   CHECK(rejects(R"({"subjects":["a.*"],"duplicate_window":1000000})") == std::pair(false, false));
 }
 
-TEST_CASE("a generated message has its size and reveals every change") {
+TEST_CASE("a generated message has the requested size, and corruption is detected") {
   for (const std::size_t size : {32U, 100U, 5000U}) {
     auto text = rehearsal::make_message(17, size);
     CHECK(text.size() == size);
@@ -140,7 +140,7 @@ TEST_CASE("a consumer must keep its position and repeat no confirmed delivery") 
   CHECK(violations.front().find("redelivered") != std::string::npos);
 }
 
-TEST_CASE("a fault excuses only the repeats of what was confirmed during it") {
+TEST_CASE("a fault permits redelivery only of messages acked during the fault") {
   auto ledger = half_read("{}");
   ledger.delivered("READER", 1);
   ledger.delivered("READER", 2);
@@ -149,7 +149,7 @@ TEST_CASE("a fault excuses only the repeats of what was confirmed during it") {
   CHECK(ledger.consumer_violations({}).front().ends_with("confirmed ack: 1"));
 }
 
-TEST_CASE("an election excuses the repeats of its last second, and no longer series") {
+TEST_CASE("an election permits redelivery only of messages acked in the last second") {
   auto ledger = half_read("{}");  // 1 and 2 were confirmed a minute apart
   for (const std::uint64_t sequence : {4U, 5U})
     ledger.confirmed("READER", sequence, base::WallTime(std::chrono::minutes(3)));
@@ -170,7 +170,7 @@ TEST_CASE("generated messages match the subjects of their stream") {
   CHECK(bucket.subject(0) != bucket.subject(1000));
 }
 
-TEST_CASE("what refers to the original's messages is not created again") {
+TEST_CASE("recreated streams and consumers omit start sequences and the sealed flag") {
   const auto stream = rehearsal::stream_to_create(
       json(R"({"name":"M","sealed":true,"mirror":{"name":"O","opt_start_seq":900}})"));
   CHECK(stream == json(R"({"name":"M","mirror":{"name":"O"}})"));

@@ -101,7 +101,7 @@ TEST_CASE("JetStream has the limits of the running server where the config has n
   CHECK(configs[2].tree().find("jetstream")->as_text() == "disabled");
 }
 
-TEST_CASE("gateways and leaf nodes lead to servers of the sandbox, others are named") {
+TEST_CASE("gateways and leaf nodes are redirected to the sandbox, or reported as omitted") {
   std::vector<std::string> left_out;
   auto west = server("w",
                      2000,

@@ -8,7 +8,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("the names of nodes and accounts lead to no file outside the sandbox") {
+TEST_CASE("node and account names cannot create paths outside the sandbox") {
   const support::TempDir dir;
   REQUIRE(base::create_directory(dir / "sandbox"));
   const auto make = [&](const std::string& node, const std::string& account) {

@@ -76,7 +76,7 @@ TEST_SUITE("release: release downloads") {
     CHECK(downloads.server.downloads() == before);
   }
 
-  TEST_CASE("a download with another checksum than the pinned one is neither run nor kept") {
+  TEST_CASE("a download that does not match the pinned checksum is neither run nor kept") {
     Downloads downloads;
     const auto checksum = downloads.publish_witness();
     downloads.options.sha256 = base::sha256("another");
@@ -262,7 +262,7 @@ TEST_SUITE("release: release downloads") {
     CHECK(downloads.server.downloads() == 2);  // SHA256SUMS and the archive
   }
 
-  TEST_CASE("a version that is no file name is rejected") {
+  TEST_CASE("a version that is not a valid file name is rejected") {
     CHECK_FALSE(release::fetch_release("../2.14.7", release::this_platform()));
     CHECK_FALSE(release::fetch_release("", release::this_platform()));
   }

@@ -28,7 +28,7 @@ TEST_SUITE("rules: catalog") {
       CHECK(verdict(cluster("2.10.27", release), "defective-release") == "");
   }
 
-  TEST_CASE("the last release of no series is defective") {
+  TEST_CASE("no series ends with a defective release") {
     for (const auto& series : rules::built_in_rules().series)
       CHECK_FALSE(rules::built_in_rules().is_defective(series.last));
   }
@@ -43,14 +43,14 @@ TEST_SUITE("rules: catalog") {
     CHECK(verdict(cluster("2.12.6", "2.12.15"), "lost-consumers") == "");
   }
 
-  TEST_CASE("a series that the catalog lacks is a risk, and a later patch release is not") {
+  TEST_CASE("a series missing from the catalog is a risk, but a later patch release is not") {
     CHECK(verdict(core("2.15.1", "3.0.0"), "unknown-release") == "risk");
     CHECK(verdict(core("2.12.15", "2.13.0"), "unknown-release") == "risk");
     CHECK(verdict(core("2.15.1", "2.15.40"), "unknown-release") == "");
     CHECK(verdict(core("3.0.0", "3.0.0"), "unknown-release") == "");
   }
 
-  TEST_CASE("keys can return if an older release rebuilds the index") {
+  TEST_CASE("removed KV keys can reappear if an older version rebuilds the index") {
     const auto bucket = stream("APP/KV_A", R"({"storage":"file","max_msgs_per_subject":1})");
     const auto expiring =
         stream("APP/KV_B", R"({"storage":"file","max_msgs_per_subject":1,"allow_msg_ttl":true})");

@@ -168,7 +168,7 @@ const std::vector<Exposure> kExposures = {
 }  // namespace
 
 TEST_SUITE("rules: exposure") {
-  TEST_CASE("a rule needs both its releases and its settings") {
+  TEST_CASE("a rule applies only if both its versions and its settings match") {
     for (const auto& row : kExposures) {
       INFO(row.id, ": ", row.exposed.stream, row.exposed.consumer, row.exposed.config);
       CHECK(verdict(cluster_with(row.releases, row.exposed), row.id) != "");
@@ -182,7 +182,7 @@ TEST_SUITE("rules: exposure") {
     CHECK(problems(with_config(facts, "leafnodes { port: 7422, no_advertise: true }")).empty());
   }
 
-  TEST_CASE("a defect of the start also concerns a rollback, but not a reload") {
+  TEST_CASE("a startup defect also affects a rollback, but not a reload") {
     const Setup setup{kOnDisk + R"("has_initial_message":true)"};
     CHECK(problems(cluster_with({"2.10.27", "2.10.29"}, setup)) == Ids{"no-rollback"});
     auto reload = cluster_with({"2.10.27", "2.10.27"}, setup);
@@ -198,7 +198,7 @@ TEST_SUITE("rules: exposure") {
     CHECK(names(facts, "edited-filter", "APP/S/C"));
   }
 
-  TEST_CASE("going on ends the trouble with cluster_traffic, but not the divergence of replicas") {
+  TEST_CASE("finishing the upgrade resolves cluster-traffic, but not skip-releases") {
     const auto& catalog = rules::built_in_rules();
     CHECK(catalog.find("cluster-traffic")->ends_with_upgrade);
     CHECK_FALSE(catalog.find("skip-releases")->ends_with_upgrade);

@@ -39,7 +39,7 @@ TEST_CASE("the path has the last patch of the running series, and then every ser
   CHECK(recommended_for(cluster("2.12.1", "2.12.14")).empty());
 }
 
-TEST_CASE("a cluster without JetStream, a single server, a downgrade and a restart go directly") {
+TEST_CASE("core NATS, a single server, a downgrade and a restart need no intermediate versions") {
   CHECK(recommended_for(core("2.9.10", "2.15.1")).empty());
   auto single = cluster("2.10.18", "2.15.1");
   single.servers.resize(1);
@@ -85,7 +85,7 @@ TEST_CASE("a path avoids a release whose defect the cluster is exposed to, if it
   CHECK(rules::advise(catalog, exposed)->recommended->text() == "2.15.1");
 }
 
-TEST_CASE("a hop outlasts the compaction of logs that may have rejected writes") {
+TEST_CASE("a hop waits for the compaction of logs that may contain rejected writes") {
   CHECK(rules::time_to_settle("2.10.29", "2.11.17") > std::chrono::minutes(3));
   CHECK(rules::time_to_settle("2.11.17", "2.12.15") > std::chrono::minutes(3));
   CHECK(rules::time_to_settle("2.10.18", "2.10.29").count() == 0);

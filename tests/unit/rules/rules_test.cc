@@ -64,7 +64,7 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
   CHECK_FALSE(rules::Range::parse(">=new"));
 }
 
-TEST_CASE("streams that could not be seen count as if they were mirrors, and full") {
+TEST_CASE("unknown streams are assumed to be mirrors and full") {
   auto facts = cluster("2.10.27", "2.15.1");
   facts.assets.reset();
   CHECK(problems(facts) == Ids{"no-rollback",
@@ -93,7 +93,7 @@ TEST_CASE("an unsafe rollback is a risk, or an error if the plan asks for a roll
   CHECK(problems(core("2.9.10", "2.10.27")).empty());
 }
 
-TEST_CASE("the way back from a rollback is not evaluated") {
+TEST_CASE("rollback safety is not evaluated for a run that is itself a rollback") {
   auto facts = cluster("2.9.10", "2.10.27");
   facts.rollback = rules::Rollback::none;
   CHECK(problems(facts).empty());

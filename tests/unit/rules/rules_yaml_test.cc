@@ -37,7 +37,7 @@ TEST_CASE("turning delete ranges off leaves only risks") {
   CHECK(problems(off) == Ids{"config-blocks-rollback", "skip-releases"});
 }
 
-TEST_CASE("a third release is a risk") {
+TEST_CASE("running three versions at once is a risk") {
   auto facts = core("2.10.25", "2.10.27");
   facts.servers[2].version = "2.10.27";
   CHECK(verdict(facts, "three-releases") == "");
@@ -45,7 +45,7 @@ TEST_CASE("a third release is a risk") {
   CHECK(verdict(facts, "three-releases") == "risk");
 }
 
-TEST_CASE("enabling the flag in 2.14 has the same risk") {
+TEST_CASE("enabling js_raft_delete_range blocks an upgrade from 2.12 to 2.14") {
   const auto on =
       with_config(cluster("2.12.4", "2.14.8"), "feature_flags { js_raft_delete_range: on }\n");
   CHECK(verdict(on, "raft-delete-range") == "error");
@@ -60,7 +60,7 @@ TEST_CASE("a store of 2.10 or later cannot be downgraded below 2.9.22") {
   CHECK(verdict(core("2.15.1", "2.9.10"), "store-before-tombstones") == "");
 }
 
-TEST_CASE("settings that a release does not know would vanish, or their streams go offline") {
+TEST_CASE("stream settings that the target version does not support are reported") {
   const AssetFacts with_ttl{.name = "APP/TTL", .level = 1};
   const AssetFacts scheduled{.name = "APP/LATER", .level = 2};
   CHECK(verdict(with(cluster("2.15.1", "2.10.27"), with_ttl), "settings-vanish") == "error");
@@ -99,7 +99,7 @@ TEST_CASE("going up to 2.12 and 2.15 changes what clients may do") {
   CHECK(verdict(with(cluster("2.15.1", "2.15.2"), many), "thousand-consumers") == "");
 }
 
-TEST_CASE("streams that can be full are named before 2.10 runs together with 2.14") {
+TEST_CASE("streams that can fill up are reported before 2.10 runs together with 2.14") {
   const auto capped =
       stream("APP/CAPPED", R"({"retention":"limits","discard":"new","max_bytes":1000})");
   const auto full = stream("APP/FULL", R"({"near_max_bytes":true})");
@@ -116,7 +116,7 @@ TEST_CASE("streams that can be full are named before 2.10 runs together with 2.1
   CHECK(verdict(cluster("2.10.27", "2.15.1"), "discard-new") == "");
 }
 
-TEST_CASE("a consumer that its application could not create again is named before") {
+TEST_CASE("a consumer that could not be recreated after the upgrade is a risk") {
   const auto queue = stream("APP/JOBS", R"({"retention":"workqueue"})");
   const auto fewer = consumer(queue, R"({"other_replica_count":true})");
   CHECK(verdict(with(with(cluster("2.9.10", "2.10.27"), queue), fewer), "consumer-replicas") ==
@@ -125,7 +125,7 @@ TEST_CASE("a consumer that its application could not create again is named befor
   CHECK(verdict(cluster("2.9.10", "2.10.27"), "consumer-replicas") == "");
 }
 
-TEST_CASE("known bad releases are a risk where they do harm") {
+TEST_CASE("a defective target release is a risk only for affected clusters") {
   for (const auto* version : {"2.10.19", "2.10.25", "2.9.12", "2.9.7"}) {
     CAPTURE(version);
     CHECK(verdict(cluster("2.9.5", version), "defective-release") == "risk");
@@ -196,7 +196,7 @@ TEST_CASE("a draining server counts twice only against a connection limit") {
   CHECK(verdict(core("2.10.27", "2.12.4"), "lame-duck-counts-twice") == "");
 }
 
-TEST_CASE("queue interest over gateways and cipher suites matter to configs that have them") {
+TEST_CASE("gateway and cipher suite notes apply only to configs with those settings") {
   const auto up = core("2.10.27", "2.12.4");
   CHECK(verdict(up, "gateway-queue-interest") == "");
   CHECK(verdict(with_config(up, "gateway { name: east }\n"), "gateway-queue-interest") == "note");

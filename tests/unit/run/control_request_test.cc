@@ -148,7 +148,7 @@ TEST_CASE("an abort keeps a node that is healthy on the new release, and only su
   }
 }
 
-TEST_CASE("a node whose later check has failed stays in an abort, and is drained in a rollback") {
+TEST_CASE("a node that fails a later check is kept by an abort and drained by a rollback") {
   RunnerFixture fixture;
   auto& list = fixture.steps.list;
   list.insert(std::ranges::find(list, "B/wait", &playbook::Step::id),
@@ -210,7 +210,7 @@ TEST_CASE("a rollback compares the data after each server, also when it is resum
   check_as_before(fixture);
 }
 
-TEST_CASE("killed after any event of a rollback, a resumed run reverts all nodes") {
+TEST_CASE("a rollback killed after any event reverts all nodes when resumed") {
   RunnerFixture whole;
   REQUIRE(whole.upgrade().reason == Reason::succeeded);
   const auto before = whole.events().size();
@@ -226,7 +226,7 @@ TEST_CASE("killed after any event of a rollback, a resumed run reverts all nodes
   }
 }
 
-TEST_CASE("killed after any event of an abort, a resumed run still ends it") {
+TEST_CASE("an abort killed after any event completes when resumed") {
   for (int more = 1; more <= 4; ++more) {
     CAPTURE(more);
     RunnerFixture fixture;
@@ -288,7 +288,7 @@ TEST_CASE("a run that was rolled back as requested exits with 0, but has not suc
   CHECK_FALSE(run::fold(fixture.events()).succeeded());
 }
 
-TEST_CASE("an upgrade that another terminal rolls back does not exit with 0 after a kill either") {
+TEST_CASE("an upgrade rolled back from another terminal fails, even if killed and resumed") {
   RunnerFixture fixture;
   request_during(fixture, "B/move-clients", ControlRequest::rollback);
   fixture.when_waiting = [](const std::string& step) {

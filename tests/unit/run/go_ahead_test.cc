@@ -58,7 +58,7 @@ void hold_after(RunnerFixture& fixture,
 }  // namespace
 
 TEST_SUITE("run: approvals and holds") {
-  TEST_CASE("a run asks after the first node, after each but the last, or never") {
+  TEST_CASE("approval is requested after the first node, after each but the last, or never") {
     for (const auto& [approve, asked] : {std::pair(run::Approve::never, Names{}),
                                          std::pair(run::Approve::first_node, Names{"A"}),
                                          std::pair(run::Approve::each_node, Names{"A", "B"})}) {
@@ -72,7 +72,7 @@ TEST_SUITE("run: approvals and holds") {
     }
   }
 
-  TEST_CASE("on a path of releases, each-node also asks between two runs") {
+  TEST_CASE("on an upgrade path, each-node also requests approval between runs") {
     RunnerFixture fixture;
     fixture.options.oversight = {.approve = run::Approve::each_node, .previous_node = "A"};
     approve_after(fixture, {});
@@ -94,7 +94,7 @@ TEST_SUITE("run: approvals and holds") {
     CHECK(fixture.upgrade().reason == Reason::succeeded);
   }
 
-  TEST_CASE("a pause, a signal and the deadline end the wait, and resume is the yes") {
+  TEST_CASE("a pause, a signal or the deadline ends the wait for approval, and resuming approves") {
     RunnerFixture fixture;
     fixture.options.oversight.approve = run::Approve::first_node;
     fixture.options.user = "alice@laptop";
@@ -134,7 +134,7 @@ TEST_SUITE("run: approvals and holds") {
           (reason == Reason::paused ? Names{"bob@desk", "alice@laptop"} : Names{"alice@laptop"}));
   }
 
-  TEST_CASE("after kill -9 the run asks again") {
+  TEST_CASE("approval is requested again after kill -9") {
     RunnerFixture fixture;
     fixture.options.oversight.approve = run::Approve::first_node;
     instead_of_approving(fixture, [] { throw runner_fixture::Killed{}; });

@@ -35,14 +35,17 @@ struct HalfUpgraded {
 }  // namespace
 
 TEST_SUITE("run: impact") {
-  TEST_CASE_FIXTURE(HalfUpgraded, "a failure without impact says so, and a pause says nothing") {
+  TEST_CASE_FIXTURE(HalfUpgraded,
+                    "the absence of impact is reported after a failure, but not after a pause") {
     REQUIRE(state.impact.size() == 1);
     CHECK(state.impact[0].starts_with("No application impact seen"));
     evidence.reason = run::Reason::paused;
     CHECK(describe_impact(state, evidence).empty());
   }
 
-  TEST_CASE_FIXTURE(HalfUpgraded, "a stall is named at every stop, with the step that began it") {
+  TEST_CASE_FIXTURE(
+      HalfUpgraded,
+      "a stall is reported with the step at which it began, even after a successful run") {
     evidence.reason = run::Reason::succeeded;
     evidence.stalls = {{.key = "APP/EV", .what = "EV is silent", .step = "A/move-clients"}};
     CHECK(says("EV is silent",
@@ -61,7 +64,8 @@ TEST_SUITE("run: impact") {
     CHECK_FALSE(says("replicas on A are out of sync", "You can resume the run"));
   }
 
-  TEST_CASE_FIXTURE(HalfUpgraded, "the risk of a stop says what applications suffer") {
+  TEST_CASE_FIXTURE(HalfUpgraded,
+                    "the application impact is derived from the risk that stopped the run") {
     evidence.risks = {"login-rejected:A"};
     evidence.is_rollback_blocked = false;
     CHECK(says("rejected by A", "A rollback should fix this"));
@@ -76,8 +80,9 @@ TEST_SUITE("run: impact") {
     CHECK(says("running without B", "Resuming or rolling back won't"));
   }
 
-  TEST_CASE_FIXTURE(HalfUpgraded,
-                    "a run goes through a split only by a rule, and verifies its end") {
+  TEST_CASE_FIXTURE(
+      HalfUpgraded,
+      "split replicas are tolerated only under an accepted rule, and only until the last node") {
     state.findings = {{.id = "skip-releases"}, {.id = "cluster-traffic"}};
     state.accepted.add("skip-releases");
     CHECK(note_split(state, lag).empty());

@@ -199,8 +199,9 @@ TEST_CASE_FIXTURE(JournalFixture, "samples of another thread keep the hash chain
   CHECK(count() == 1 + 2 * kEach);
 }
 
-TEST_CASE_FIXTURE(JournalFixture,
-                  "a hole in the last samples is dropped, one before an intent is damage") {
+TEST_CASE_FIXTURE(
+    JournalFixture,
+    "corrupt trailing samples are dropped, but corruption before an intent is an error") {
   auto journal = create();
   REQUIRE(journal.append({}));
   const auto synced = text().size();

@@ -89,7 +89,7 @@ TEST_CASE("a fresh lease is taken if its owner is dead, or on request if that is
   }
 }
 
-TEST_CASE("a lease lost before a change stops the run, also with --take-over") {
+TEST_CASE("a lease lost before a change stops the run, even with --take-over") {
   RunnerFixture fixture;
   fixture.options.lease.take_over = true;
   fixture.when_waiting = [&](const std::string& step) {
@@ -99,7 +99,7 @@ TEST_CASE("a lease lost before a change stops the run, also with --take-over") {
   CHECK(fixture.servers["B"].starts.empty());
 }
 
-TEST_CASE("nothing begins unless every member has the record") {
+TEST_CASE("a run does not start unless its record can be written on every member") {
   RunnerFixture fixture;
   fixture.executor("B").store.is_full = true;
   CHECK(fixture.upgrade().reason == Reason::not_ready);
@@ -127,7 +127,7 @@ TEST_CASE("the end of a run names the nodes from which the lease could not be re
   check_finished(fixture);
 }
 
-TEST_CASE("killed after any event, a colleague finishes the run two minutes later") {
+TEST_CASE("another operator can finish a run killed after any event once its lease expires") {
   for (int record = 1, all = count_records(); record < all; ++record) {
     CAPTURE(record);
     RunnerFixture fixture;
@@ -192,7 +192,7 @@ TEST_CASE("a record that natsctl would not write is refused, until --take-over d
   }
 }
 
-TEST_CASE("a record can name no other undo than those of the run's own steps") {
+TEST_CASE("undo actions in a record are ignored unless they belong to the steps of the run") {
   const RunnerFixture fixture;
   const run::RunRecord record{
       .undo = {"restart-node", "run-command", "", "restore-replicas", "remove-temp-node"}};

@@ -223,15 +223,15 @@ std::string servers_after(RunnerFixture& fixture) {
 }  // namespace
 
 TEST_SUITE("run: ways out") {
-  TEST_CASE("the commands after a stop before any change work") {
+  TEST_CASE("the recovery options work after a stop before any change") {
     check_ways_out(stops_before_a_change());
   }
 
-  TEST_CASE("the commands after a request or a kill work") {
+  TEST_CASE("the recovery options work after a control request or a kill") {
     check_ways_out(stops_on_request());
   }
 
-  TEST_CASE("the commands after a failure work") {
+  TEST_CASE("the recovery options work after a failure") {
     check_ways_out(stops_after_a_failure());
   }
 

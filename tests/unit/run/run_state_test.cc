@@ -207,7 +207,7 @@ TEST_CASE("the JetStream baseline is journaled, with numbers above 2^53") {
   CHECK(run::baseline_from_json(*stored) == baseline);
 }
 
-TEST_CASE("the data at a stop adds to the baseline, and a loss outlasts the pause") {
+TEST_CASE("state recorded at a server stop extends the baseline, and a loss survives a resume") {
   EventBuilder builder;
   builder.add_event(
       {.data = run::BaselineRecorded{{{"A", before("A1", 1)}, {"B", before("B1", 2)}}}});
@@ -231,7 +231,7 @@ TEST_CASE("a rollback handles nodes in reverse order") {
   CHECK(run::nodes_to_roll_back(builder.state()) == std::vector<std::string>{"B", "A"});
 }
 
-TEST_CASE("in no phase does a resume or an abort take the new release from a running server") {
+TEST_CASE("a resume or an abort never reverts a server that is running the new version") {
   for (int phase = 0; phase <= static_cast<int>(run::NodePhase::rolling_back); ++phase) {
     for (const auto intent : {run::Intent::resume, run::Intent::abort}) {
       const auto move = run::next_move(
@@ -242,7 +242,7 @@ TEST_CASE("in no phase does a resume or an abort take the new release from a run
   }
 }
 
-TEST_CASE("in no phase does an undo restart the original server") {
+TEST_CASE("an undo never restarts the original server") {
   for (int phase = 0; phase <= static_cast<int>(run::NodePhase::rolling_back); ++phase) {
     for (const auto intent : {run::Intent::recover, run::Intent::abort, run::Intent::roll_back}) {
       const auto move = run::next_move(

@@ -37,7 +37,8 @@ TEST_CASE_FIXTURE(StoreFixture, "runs started on two hosts in the same second ha
   CHECK(add("demo") != *run::RunStore(elsewhere.path()).add("demo", clock_.wall()));
 }
 
-TEST_CASE_FIXTURE(StoreFixture, "no id means the newest run, and a part of one is enough") {
+TEST_CASE_FIXTURE(StoreFixture,
+                  "a run is found by a unique part of its ID, and the default is the newest run") {
   const auto first = add("alpha");
   clock_.advance(std::chrono::minutes(1));
   const auto second = add("beta");

@@ -64,7 +64,7 @@ TEST_CASE(
   CHECK(fixture.started_steps().size() == fixture.steps.list.size());
 }
 
-TEST_CASE("after an upgrade nothing is kept for the temporary node, after a failure its log is") {
+TEST_CASE("the files of the temporary node are removed after success and kept after a failure") {
   RunnerFixture good;
   REQUIRE(good.upgrade().reason == Reason::succeeded);
   CHECK(good.executor("C").forgotten);
@@ -79,7 +79,7 @@ TEST_CASE("after an upgrade nothing is kept for the temporary node, after a fail
   CHECK(bad.executor("C").forgotten);
 }
 
-TEST_CASE("a server whose cluster cannot do without it when its clients have moved keeps running") {
+TEST_CASE("a drained server keeps running if it is no longer safe to stop") {
   RunnerFixture fixture;
   fixture.failing_gates = {"A/restart-node/safe-to-stop"};
   const auto outcome = fixture.upgrade();
@@ -184,7 +184,7 @@ TEST_CASE("an intent is in the journal before its effect, and an outcome after i
   CHECK(seen);
 }
 
-TEST_CASE("killed after any event, a resumed run reaches the same end with one restart per node") {
+TEST_CASE("a run killed after any event resumes to the same result with one restart per node") {
   RunnerFixture whole;
   REQUIRE(whole.upgrade().reason == Reason::succeeded);
   const auto records = static_cast<int>(whole.events().size());
@@ -198,7 +198,7 @@ TEST_CASE("killed after any event, a resumed run reaches the same end with one r
   }
 }
 
-TEST_CASE("killed after any effect, a resumed run reaches the same end with one restart per node") {
+TEST_CASE("a run killed after any effect resumes to the same result with one restart per node") {
   for (int effect = 1; effect <= 12; ++effect) {
     CAPTURE(effect);
     RunnerFixture fixture;
@@ -218,8 +218,7 @@ TEST_CASE("a release that never becomes healthy is reverted, and no other node i
   CHECK_FALSE(has_any_lease(fixture));
 }
 
-TEST_CASE(
-    "killed after any event of a failing upgrade, a resumed run recovers the node and halts") {
+TEST_CASE("a failing upgrade killed after any event recovers the node and halts when resumed") {
   RunnerFixture whole;
   whole.unhealthy_release = "2.0";
   REQUIRE(whole.upgrade().reason == Reason::step_failed);
@@ -573,7 +572,7 @@ TEST_CASE("a temporary node that dies at any gate joins again, and the step is r
   }
 }
 
-TEST_CASE("a run that loses its network says so, reverts nothing, and goes on by itself") {
+TEST_CASE("a run reports a network outage, reverts nothing, and continues automatically") {
   RunnerFixture fixture;
   std::optional<base::Time> back_at;
   for (const auto* node : {"A", "B"})

@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-TEST_CASE("a request has its body up to the server's limit, and none beyond it") {
+TEST_CASE("a request body is accepted only up to the size limit") {
   constexpr std::size_t kLimit = 100'000;
   const auto server = web::HttpServer::start(
       {.address = {"127.0.0.1", 0}, .max_body_bytes = kLimit},

@@ -83,7 +83,7 @@ TEST_CASE("the page of a finished upgrade has its result, and the steps grouped 
   CHECK(data["commands"].items().empty());
 }
 
-TEST_CASE("the page of a failed upgrade names the node, its recovery and the ways out") {
+TEST_CASE("the page of a failed upgrade shows the node, its recovery and the next steps") {
   runner_fixture::RunnerFixture fixture;
   fixture.unhealthy_release = "2.0";
   fixture.upgrade();
@@ -106,7 +106,7 @@ TEST_CASE("the page of a failed upgrade names the node, its recovery and the way
   CHECK(each(resumed["groups"], "state") == Texts(5, "done"));
 }
 
-TEST_CASE("the page of a rollback shows which nodes have returned") {
+TEST_CASE("the page of a rollback shows which nodes were rolled back") {
   runner_fixture::RunnerFixture fixture;
   fixture.upgrade();
   fixture.handle_request(run::ControlRequest::rollback);
@@ -150,7 +150,7 @@ TEST_CASE("the buttons are those that the run would accept") {
   CHECK(has_part(web::page_data(page, {})["pending"].text(), "bob@desk"));
 }
 
-TEST_CASE("an approval shows the present state of the upgraded server") {
+TEST_CASE("an approval shows the current state of the upgraded server") {
   auto events = until_b_drains();
   events.push_back({.node = "A", .text = "Continue?", .data = run::ApprovalRequested{}});
   events.push_back({.data = run::ClusterSampled{
@@ -193,7 +193,7 @@ TEST_CASE("merging the samples of a long run keeps the peaks of lag and gaps") {
   CHECK(std::ranges::count(charts["plain_gap"].items(), Json(555)) == 1);
 }
 
-TEST_CASE("no name can leave the data of the report") {
+TEST_CASE("a hostile name cannot inject HTML into the report") {
   auto events = web_test::long_run(2);
   std::get<run::RunStarted>(events.front().data).cluster = web_test::kHostileName;
   const auto report = web::html_report(events);

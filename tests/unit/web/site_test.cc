@@ -114,7 +114,8 @@ TEST_CASE("the token is random unless it is given, and a given one is never prin
   CHECK(names(refusal_of(options), "NATSCTL_WEB_TOKEN: expected"));
 }
 
-TEST_CASE_FIXTURE(SiteFixture, "a port that is in use is refused, also if another natsctl has it") {
+TEST_CASE_FIXTURE(SiteFixture,
+                  "a port that is in use is refused, even if another natsctl holds it") {
   const web::Options options{.address = std::to_string(port)};
   CHECK(refusal_of(options).empty());
   serve();
@@ -137,7 +138,7 @@ TEST_CASE_FIXTURE(SiteFixture, "every path needs the token") {
   CHECK_FALSE(names(page, kToken));
 }
 
-TEST_CASE_FIXTURE(SiteFixture, "a name that could be rebound to this host is refused") {
+TEST_CASE_FIXTURE(SiteFixture, "a Host header that would allow DNS rebinding is refused") {
   serve();
   for (const auto* host : {"evil.example",
                            "evil.example:80",
@@ -185,7 +186,8 @@ TEST_CASE_FIXTURE(SiteFixture, "with TLS the page is served under any name") {
   CHECK(wire.rest().ends_with("</html>\n"));
 }
 
-TEST_CASE_FIXTURE(SiteFixture, "a reader gets the result although the site stops at once") {
+TEST_CASE_FIXTURE(SiteFixture,
+                  "the event stream delivers the result even if the site stops immediately") {
   serve();
   auto reader = send(request("GET /events", kBearer));
   reader.line_with(R"("status":"running")");
@@ -196,7 +198,7 @@ TEST_CASE_FIXTURE(SiteFixture, "a reader gets the result although the site stops
 }
 
 TEST_CASE_FIXTURE(SiteFixture,
-                  "a reader sees that natsctl was killed, and that the run is resumed") {
+                  "the event stream shows that natsctl was killed and that the run was resumed") {
   serve();
   auto reader = send(request("GET /events", kBearer));
   reader.line_with(R"("status":"running")");
@@ -207,7 +209,8 @@ TEST_CASE_FIXTURE(SiteFixture,
   CHECK(names(reader.line_with("bob@desk"), R"("status":"running")"));
 }
 
-TEST_CASE_FIXTURE(SiteFixture, "a reader follows a path of releases from one run to the next") {
+TEST_CASE_FIXTURE(SiteFixture,
+                  "the event stream follows an upgrade path from one run to the next") {
   serve();
   auto reader = send(request("GET /events", kBearer));
   reader.line_with(id);
@@ -218,8 +221,9 @@ TEST_CASE_FIXTURE(SiteFixture, "a reader follows a path of releases from one run
   CHECK(names(reader.line_with(next), "data: "));
 }
 
-TEST_CASE_FIXTURE(SiteFixture,
-                  "many readers leave room for the buttons, and for others when they go") {
+TEST_CASE_FIXTURE(
+    SiteFixture,
+    "control requests work at the event stream limit, and closed streams free their slots") {
   serve();
   std::list<support::Wire> readers;
   for (int count = 0; count < web::Site::kMaxStreams; ++count)
@@ -232,7 +236,8 @@ TEST_CASE_FIXTURE(SiteFixture,
                       [&] { return status("GET /events", kBearer) == 200; });
 }
 
-TEST_CASE_FIXTURE(SiteFixture, "the second token reads everything and controls nothing") {
+TEST_CASE_FIXTURE(SiteFixture,
+                  "the read-only token can read everything but cannot control the run") {
   serve();
   for (const std::string path : {"/", "/events", "/metrics"})
     CHECK_MESSAGE(status("GET " + path, kReader) == 200, path);
@@ -252,7 +257,8 @@ TEST_CASE_FIXTURE(SiteFixture,
     CHECK(status("GET /metrics", fmt::format("{}Accept: {}\r\n", kReader, types)) == 200);
 }
 
-TEST_CASE_FIXTURE(SiteFixture, "spectators leave room for the operator's page") {
+TEST_CASE_FIXTURE(SiteFixture,
+                  "read-only viewers cannot use up the event streams reserved for the operator") {
   serve();
   std::list<support::Wire> readers;
   for (int count = 0; count < web::Site::kMaxViewers; ++count)

@@ -138,7 +138,7 @@ std::string line_of(const Row& row, bool is_rollback) {
 
 }  // namespace
 
-TEST_CASE("upgrades and rollbacks between real releases harm no application") {
+TEST_CASE("upgrades and rollbacks between real releases do not disrupt applications") {
   const auto releases = find_releases();
   support::ReleaseServer mirror;
   for (const auto& series : releases) {
