@@ -39,16 +39,16 @@ bool is_ordered(const RaftGroupView& group) {
          config.deliver_subject.empty() && find_serial(group.consumer) != std::string::npos;
 }
 
-bool is_of_nats_js(const RaftGroupView& ordered) {
+bool is_created_by_nats_js(const RaftGroupView& ordered) {
   return ordered.replicas.front().consumer->config.max_deliver == 1;
 }
 
 // Returns whether the client may stop pulling. When nats.js replaces an ordered consumer, it still
 // counts the pull request to the old one as pending. It requests only the rest of its 100 messages,
 // and never pulls again if that is less than a quarter of them. Seen with nats.js 3.4.
-bool may_stop_asking(const RaftGroupView& group) {
+bool may_stop_pulling(const RaftGroupView& group) {
   constexpr std::uint64_t kMessagesUntilNextRequest = 25;
-  return is_ordered(group) && is_of_nats_js(group) && serial_of(group.consumer) > 1 &&
+  return is_ordered(group) && is_created_by_nats_js(group) && serial_of(group.consumer) > 1 &&
          group.replicas.front().consumer->delivered.consumer_seq < kMessagesUntilNextRequest;
 }
 
@@ -56,10 +56,24 @@ bool has_request(const nats::ConsumerDetail& consumer) {
   return consumer.num_waiting > 0 || consumer.push_bound;
 }
 
+// What one sample shows of a consumer's deliveries.
+enum class DeliveryState {
+  flowing,     // messages were delivered since the previous sample
+  idle,        // nothing is pending, or the consumer is paused
+  processing,  // messages are pending, and the client has not acked earlier ones
+  starved,     // messages are pending, although the client has acked all earlier ones
+};
+
+DeliveryState delivery_state(const nats::ConsumerDetail& consumer, bool has_delivered) {
+  if (has_delivered) return DeliveryState::flowing;
+  if (consumer.num_pending == 0 || consumer.paused) return DeliveryState::idle;
+  return consumer.num_ack_pending > 0 ? DeliveryState::processing : DeliveryState::starved;
+}
+
 }  // namespace
 
 bool is_recreated_at_once(const RaftGroupView& group) {
-  return is_ordered(group) && !is_of_nats_js(group);
+  return is_ordered(group) && !is_created_by_nats_js(group);
 }
 
 std::string stable_consumer_key(const RaftGroupView& group) {
@@ -116,40 +130,39 @@ bool ConsumerWatch::TrackedConsumer::is_active(base::Time time) const {
 }
 
 bool ConsumerWatch::TrackedConsumer::is_busy() const {
-  const auto in_flight = changed && may_lack_acknowledgments
-                             ? deliveries.per_second() * kTimeOfLostAcknowledgments
-                             : 0;
+  const auto in_flight =
+      changed && may_have_lost_acks ? deliveries.per_second() * kTimeOfLostAcknowledgments : 0;
   return static_cast<double>(unacknowledged) > in_flight;
 }
 
-bool ConsumerWatch::TrackedConsumer::has_lost_request() const {
-  return pulls && changed && unasked_since && !is_busy() &&
-         seen - *unasked_since >= 2 * longest_break;
+ConsumerWatch::PullState ConsumerWatch::TrackedConsumer::pull_state() const {
+  if (!pulls || !changed) return PullState::settled;
+  const bool is_overdue = no_request_since && seen - *no_request_since >= 2 * longest_own_pause;
+  return is_overdue && !is_busy() ? PullState::lost : PullState::unconfirmed;
 }
 
 // Tracks periods without a pull request. Unless such a period follows a leader change, it counts as
 // the client's normal behavior.
-void ConsumerWatch::TrackedConsumer::note_unasked(bool is_unasked) {
-  if (!is_unasked) return unasked_since.reset();
-  unasked_since = unasked_since.value_or(seen);
-  if (changed || seen - *unasked_since < kPullRetryTime) return;
+void ConsumerWatch::TrackedConsumer::track_missing_request(bool is_missing) {
+  if (!is_missing) return no_request_since.reset();
+  no_request_since = no_request_since.value_or(seen);
+  if (changed || seen - *no_request_since < kPullRetryTime) return;
   has_long_jobs = has_long_jobs || unacknowledged > 0;
   if (unacknowledged == 0)
-    longest_break = std::max<base::nanoseconds>(longest_break, seen - *unasked_since);
+    longest_own_pause = std::max<base::nanoseconds>(longest_own_pause, seen - *no_request_since);
 }
 
 void ConsumerWatch::note_change(TrackedConsumer& tracked,
                                 const std::string& term,
                                 base::Time time) {
   if (std::exchange(tracked.term, term) == term) return;
-  if (!tracked.changed)
-    tracked.may_lack_acknowledgments = tracked.is_asked && !tracked.has_long_jobs;
+  if (!tracked.changed) tracked.may_have_lost_acks = tracked.has_request && !tracked.has_long_jobs;
   // A client that takes one message at a time may have been between two requests.
   const bool was_flowing = tracked.deliveries.in_window() > 0 && tracked.advanced == tracked.seen;
-  if (tracked.is_asked || was_flowing || tracked.changed) tracked.changed = time;
-  tracked.is_asked = false;
-  tracked.unasked_since.reset();
-  tracked.is_pause_ours = tracked.is_pause_ours || tracked.changed;
+  if (tracked.has_request || was_flowing || tracked.changed) tracked.changed = time;
+  tracked.has_request = false;
+  tracked.no_request_since.reset();
+  tracked.is_pause_after_change = tracked.is_pause_after_change || tracked.changed;
 }
 
 // Pending messages are not visible without a leader. Assume that there are some if the consumer was
@@ -179,7 +192,7 @@ std::uint64_t ConsumerWatch::count_deliveries(TrackedConsumer& tracked,
 }
 
 void ConsumerWatch::note_pause(const TrackedConsumer& tracked) {
-  if (tracked.waiting_since && tracked.is_pause_ours &&
+  if (tracked.waiting_since && tracked.is_pause_after_change &&
       tracked.seen - *tracked.waiting_since > longest_.duration)
     longest_ = {tracked.path, tracked.seen - *tracked.waiting_since};
 }
@@ -196,24 +209,32 @@ void ConsumerWatch::update(TrackedConsumer& tracked,
   const bool reports_own_work = term == tracked.term || consumer.name != tracked.name;
   const bool was_absent = tracked.term.empty();
   note_change(tracked, term, time);
+
   tracked.path = group.path();
   tracked.pulls = consumer.config.deliver_subject.empty();
-  tracked.is_asked = has_request(consumer);
+  tracked.has_request = has_request(consumer);
   const bool has_advanced = count_deliveries(tracked, group, leader) > 0;
   if (has_advanced) tracked.advanced = time;
-  const bool flows = has_advanced && (reports_own_work || tracked.is_asked);
-  if ((flows || tracked.is_asked) && !may_stop_asking(group)) tracked.changed.reset();
   tracked.unacknowledged = consumer.num_ack_pending;
-  const bool has_backlog = !flows && consumer.num_pending > 0 && !consumer.paused;
-  const bool is_starved = has_backlog && consumer.num_ack_pending == 0;
   const auto previous = std::exchange(tracked.seen, time);
-  if (is_starved) tracked.waiting_since = tracked.waiting_since.value_or(previous);
-  tracked.note_unasked(has_backlog && !tracked.is_asked);
-  if (tracked.is_asked ? is_starved : is_starved && tracked.has_lost_request()) note_pause(tracked);
-  if (was_absent && flows) note_pause(tracked);
-  if (is_starved) return;
+
+  // A delivery or a request shows that the client has found the new leader.
+  using enum DeliveryState;
+  const auto state =
+      delivery_state(consumer, has_advanced && (reports_own_work || tracked.has_request));
+  if ((state == flowing || tracked.has_request) && !may_stop_pulling(group))
+    tracked.changed.reset();
+  tracked.track_missing_request((state == processing || state == starved) && !tracked.has_request);
+
+  // A pause lasts while the consumer is starved or has no leader.
+  if (state == starved) {
+    tracked.waiting_since = tracked.waiting_since.value_or(previous);
+    if (tracked.has_request || tracked.pull_state() == PullState::lost) note_pause(tracked);
+    return;
+  }
+  if (was_absent && state == flowing) note_pause(tracked);
   tracked.waiting_since.reset();
-  tracked.is_pause_ours = tracked.changed.has_value();
+  tracked.is_pause_after_change = tracked.changed.has_value();
 }
 
 void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
@@ -254,7 +275,7 @@ bool ConsumerWatch::is_unsettled(base::Time time) const {
   const std::lock_guard lock(mutex_);
   return std::ranges::any_of(consumers_, [&](const auto& one) {
     const auto& tracked = one.second;
-    return tracked.pulls && tracked.is_active(time) && tracked.changed &&
+    return tracked.pull_state() != PullState::settled && tracked.is_active(time) &&
            time - *tracked.changed < kTimeToSettle;
   });
 }
@@ -263,12 +284,13 @@ std::vector<LostPull> ConsumerWatch::lost_pulls() const {
   const std::lock_guard lock(mutex_);
   std::vector<LostPull> lost;
   for (const auto& [key, tracked] : consumers_) {
-    if (!tracked.has_lost_request() || tracked.deliveries.in_window() < kMinDeliveries) continue;
-    lost.push_back({tracked.path, tracked.account, *tracked.unasked_since, tracked.deliveries});
+    if (tracked.pull_state() != PullState::lost || tracked.deliveries.in_window() < kMinDeliveries)
+      continue;
+    lost.push_back({tracked.path, tracked.account, *tracked.no_request_since, tracked.deliveries});
     for (const auto& [other_key, other] : consumers_) {
-      if (other.account == tracked.account && !other.has_lost_request() &&
+      if (other.account == tracked.account && other.pull_state() != PullState::lost &&
           other.is_active(tracked.seen) &&
-          other.advanced <= *tracked.unasked_since + kPullRetryTime / 2)
+          other.advanced <= *tracked.no_request_since + kPullRetryTime / 2)
         lost.back().bystanders.push_back(other.deliveries);
     }
   }
@@ -279,8 +301,8 @@ std::vector<std::string> ConsumerWatch::stalled_consumers() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> stalled;
   for (const auto& [key, tracked] : consumers_) {
-    if (tracked.has_lost_request() && tracked.unacknowledged == 0 &&
-        tracked.seen - *tracked.unasked_since >= kPullRetryTime)
+    if (tracked.pull_state() == PullState::lost && tracked.unacknowledged == 0 &&
+        tracked.seen - *tracked.no_request_since >= kPullRetryTime)
       stalled.push_back(tracked.path);
   }
   return stalled;

@@ -111,6 +111,13 @@ class ConsumerWatch {
   ConsumerPause longest_pause() const;
 
  private:
+  // Whether the client's pull request has survived the last change of leader or replica count.
+  enum class PullState {
+    settled,      // there was no change, or a request or a delivery has followed it
+    unconfirmed,  // none has followed yet, but the client may be busy or have nothing to fetch
+    lost,         // messages have been waiting for longer than the client's own pauses explain
+  };
+
   struct TrackedConsumer {
     std::string path;
     std::string account;
@@ -121,20 +128,20 @@ class ConsumerWatch {
     base::Time seen{};
     base::Time advanced{};
     bool pulls = false;
-    bool is_asked = false;
+    bool has_request = false;
     bool has_long_jobs = false;
-    bool may_lack_acknowledgments = false;  // acks were in flight during the change
+    bool may_have_lost_acks = false;  // acks were in flight during the change
     std::uint64_t unacknowledged = 0;
-    base::nanoseconds longest_break{};
-    std::optional<base::Time> changed;        // last change with no pull request since
-    std::optional<base::Time> unasked_since;  // since when messages are pending but not pulled
-    std::optional<base::Time> waiting_since;  // when messages started waiting
-    bool is_pause_ours = false;
+    base::nanoseconds longest_own_pause{};
+    std::optional<base::Time> changed;           // last change with no pull request since
+    std::optional<base::Time> no_request_since;  // since when messages are pending but not pulled
+    std::optional<base::Time> waiting_since;     // when messages started waiting
+    bool is_pause_after_change = false;  // otherwise it does not count toward longest_pause()
 
     bool is_active(base::Time time) const;
     bool is_busy() const;
-    bool has_lost_request() const;
-    void note_unasked(bool is_unasked);
+    PullState pull_state() const;
+    void track_missing_request(bool is_missing);
   };
 
   void update(TrackedConsumer& tracked, const RaftGroupView& group, const GroupReplica& leader);
