@@ -517,7 +517,7 @@ findings::Findings Analysis::new_errors() const {
 std::string Analysis::describe_coverage(std::vector<std::string> unobserved) const {
   std::vector<std::string> uncovered;
   std::ranges::set_difference(applications_, tested_clients_, std::back_inserter(uncovered));
-  const auto passed_logins = applications_.size() - uncovered.size();
+  const auto passed_applications = applications_.size() - uncovered.size();
   std::size_t passed_streams = 0;
   std::size_t idle_streams = 0;
   for (const auto& [key, stream] : streams_) {
@@ -542,7 +542,7 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
   std::ranges::move(unobserved, std::back_inserter(uncovered));
 
   std::vector<std::string> passed;
-  for (const auto& [count, noun] : {std::pair(passed_logins, "login"),
+  for (const auto& [count, noun] : {std::pair(passed_applications, "application"),
                                     {passed_streams, "stream"},
                                     {passed_requests, "request type"}}) {
     if (count > 0) passed.push_back(base::count_of(count, noun));

@@ -13,7 +13,7 @@ namespace output {
 namespace {
 
 // Returns the last entry of the step. A retry after a resume adds another entry.
-StepResult* last_of(std::vector<StepResult>& steps, const std::string& id) {
+StepResult* find_last_attempt(std::vector<StepResult>& steps, const std::string& id) {
   for (auto at = steps.rbegin(); at != steps.rend(); ++at) {
     if (at->id == id) return &*at;
   }
@@ -44,7 +44,7 @@ void apply_event(RunResult& result, const run::Event& event) {
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;
   }
-  auto* step = event.step.empty() ? nullptr : last_of(result.steps, event.step);
+  auto* step = event.step.empty() ? nullptr : find_last_attempt(result.steps, event.step);
   // Approval and hold events refer to the next step, so they must not update an earlier attempt.
   if (step == nullptr || event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;
   step->took = event.time - step->started_at;

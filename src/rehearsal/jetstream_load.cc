@@ -713,9 +713,9 @@ std::string state_text(const nats::StreamState& state) {
 // Returns whether a replica has the same messages as the leader. A replica of a work queue or of a
 // stream with interest retention may still have acknowledged messages after a restart, until it
 // becomes the leader. Source: nats-server issue 3368; seen with 2.10.27 and 2.15.1.
-bool is_same(const nats::StreamDetail& replica,
-             const nats::StreamDetail& leader,
-             bool may_leader_keep_more) {
+bool matches_leader(const nats::StreamDetail& replica,
+                    const nats::StreamDetail& leader,
+                    bool may_leader_keep_more) {
   const auto& own = replica.state;
   const auto& wanted = leader.state;
   if (leader.config.retention == "limits")
@@ -738,7 +738,7 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
     }
     const bool may_keep_more = cluster::may_keep_removed_messages(groups, group, {});
     for (const auto& copy : group.replicas) {
-      if (is_same(*copy.stream, *leader->stream, may_keep_more)) continue;
+      if (matches_leader(*copy.stream, *leader->stream, may_keep_more)) continue;
       differences.push_back(fmt::format("{}: leader {} has {}, but replica {} has {}",
                                         group.name(),
                                         leader->node,

@@ -164,7 +164,8 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
     {Reason::application_errors,
      "application-errors",
      kImpactOrUnverified,
-     "All servers were updated, but requests, publishes or logins that used to work keep failing."},
+     "All servers were updated, but requests, publishes or connections that used to work keep "
+     "failing."},
     {Reason::not_rehearsed,
      "not-rehearsed",
      kImpactOrUnverified,

@@ -11,9 +11,9 @@ namespace actions {
 
 namespace {
 
-base::Result<void> refuse_risks(Context& context,
-                                const BestEffortTask& task,
-                                const Failures& failures) {
+base::Result<void> require_accepted_risks(Context& context,
+                                          const BestEffortTask& task,
+                                          const Failures& failures) {
   // Poll again to skip groups that failed only because an application deleted them.
   const auto now = TRY(poll_all_streams(context));
   findings::Findings risks;
@@ -48,7 +48,7 @@ base::Result<void> run_best_effort(Context& context, const BestEffortTask& task)
   }
   if (failures->empty()) return {};
   if (task.undo) TRY(task.undo(keys_of(*failures)));
-  if (task.risk) TRY(refuse_risks(context, task, *failures));
+  if (task.risk) TRY(require_accepted_risks(context, task, *failures));
   note_failures(context, task.failure, *failures);
   return {};
 }

@@ -2,10 +2,10 @@
 #include "platform/kubernetes/blocked_member.h"
 
 #include "base/log.h"
+#include "platform/kubernetes/pod_differences.h"
 #include "platform/kubernetes/stateful_set_client.h"
 #include "platform/kubernetes/temporary_pod.h"
 #include "platform/kubernetes/trial_pod.h"
-#include "src/platform/kubernetes/pod_differences.h"
 
 #include <algorithm>
 
