@@ -21,10 +21,10 @@ namespace {
 constexpr int kFirst = 10240;
 constexpr int kLast = 24999;
 
+// Binds without SO_REUSEADDR, which also rejects a port with connections in TIME_WAIT. Tests can
+// therefore use the port whether or not they set that option.
 bool can_listen(int port) {
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(static_cast<std::uint16_t>(port));

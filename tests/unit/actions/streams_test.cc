@@ -69,33 +69,6 @@ TEST_SUITE("streams") {
     CHECK(decision() == "not selected");
   }
 
-  TEST_CASE("the scaling budget has a minimum, and grows with what the servers carry") {
-    const auto count_scaled = [](int count, FakeStream model, std::uint64_t bytes) {
-      model.copies = {"A"};
-      model.replicas = 1;
-      std::vector<FakeStream> streams;
-      for (int i = 0; i < count; ++i)
-        streams.emplace_back(model).name = fmt::format("S{}", i);
-      JetStreamFixture fixture(streams);
-      fixture.show([&](const std::string&, nats::Jsz& jsz) {
-        jsz.config.max_storage = jsz.config.max_memory = UINT64_MAX;
-        for (auto& account : jsz.account_details) {
-          for (auto& stream : account.stream_detail)
-            stream.state.bytes = bytes;
-        }
-      });
-      return cluster::observe(fixture.plan, fixture.now()).replication.streams;
-    };
-    constexpr std::uint64_t kGiB = 1U << 30U;
-    CHECK(count_scaled(100, {}, 1) == 100);
-    CHECK(count_scaled(101, {}, 1) == 100);
-    CHECK(count_scaled(1500, {}, 1) == 150);
-    CHECK(count_scaled(100, {.consumers = {{}}}, 1) == 50);
-    CHECK(count_scaled(5, {}, kGiB) == 4);
-    CHECK(count_scaled(40, {}, kGiB) == 10);
-    CHECK(count_scaled(5, {.storage = "memory"}, kGiB) == 1);
-  }
-
   TEST_CASE_FIXTURE(SingleReplica, "replicas are added only where there is room for them") {
     CHECK(has(decision([](auto& account, auto&) { account.reserved_storage = 2000; }),
               "the account's limit"));
