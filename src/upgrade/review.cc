@@ -422,8 +422,31 @@ Review review_cluster(const Session& session,
   return review;
 }
 
+namespace {
+
+// A mistyped pattern would let the intended stream go offline.
+base::Result<void> verify_keep_online(const Session& session, const Review& review) {
+  std::string unmatched;
+  for (const auto& pattern : session.source.keep_online) {
+    if (pattern == "all" || pattern == "none") continue;
+    const auto groups = cluster::shared_raft_groups(review.now);
+    const bool has_match = std::ranges::any_of(*groups, [&](const auto& entry) {
+      const auto& group = entry.second;
+      return plan::matches_asset({pattern}, group.account, group.stream, group.consumer);
+    });
+    if (!has_match) unmatched += (unmatched.empty() ? "" : ", ") + pattern;
+  }
+  if (unmatched.empty()) return {};
+  return base::Error(base::ErrorCode::invalid,
+                     "--keep-online: no stream matches " + unmatched +
+                         "; use STREAM, ACCOUNT/STREAM, ACCOUNT/*, all or none");
+}
+
+}  // namespace
+
 int verify_names(const Session& session, const Review& review) {
-  const auto verified = operation_for(review).verify_names(session, review);
+  auto verified = operation_for(review).verify_names(session, review);
+  if (verified) verified = verify_keep_online(session, review);
   if (verified) return run::kSuccess;
   return output::fail(session.settings.output, run::Reason::usage_error, verified.error().what);
 }
