@@ -36,8 +36,7 @@ base::nanoseconds growing_interval(base::nanoseconds waited) {
 // The PID of a server in a container is of no use to the operator.
 std::string name_process(const plan::Node& node, const base::ProcessId& id) {
   if (!platform::traits_of(node.executor).uses_images) return fmt::format("process {}", id.pid);
-  return node.executor.pod.empty() ? "container " + node.executor.container
-                                   : "Pod " + node.executor.pod;
+  return "its container";
 }
 
 // Retries for up to the gate timeout on Kubernetes, where a Pod may stay pending, for example until
@@ -201,7 +200,9 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
   const auto id = TRY(start_server(context, node, *executor, spec));
   if (node.name == context.step.node) context.started = id;
-  base::report_progress(fmt::format("{}: started ({})", node.name, name_process(node, id)));
+  base::report_progress(platform::traits_of(node.executor).uses_images
+                            ? node.name + ": started"
+                            : fmt::format("{}: started (process {})", node.name, id.pid));
   context.poller.add(node);
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};

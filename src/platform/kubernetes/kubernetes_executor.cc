@@ -115,9 +115,10 @@ Result<Facts> KubernetesExecutor::facts() {
   facts.active_release = active_release(stateful_set, record);
   facts.next_image = stateful_set.image;
   // An outdated Pod may be unschedulable because of its template, and then has to be replaced.
-  facts.is_restarting = stateful_set.has_pod(pod_) &&
-                        (!found || found->terminating || is_starting(*found) ||
-                         (is_pending(*found) && found->revision == stateful_set.revision));
+  facts.is_restarting =
+      stateful_set.has_pod(pod_) &&
+      (!found || found->terminating || is_starting(*found) ||
+       (is_pending(*found) && !is_image_error(*found) && found->revision == stateful_set.revision));
   for (const auto& [version, image] : record.releases)
     facts.releases.push_back(version);
   if (found)
