@@ -27,10 +27,13 @@ function(use_apt_proxy)
   endif()
 endfunction()
 
-# fetch_source(<variable> DEBIAN <path in the mirror> <SHA-256> UPSTREAM <URL> <SHA-256> <name in the cache>): sets the variable to a
-# file in the cache that has its checksum. The file is downloaded from the Debian mirror or else from upstream, if the cache lacks it.
+# fetch_source(<variable> DEBIAN <path in the mirror> <SHA-256> UPSTREAM <URL> <SHA-256> <name in the cache> [OR_NEWER]): sets the variable
+# to a file in the cache that has its checksum. If the cache lacks it, it is downloaded from the Debian mirror, or else from upstream.
+#
+# Debian deletes a file from testing and backports when a newer release supersedes it. With OR_NEWER, that release is the last resort,
+# except for the static programs, which must be reproducible.
 function(fetch_source variable)
-  cmake_parse_arguments(S "" "" "DEBIAN;UPSTREAM" ${ARGN})
+  cmake_parse_arguments(S OR_NEWER "" "DEBIAN;UPSTREAM" ${ARGN})
   list(POP_FRONT S_DEBIAN path DEBIAN_sum)
   list(POP_FRONT S_UPSTREAM UPSTREAM_url UPSTREAM_sum UPSTREAM_name)
   cmake_path(GET path FILENAME DEBIAN_name)
@@ -73,5 +76,16 @@ function(fetch_source variable)
     file(REMOVE ${file}.${unique})
     string(APPEND failures " ${${origin}_url}: ${reason}\n")
   endforeach()
+
+  if(S_OR_NEWER AND mirror AND NOT STATIC_PROGRAMS)
+    execute_process(COMMAND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/fetch-newer-source ${mirror} ${DEBIAN_name} ${SOURCE_CACHE}/newer
+                    OUTPUT_VARIABLE file OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+    if(file)
+      message(NOTICE "${DEBIAN_name} cannot be downloaded, so this build uses a newer release from Debian: ${file}")
+      set(${variable} ${file} PARENT_SCOPE)
+      return()
+    endif()
+    string(APPEND failures " ${mirror}: no newer release is available\n")
+  endif()
   message(FATAL_ERROR "The build needs ${UPSTREAM_name} and cannot download it.\n${failures}${remedy}")
 endfunction()

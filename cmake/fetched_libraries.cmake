@@ -8,11 +8,15 @@ fetch_source(libnats_archive
   DEBIAN pool/main/n/nats.c/nats.c_${LIBNATS_VERSION}.orig.tar.gz ${libnats_sum}
   UPSTREAM https://github.com/nats-io/nats.c/archive/refs/tags/v${LIBNATS_VERSION}.tar.gz ${libnats_sum} nats.c-${LIBNATS_VERSION}.tar.gz)
 
-set(HTTPLIB_VERSION 0.41.0)
+set(HTTPLIB_VERSION 0.72.0)
 fetch_source(httplib_source
-  DEBIAN pool/main/c/cpp-httplib/cpp-httplib_${HTTPLIB_VERSION}+ds.orig.tar.xz 7acb492bffdd95165677d22145c2c4890e6432c5ef53d0f781defe8dec48f567
+  DEBIAN pool/main/c/cpp-httplib/cpp-httplib_${HTTPLIB_VERSION}+ds.orig.tar.xz bcb4f30309d1045bf6f2c23fc80f14e362008f306a3cc8fe422531f75cbe35db
   UPSTREAM https://raw.githubusercontent.com/yhirose/cpp-httplib/v${HTTPLIB_VERSION}/httplib.h
-           e9112546cbae828180f72c2ae6da4bfd8d15ae38138bd99b898e5e30128acc28 httplib-${HTTPLIB_VERSION}.h)
+           f80415b523826eba32ce12cbcea998e90b0af70074216335baa1b61c677e5ed6 httplib-${HTTPLIB_VERSION}.h
+  OR_NEWER)
+if(httplib_source MATCHES "/cpp-httplib_([0-9.]*[0-9])[^/]*$")
+  set(HTTPLIB_VERSION ${CMAKE_MATCH_1})
+endif()
 
 set(CHART_JS_VERSION 3.9.1)
 fetch_source(chart_js_archive
@@ -66,7 +70,7 @@ block()
 endblock()
 
 block()
-  if(httplib_source MATCHES "\\.xz$")
+  if(NOT httplib_source MATCHES "\\.h$")
     file(ARCHIVE_EXTRACT INPUT ${httplib_source} DESTINATION ${FETCHED}/httplib-${HTTPLIB_VERSION} PATTERNS */httplib.h)
     file(GLOB httplib_source ${FETCHED}/httplib-${HTTPLIB_VERSION}/*/httplib.h)
   endif()

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdio>
+#include <stdexcept>
 #include <string>
 
 namespace support {
@@ -19,6 +20,14 @@ inline std::atomic<bool> has_skipped = false;
 inline void skip(const std::string& reason) {
   std::fprintf(stderr, "skipped: %s\n", reason.c_str());
   has_skipped = true;
+}
+
+inline constexpr const char* kSkipPrefix = "skipped: ";
+
+// Like skip(), but also ends the test. For helpers that cannot return from it.
+[[noreturn]] inline void skip_rest(const std::string& reason) {
+  has_skipped = true;
+  throw std::runtime_error(kSkipPrefix + reason);
 }
 
 }  // namespace support

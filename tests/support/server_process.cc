@@ -3,6 +3,7 @@
 
 #include "nats/version.h"
 #include "tests/project_paths.h"
+#include "tests/skip.h"
 #include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 #include "tests/support/wire.h"
@@ -80,11 +81,13 @@ std::vector<Release> Release::installed() {
 }
 
 Release Release::real(const std::string& line) {
-  const auto series = (line == "newest" ? "2.15" : line) + ".";  // as in get-nats-servers
+  const std::string newest = "2.15.";  // as in get-nats-servers
+  const auto series = line == "newest" ? newest : line + ".";
   auto releases = installed();
   std::erase_if(releases, [&](const Release& release) {
     return !(release.version + ".").starts_with(series);
   });
+  if (releases.empty() && series == newest) skip_rest("nats-server " + newest + "x is missing");
   if (releases.empty()) {
     throw std::runtime_error("no nats-server " + line + " in " + servers_directory().string() +
                              ": run tests/support/get-nats-servers");

@@ -25,7 +25,8 @@ struct Release {
 
   // The last real nats-server of a series such as "2.10", or of the "newest" one that the tests know. Searched
   // in $NATS_SERVERS/VERSION, by default where tests/support/get-nats-servers installs them. Throws
-  // an error with instructions if there is none: a missing server must not let tests pass.
+  // an error with instructions if there is none: a missing server must not let tests pass. If the
+  // newest one is missing, the test is skipped, because Debian keeps it only for a while.
   static Release real(const std::string& line);
 
   // All real ones in that directory, oldest first.

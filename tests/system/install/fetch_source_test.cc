@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 
 // cmake/fetch_source.cmake, with directories as the mirror and as upstream.
 #include "base/process.h"
@@ -17,13 +18,13 @@ struct Sources {
   const std::string sum = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
   // Returns the output as one line, because CMake wraps its messages.
-  base::CommandResult fetch() const {
+  base::CommandResult fetch(const std::string& options = "") const {
     const auto script = dir.file("fetch.cmake",
                                  "cmake_minimum_required(VERSION 3.25)\ninclude(" +
                                      support::in_project("cmake/fetch_source.cmake") +
-                                     ")\nfetch_source(file DEBIAN pool/a.orig " + sum +
+                                     ")\nfetch_source(file DEBIAN pool/a_9.orig.tar.xz " + sum +
                                      " UPSTREAM file://" + (dir / "upstream/a").string() + " " +
-                                     sum + " a-1)\nmessage(\"got ${file}\")\n");
+                                     sum + " a-1 " + options + ")\nmessage(\"got ${file}\")\n");
     auto result = base::run_command(
         {.argv = {"cmake", "-P", script},
          .environment = {{"NATSCTL_SOURCES", dir / "cache"},
@@ -48,14 +49,14 @@ struct Sources {
 
 TEST_SUITE("fetched sources") {
   TEST_CASE_FIXTURE(Sources, "a source comes from the mirror, and then from the cache") {
-    const auto original = dir.file("mirror/pool/a.orig", content);
-    CHECK(fetch().output.find("cache/a.orig") != std::string::npos);
+    const auto original = dir.file("mirror/pool/a_9.orig.tar.xz", content);
+    CHECK(fetch().output.find("cache/a_9.orig.tar.xz") != std::string::npos);
     std::filesystem::remove(original);
     CHECK(fetch().ok());
   }
 
   TEST_CASE_FIXTURE(Sources, "a source is fetched from upstream if the mirror has the wrong file") {
-    dir.file("mirror/pool/a.orig", "forged");
+    dir.file("mirror/pool/a_9.orig.tar.xz", "forged");
     dir.file("upstream/a", content);
     CHECK(fetch().output.find("cache/a-1") != std::string::npos);
   }
@@ -64,6 +65,18 @@ TEST_SUITE("fetched sources") {
     fails_with("cannot download");
     dir.file("cache/a-1", content);
     CHECK(fetch().ok());
+  }
+
+  TEST_CASE_FIXTURE(Sources, "only a newer release replaces a source that is no longer available") {
+    dir.file("cache/newer/a_8.orig.tar.xz", "older");
+    CHECK_FALSE(fetch("OR_NEWER").ok());
+
+    const auto newer = dir.file("cache/newer/a_10.orig.tar.xz", "newer");
+    CHECK(fetch("OR_NEWER").output.find("got " + newer.string()) != std::string::npos);
+    CHECK_FALSE(fetch().ok());
+
+    dir.file("upstream/a", content);
+    CHECK(fetch("OR_NEWER").output.find("cache/a-1") != std::string::npos);
   }
 
   TEST_CASE_FIXTURE(Sources, "a file with a wrong checksum is never used") {

@@ -69,9 +69,18 @@ TEST_SUITE("install: scripts") {
         sha256sum *.gz | tee right | tr 0-4 5-9 | cut -c -66 | paste -d '' - <(ls *.gz) >SHA256SUMS)"));
     const std::string get = R"(export DEBIAN_MIRROR= NATS_SERVERS=servers
         NATSCTL_RELEASE_MIRROR=file://$PWD "$PROJECT/tests/support/get-nats-servers")";
-    CHECK_FALSE(succeeds(get));
+    succeeds(get);
     CHECK_MESSAGE(has("copy it to"), output);
+    CHECK_FALSE(std::filesystem::exists(dir / "servers/2.15.1"));
     CHECK_MESSAGE(succeeds("mv v2.15.1/{right,SHA256SUMS}; " + get), output);
     CHECK(std::filesystem::exists(dir / "servers/2.15.1/nats-server"));
+  }
+
+  TEST_CASE_FIXTURE(ScriptFixture, "only the nats-server from Debian testing is optional") {
+    const std::string get = R"(export DEBIAN_MIRROR= NATS_SERVERS=servers
+        NATSCTL_RELEASE_MIRROR=file://$PWD "$PROJECT/tests/support/get-nats-servers" )";
+    CHECK_FALSE(succeeds(get + "2.10"));
+    CHECK(succeeds(get + "2.15"));
+    CHECK_MESSAGE(has("are skipped"), output);
   }
 }
