@@ -57,6 +57,7 @@ base::Result<ImportedStream> resolve_import(const StreamImport& import,
         import.prefix + (import.prefix.ends_with('.') ? "" : ".") + import.subject;
   }
   if (stream.local_subject.empty()) stream.local_subject = stream.remote_subject;
+
   if (stream.keeps_subject() || !has_wildcard(stream.remote_subject)) return stream;
   stream.to_importer = TRY(make_import_transform("stream",
                                                  stream.remote_subject,
@@ -76,6 +77,7 @@ base::Result<ImportedService> resolve_import(const ServiceImport& import) {
     return service;
   }
   if (!has_wildcard(service.remote_subject)) return service;
+
   const std::string remote_subject = without_placeholders(service.remote_subject);
   const auto back = TRY(make_import_transform("service",
                                               service.local_subject,

@@ -23,9 +23,9 @@ const std::string* find_user(const std::vector<std::string>& users, const std::s
   return found != users.end() ? &*found : nullptr;
 }
 
-// Returns the user for a certificate subject or name: an exact match, otherwise a user whose
-// distinguished name has the same parts, preferably in the same order, otherwise one that equals
-// the name as printed by nats-server. Null if there is none.
+// Returns the user for a certificate subject or name, or null. In order of preference: an exact
+// match, a distinguished name with the same parts in the same order, one with the same parts in any
+// order, and the name as printed by nats-server.
 const std::string* match_distinguished_name(const std::string& name,
                                             const std::vector<std::string>& users) {
   if (const std::string* user = find_user(users, name)) return user;
@@ -181,6 +181,7 @@ const CalloutRules* Authenticator::service_for(const Credentials& credentials,
                                                const std::optional<Identity>& identity) const {
   if (!rules_.callout) return nullptr;
   const CalloutRules& callout = *rules_.callout;
+
   const std::string& presented_name = !credentials.nkey.empty()   ? credentials.nkey
                                       : !credentials.user.empty() ? credentials.user
                                                                   : credentials.token;
@@ -188,6 +189,7 @@ const CalloutRules* Authenticator::service_for(const Credentials& credentials,
                      identity && !identity->user.empty() ? identity->user : presented_name)) {
     return nullptr;
   }
+
   const bool has_account = identity && identity->account != anonymous_.account;
   const bool is_exempt = has_account && credentials.connection_type != ConnectionType::leafnode &&
                          !callout.allowed_accounts.empty() &&

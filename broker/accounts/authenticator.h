@@ -138,7 +138,7 @@ class Authenticator {
   // Source: nats-server server/auth.go (proxyCheck)
   std::optional<std::string> proxy_of(std::string_view signature, std::string_view nonce) const;
 
-  // Null unless in operator mode. In operator mode, log_in() (jwt_authentication.h) replaces
+  // Null unless in operator mode. In operator mode, authenticate_jwt() (jwt_authentication.h) replaces
   // authenticate().
   const std::shared_ptr<OperatorAccounts>& trusted() const { return trusted_; }
 

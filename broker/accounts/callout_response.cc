@@ -18,7 +18,7 @@ Error rejected(std::string reason) {
   return {ErrorCode::refused, std::move(reason)};
 }
 
-std::int64_t seconds(base::WallTime time) {
+std::int64_t to_unix_seconds(base::WallTime time) {
   return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
 }
 
@@ -40,6 +40,7 @@ base::Result<UserClaims> decode_response(const OpenCallout& callout,
   if (!response.error.empty()) {
     return rejected("Auth callout service returned an error: " + response.error);
   }
+
   if (callout.trusted != nullptr && !encrypted) {
     const std::string& signer =
         response.issuer_account.empty() ? response.claims.issuer : response.issuer_account;
@@ -81,6 +82,7 @@ base::Result<Account*> find_issuer_account(const OpenCallout& callout, UserClaim
                     " not permitted as valid account option for auth callout for account " +
                     in_quotes(service_account));
   }
+
   const auto found =
       callout.trusted->look_up(account_name, OperatorAccounts::Fetch::allow_blocking);
   if (!found) {
@@ -88,6 +90,7 @@ base::Result<Account*> find_issuer_account(const OpenCallout& callout, UserClaim
                     " for auth callout response on account " + in_quotes(service_account) + ": " +
                     found.error().what);
   }
+
   const auto known = (*found)->claims();
   if (known->signer(user.claims.issuer) == nullptr) {
     return rejected("User JWT issuer " + in_quotes(user.claims.issuer) + " is not known");
@@ -103,15 +106,16 @@ base::Result<Identity> verify_callout_response(const OpenCallout& callout,
                                                bool encrypted,
                                                AccountTable& accounts,
                                                base::WallTime now) {
-  UserClaims user = TRY(decode_response(callout, response, encrypted, seconds(now)));
+  UserClaims user = TRY(decode_response(callout, response, encrypted, to_unix_seconds(now)));
   const std::string& own = callout.account->name();
-  if (const Issues issues = check(user, seconds(now)); !issues.list.empty()) {
+  if (const Issues issues = check(user, to_unix_seconds(now)); !issues.list.empty()) {
     return rejected("Error validating user JWT: " + issues.list.front().text);
   }
   if (user.claims.subject != callout.user_nkey) {
     return rejected("Expected authorized user of " + in_quotes(callout.user_nkey) + " but got " +
                     in_quotes(user.claims.subject) + " on account " + in_quotes(own));
   }
+
   const auto until = allowed_until(user, now);
   if (!until) {
     return rejected("Authorized user on account " + in_quotes(own) +
@@ -122,6 +126,7 @@ base::Result<Identity> verify_callout_response(const OpenCallout& callout,
     return rejected("Authorized user on account " + in_quotes(own) +
                     " using invalid connection type");
   }
+
   Account* account =
       TRY(callout.trusted != nullptr ? find_issuer_account(callout, user)
                                      : find_audience_account(callout, user, accounts));
@@ -133,6 +138,7 @@ base::Result<Identity> verify_callout_response(const OpenCallout& callout,
         std::make_shared<const Permissions>(deny_callout_subject(std::move(permissions)));
   }
   identity.user = user.claims.name.empty() ? callout.user : user.claims.name;
+
   // As in nats-server, the limits in these claims are ignored.
   auto grant = std::make_shared<UserClaimsGrant>(*identity.grant);
   grant->from_callout = true;

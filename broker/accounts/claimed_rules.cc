@@ -45,6 +45,7 @@ bool is_activated(const ClaimedImport& import,
                   const KnownClaims* exporter,
                   std::int64_t now) {
   if (import.token.empty() || exporter == nullptr) return false;
+
   Issues issues;
   check_activation(import, importer, issues);
   const auto token = decode_token(import.token);
@@ -56,6 +57,7 @@ bool is_activated(const ClaimedImport& import,
       (!is_own_key && exporter->signer(token->issuer) == nullptr)) {
     return false;
   }
+
   const auto& exports = exporter->claims.exports;
   return std::none_of(exports.begin(), exports.end(), [&](const ClaimedExport& claimed_export) {
     const bool is_matching = claimed_export.kind == import.kind &&
@@ -78,6 +80,7 @@ AccountRules rules_of(const AccountClaims& claims,
       rules.stream_exports.push_back({claimed_export.subject, make_access(claimed_export)});
     }
   }
+
   for (const ClaimedImport& import : claims.imports) {
     const auto exporter = claims_of(import.account);
     const bool permitted = is_activated(import, claims.claims, exporter.get(), now);
@@ -97,6 +100,7 @@ AccountRules rules_of(const AccountClaims& claims,
                                       .allow_trace = import.allow_trace});
     }
   }
+
   rules.trace = {claims.trace_subject, claims.trace_percent == 0 ? 100 : claims.trace_percent};
   for (const ClaimedMapping& mapping : claims.mappings) {
     Mapping& rule = rules.mappings.emplace_back();
@@ -105,6 +109,7 @@ AccountRules rules_of(const AccountClaims& claims,
       rule.destinations.push_back({subject, static_cast<int>(weight), cluster});
     }
   }
+
   rules.limits.max_connections = claims.limits.connections;
   rules.limits.max_subscriptions = claims.limits.subscriptions;
   rules.limits.max_payload = claims.limits.payload;

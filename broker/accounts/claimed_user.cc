@@ -76,6 +76,7 @@ Identity make_identity(const UserClaims& user, Account& account, base::WallTime 
   grant->max_payload = user.limits.payload;
   grant->until = until;
   grant->account_claims = account.claims();
+
   Identity identity{user.claims.subject, &account};
   auto rules = rules_of(user.limits.permissions);
   if (const KnownClaims* known = grant->account_claims.get()) {

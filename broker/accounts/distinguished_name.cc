@@ -91,7 +91,7 @@ bool DistinguishedName::has_parts_of(const DistinguishedName& other) const {
       parts_.begin(), parts_.end(), other.parts_.begin(), other.parts_.end());
 }
 
-// Last values first, which is the order in the certificate.
+// Returns the attributes of `type` in certificate order, which is the reverse of the string form.
 std::vector<std::string> DistinguishedName::values_of(std::string_view type) const {
   std::vector<std::string> values;
   for (auto part = parts_.rbegin(); part != parts_.rend(); ++part) {

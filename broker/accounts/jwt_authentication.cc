@@ -45,6 +45,7 @@ base::Result<void> check_restrictions(const UserClaims& user,
   if (account.claims.revokes(user.claims.subject, user.claims.issued)) {
     return refused("User authentication revoked");
   }
+
   const bool is_allowed_source =
       limits.sources.empty() ||
       std::any_of(limits.sources.begin(), limits.sources.end(), [&](const std::string& network) {
@@ -54,9 +55,9 @@ base::Result<void> check_restrictions(const UserClaims& user,
   return {};
 }
 
-base::Result<Identity> identify(OperatorAccounts& accounts,
-                                const Credentials& credentials,
-                                OperatorAccounts::Fetch fetch) {
+base::Result<Identity> authenticate_user_jwt(OperatorAccounts& accounts,
+                                             const Credentials& credentials,
+                                             OperatorAccounts::Fetch fetch) {
   const std::string& sentinel = accounts.rules().default_sentinel;
   if (credentials.jwt.empty() && sentinel.empty())
     return refused("Authentication requires a user JWT");
@@ -65,17 +66,20 @@ base::Result<Identity> identify(OperatorAccounts& accounts,
   if (!decoded) return std::move(decoded).error().in("User JWT not valid");
   UserClaims& user = *decoded;
   if (check(user, accounts.now_seconds()).block(true)) return refused("User JWT no longer valid");
+
   const auto& pinned = accounts.rules().pinned_accounts;
   if (!pinned.empty() && !base::contains(pinned, user.account())) {
     accounts.count_pinned_account_failure();
     return refused("Account " + user.account() + " not listed as operator pinned account");
   }
+
   auto found = accounts.look_up(user.account(), fetch);
   if (!found) return std::move(found).error().in("Account JWT lookup error");
   const auto claims = (*found)->claims();
   if (!accounts.rules().trusts(claims->claims.claims.issuer)) {
     return refused("Account JWT not signed by trusted operator");
   }
+
   user.limits = TRY(limits_of(user, *claims));
   if (claims->claims.is_expired(accounts.now_seconds())) {
     return refused("Account JWT has expired");
@@ -88,10 +92,10 @@ base::Result<Identity> identify(OperatorAccounts& accounts,
 
 }  // namespace
 
-JwtLogin log_in(OperatorAccounts& accounts,
-                const Credentials& credentials,
-                OperatorAccounts::Fetch fetch) {
-  auto identity = identify(accounts, credentials, fetch);
+JwtLogin authenticate_jwt(OperatorAccounts& accounts,
+                          const Credentials& credentials,
+                          OperatorAccounts::Fetch fetch) {
+  auto identity = authenticate_user_jwt(accounts, credentials, fetch);
   if (identity) return {.identity = *std::move(identity)};
   const Error& error = identity.error();
   return {.error = error.what,

@@ -20,9 +20,9 @@ struct JwtLogin {
   bool needs_fetch = false;
 };
 
-JwtLogin log_in(OperatorAccounts& accounts,
-                const Credentials& credentials,
-                OperatorAccounts::Fetch fetch);
+JwtLogin authenticate_jwt(OperatorAccounts& accounts,
+                          const Credentials& credentials,
+                          OperatorAccounts::Fetch fetch);
 
 // Returns true if the account's claims changed since the login.
 bool is_outdated(const JwtLogin& login);

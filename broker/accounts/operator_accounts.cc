@@ -57,6 +57,7 @@ base::Result<Account*> OperatorAccounts::look_up(const std::string& key, Fetch f
   if (known != nullptr && now_() - known->updated < kMinClaimsAge) {
     return Error(ErrorCode::invalid, "account expired");
   }
+
   if (resolver_ == nullptr) return Error(ErrorCode::not_found, "account missing");
   if (!nats::is_nkey(key, nats::NkeyKind::account)) {
     return Error(ErrorCode::invalid, "will only fetch valid account keys");
@@ -69,6 +70,7 @@ base::Result<Account*> OperatorAccounts::look_up(const std::string& key, Fetch f
     }
     return token.error();
   }
+
   if (account == nullptr) {
     TRY(verify(key, *token));  // do not create accounts for invalid claims
     account = &accounts_.add(key);
@@ -78,8 +80,7 @@ base::Result<Account*> OperatorAccounts::look_up(const std::string& key, Fetch f
   return account;
 }
 
-// Also fetches the accounts that this one imports from. Those that are unavailable are fetched when
-// needed.
+// Looks up the accounts that `account` imports from. Unavailable accounts are fetched on demand.
 void OperatorAccounts::look_up_exporters(const Account& account, Fetch fetch) {
   const auto known = account.claims();
   for (const ClaimedImport& import : known->claims.imports) {

@@ -33,7 +33,7 @@ bool is_digit(char c) {
 // comparison. Thread-safe.
 class Comparisons {
  public:
-  // Digest of both texts. Valid in this process only.
+  // Returns the cache key of a comparison, salted with a per-process secret.
   std::string digest(const std::string& configured, const std::string& given) const {
     return base::sha256(secret_ + configured + ' ' + given);
   }

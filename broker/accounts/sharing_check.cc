@@ -21,7 +21,7 @@ constexpr char kTooDeep[] = "search cycle depth exhausted";
 // Returns the last export of exactly this subject, otherwise the first one that covers it; null if
 // there is none.
 template <class Export>
-const Export* find(const std::vector<Export>& exports, std::string_view subject) {
+const Export* find_best_export(const std::vector<Export>& exports, std::string_view subject) {
   const auto exact = std::find_if(exports.rbegin(), exports.rend(), [&](const Export& each) {
     return each.subject == subject;
   });
@@ -39,7 +39,7 @@ bool grants_access(const ExportAccess& access,
                    bool permitted) {
   if (access.is_public()) return true;
   if (access.account_position > 0) {
-    // An export with an account position is not available under its own subject.
+    // With an account token position, the export's wildcard subject itself cannot be imported.
     const auto tokens = base::split(subject, '.');
     return !by_name && access.account_position <= tokens.size() &&
            tokens[access.account_position - 1] == importer;
@@ -79,6 +79,7 @@ class Check {
         check_latency(account, each);
       }
     }
+
     for (const AccountRules& account : accounts_) {
       for (const StreamImport& each : account.stream_imports)
         check_import("stream", account, each);
@@ -91,7 +92,7 @@ class Check {
   }
 
  private:
-  // The imports added already, with their source and subjects.
+  // An import that has passed the checks, with its exporting account and subjects.
   struct Imported {
     const AccountRules* from;
     std::string remote_subject;
@@ -152,6 +153,7 @@ class Check {
                          const AccountRules& from,
                          const StreamImport& import) {
     if (!may_import(from, importer.name, import)) return refused("stream import not authorized");
+
     auto& imports = streams_[importer.name];
     // Compares the subject with its placeholders, as nats-server does to detect cycles.
     std::string local_subject = import.to.empty() ? import.subject : import.to;
@@ -159,8 +161,9 @@ class Check {
       local_subject = import.prefix + (import.prefix.ends_with('.') ? "" : ".") + import.subject;
     for (const std::string& name : {local_subject, import.subject}) {
       Visited visited = {importer.name};
-      TRY(stream_cycle(from, name, visited));
+      TRY(check_stream_cycle(from, name, visited));
     }
+
     auto resolved = TRY(resolve_import(import));
     for (const Imported& other : imports) {
       if (other.from == &from && other.remote_subject == import.subject)
@@ -177,11 +180,13 @@ class Check {
     if (!is_valid_subject(local_subject) || !is_valid_subject(import.subject))
       return refused("sublist: invalid subject");
     if (!may_import(from, importer.name, import)) return refused("service import not authorized");
+
     Visited visited = {importer.name};
-    TRY(service_cycle(
+    TRY(check_service_cycle(
         from,
         has_wildcard(import.subject) ? without_placeholders(local_subject) : local_subject,
         visited));
+
     auto resolved = TRY(resolve_import(import));
     auto& imports = services_[importer.name];
     for (const Imported& other : imports) {
@@ -197,9 +202,9 @@ class Check {
 
   // Returns an error if `account` exports `subject` and obtains it, directly or indirectly, from an
   // account in `visited`.
-  base::Result<void> stream_cycle(const AccountRules& account,
-                                  const std::string& subject,
-                                  Visited& visited) {
+  base::Result<void> check_stream_cycle(const AccountRules& account,
+                                        const std::string& subject,
+                                        Visited& visited) {
     if (visited.size() >= kMaxCycleLength) return refused(kTooDeep);
     const bool exported =
         std::any_of(account.stream_exports.begin(),
@@ -210,24 +215,25 @@ class Check {
       if (!overlaps(subject, import.local_subject)) continue;
       if (visited.contains(import.from->name)) return refused(kCycle);
       visited.insert(account.name);
-      TRY(stream_cycle(*import.from,
-                       covers(subject, import.local_subject) ? import.local_subject : subject,
-                       visited));
+      TRY(check_stream_cycle(*import.from,
+                             covers(subject, import.local_subject) ? import.local_subject : subject,
+                             visited));
     }
     return {};
   }
 
-  base::Result<void> service_cycle(const AccountRules& account,
-                                   const std::string& subject,
-                                   Visited& visited) {
+  base::Result<void> check_service_cycle(const AccountRules& account,
+                                         const std::string& subject,
+                                         Visited& visited) {
     if (visited.size() >= kMaxCycleLength) return refused(kTooDeep);
     for (const Imported& import : services_[account.name]) {
       if (!overlaps(subject, import.remote_subject)) continue;
       if (visited.contains(import.from->name)) return refused(kCycle);
       visited.insert(account.name);
-      TRY(service_cycle(*import.from,
-                        covers(subject, import.local_subject) ? import.local_subject : subject,
-                        visited));
+      TRY(check_service_cycle(
+          *import.from,
+          covers(subject, import.local_subject) ? import.local_subject : subject,
+          visited));
     }
     return {};
   }
@@ -256,12 +262,12 @@ bool may_import(const AccountRules& exporter,
 
 const StreamExport* find_export(const std::vector<StreamExport>& exports,
                                 std::string_view subject) {
-  return find(exports, subject);
+  return find_best_export(exports, subject);
 }
 
 const ServiceExport* find_export(const std::vector<ServiceExport>& exports,
                                  std::string_view subject) {
-  return find(exports, subject);
+  return find_best_export(exports, subject);
 }
 
 std::vector<std::string> check_sharing(const std::vector<AccountRules>& accounts,

@@ -112,6 +112,7 @@ void read_signing_keys(JsonReader& in, AccountClaims& account) {
       continue;
     }
     if (!item.is_object()) continue;  // ignored, as in nats-server
+
     std::string kind;
     std::string key;
     UserLimits scope;
@@ -184,7 +185,7 @@ void check_signing_keys(const AccountClaims& account, Issues& issues) {
   }
 }
 
-void check_counts(const AccountClaims& account, Issues& issues) {
+void check_import_export_limits(const AccountClaims& account, Issues& issues) {
   const ClaimedLimits& limits = account.limits;
   const auto imports = static_cast<std::int64_t>(account.imports.size());
   const auto exports = static_cast<std::int64_t>(account.exports.size());
@@ -193,6 +194,7 @@ void check_counts(const AccountClaims& account, Issues& issues) {
     issues.error(many_imports);
   }
   if (limits.imports != kNoLimit && imports > limits.imports) issues.error(many_imports);
+
   if (limits.exports == kNoLimit) return;
   if (exports > limits.exports) {
     issues.error("the account contains more exports than allowed by the operator");
@@ -227,6 +229,7 @@ base::Result<AccountClaims> decode_account(std::string_view token) {
   if (account.claims.kind != ClaimKind::account) {
     return base::Error(base::ErrorCode::invalid, "not account claim");
   }
+
   JsonReader in(account.claims.body);
   in.with("nats", [&](JsonReader& nats) {
     nats.each("imports", [&](JsonReader& item) { read_import(item, account); })
@@ -257,7 +260,7 @@ Issues check(const AccountClaims& account, std::int64_t now) {
   check_permissions(account.default_permissions, issues);
   check_mappings(account, issues);
   check_authorization(account.authorization, issues);
-  check_counts(account, issues);
+  check_import_export_limits(account, issues);
   check_signing_keys(account, issues);
   const bool self_signed = nats::is_nkey(account.claims.issuer, nats::NkeyKind::account);
   if (self_signed && account.limits != ClaimedLimits{}) {

@@ -84,6 +84,7 @@ std::string encode(const AuthorizationRequest& request,
   if (request.tls) body.set("client_tls", to_json(*request.tls));
   body.set("type", "authorization_request");
   body.set("version", kVersion);
+
   Json claims = Json::object({{"aud", "nats-authorization-request"},
                               {"exp", expires},
                               {"iat", now},

@@ -45,6 +45,6 @@ std::string sign_token(const base::Json& claims, std::string_view seed);
 
 // Returns the token between two dashed marker lines, as in a .creds file, or the whole text if
 // there are no markers.
-std::string token_in(std::string_view text);
+std::string extract_jwt(std::string_view text);
 
 }  // namespace broker

@@ -18,7 +18,7 @@ void read_subjects(JsonReader& in, std::string_view key, ClaimedSubjects& out) {
 
 // For publish permissions, an empty `allow` list together with a `deny` list allows nothing.
 // Observed with 2.9.10, 2.10.27 and 2.15.1.
-void read_published(JsonReader& in, ClaimedSubjects& out) {
+void read_publish_permissions(JsonReader& in, ClaimedSubjects& out) {
   read_subjects(in, "pub", out);
   in.with("pub", [&](JsonReader& subjects) {
     const base::Json* allow = subjects.find("allow");
@@ -43,7 +43,7 @@ void read_sources(JsonReader& in, std::vector<std::string>& out) {
 }  // namespace
 
 void read_permissions(JsonReader& in, ClaimedPermissions& out) {
-  read_published(in, out.publish);
+  read_publish_permissions(in, out.publish);
   read_subjects(in, "sub", out.subscribe);
   in.with("resp", [&](JsonReader& responses) {
     out.responses.emplace();

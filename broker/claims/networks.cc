@@ -35,7 +35,7 @@ struct Network {
   std::size_t bits;
 };
 
-std::optional<Network> parse(const std::string& text) {
+std::optional<Network> parse_cidr(const std::string& text) {
   const auto slash = text.find('/');
   if (slash == std::string::npos) return std::nullopt;
   auto address = address_bytes(text.substr(0, slash));
@@ -48,11 +48,11 @@ std::optional<Network> parse(const std::string& text) {
 }  // namespace
 
 bool is_network(const std::string& text) {
-  return parse(text).has_value();
+  return parse_cidr(text).has_value();
 }
 
 bool network_contains(const std::string& network, const std::string& address) {
-  const auto net = parse(network);
+  const auto net = parse_cidr(network);
   const auto bytes = address_bytes(address);
   if (!net || !bytes || bytes->size() != net->address.size()) return false;
   for (std::size_t bit = 0; bit < net->bits; ++bit) {

@@ -37,11 +37,13 @@ void check_export(const ClaimedExport& claimed_export, Issues& issues) {
   if (claimed_export.kind == ShareKind::stream && !type.empty()) {
     issues.error("invalid response type for stream: " + base::in_quotes(type));
   }
+
   if (claimed_export.latency) check_latency(claimed_export, issues);
   if (claimed_export.response_threshold < 0) issues.error("negative response threshold is invalid");
   if (claimed_export.response_threshold > 0 && claimed_export.kind != ShareKind::service) {
     issues.error("response threshold only valid for services");
   }
+
   check_subject(claimed_export.subject, issues);
   if (claimed_export.account_token_position <= 0) return;
   const auto words = base::split(claimed_export.subject, '.');
@@ -58,7 +60,7 @@ void check_export(const ClaimedExport& claimed_export, Issues& issues) {
   }
 }
 
-void check_contained(const AccountClaims& account, ShareKind kind, Issues& issues) {
+void check_export_overlap(const AccountClaims& account, ShareKind kind, Issues& issues) {
   std::map<std::string, std::string> found;  // from a subject to the first one that it contains
   for (const ClaimedExport& inner : account.exports) {
     for (const ClaimedExport& outer : account.exports) {
@@ -123,6 +125,7 @@ void check_activation(const ClaimedImport& import, const Claims& importer, Issue
     return issues.error("import " + base::in_quotes(import.subject) +
                         " contains an invalid activation token");
   }
+
   std::string issuer_account;
   std::string subject;
   std::string kind;
@@ -133,6 +136,7 @@ void check_activation(const ClaimedImport& import, const Claims& importer, Issue
         .get(token->version == 1 ? "type" : "kind", kind)
         .get("issuer_account", issuer_account);
   });
+
   if (token->issuer != import.account && issuer_account != import.account) {
     issues.error("activation token doesn't match account for import " +
                  base::in_quotes(import.subject));
@@ -156,8 +160,8 @@ void check_activation(const ClaimedImport& import, const Claims& importer, Issue
 void check_exports(const AccountClaims& account, Issues& issues) {
   for (const ClaimedExport& claimed_export : account.exports)
     check_export(claimed_export, issues);
-  check_contained(account, ShareKind::service, issues);
-  check_contained(account, ShareKind::stream, issues);
+  check_export_overlap(account, ShareKind::service, issues);
+  check_export_overlap(account, ShareKind::stream, issues);
 }
 
 void check_imports(const AccountClaims& account, Issues& issues) {

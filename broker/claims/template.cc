@@ -13,7 +13,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-bool is_blank(const std::string& word) {
+bool is_placeholder(const std::string& word) {
   return word.starts_with("{{") && word.ends_with("}}");
 }
 
@@ -30,8 +30,8 @@ class Filler {
     if (name == "subject()") return {user_.claims.subject};
     if (name == "account-name()") return {account_.name};
     if (name == "account-subject()") return {user_.issuer_account};
-    if (const auto tag = argument(name, "tag(")) return tagged(user_.claims.tags, *tag);
-    if (const auto tag = argument(name, "account-tag(")) return tagged(account_.tags, *tag);
+    if (const auto tag = argument(name, "tag(")) return tag_values(user_.claims.tags, *tag);
+    if (const auto tag = argument(name, "account-tag(")) return tag_values(account_.tags, *tag);
     return {" "};
   }
 
@@ -41,7 +41,7 @@ class Filler {
     return name.substr(function.size(), name.size() - function.size() - 1);
   }
 
-  static Words tagged(const Words& tags, const std::string& tag) {
+  static Words tag_values(const Words& tags, const std::string& tag) {
     Words values;
     for (const std::string& entry : tags) {
       if (entry.starts_with(tag + ":")) values.push_back(entry.substr(tag.size() + 1));
@@ -55,11 +55,11 @@ class Filler {
 };
 
 // Returns the subjects that result from a template subject: one for each combination of values.
-Words subjects_of(const std::string& subject, const Filler& filler) {
+Words expand_subject(const std::string& subject, const Filler& filler) {
   Words subjects = {""};
   bool first = true;
   for (const std::string& word : base::split(subject, '.')) {
-    const Words choices = is_blank(word) ? filler.fill(word) : Words{word};
+    const Words choices = is_placeholder(word) ? filler.fill(word) : Words{word};
     Words longer;
     for (const std::string& prefix : subjects) {
       for (const std::string& choice : choices)
@@ -75,13 +75,13 @@ Words subjects_of(const std::string& subject, const Filler& filler) {
 bool fill_list(Words& list, const Filler& filler) {
   const bool any = std::any_of(list.begin(), list.end(), [](const std::string& subject) {
     const auto words = base::split(subject, '.');
-    return std::any_of(words.begin(), words.end(), is_blank);
+    return std::any_of(words.begin(), words.end(), is_placeholder);
   });
   if (!any) return true;
   Words filled;
   bool is_valid = true;
   for (const std::string& subject : list) {
-    for (std::string& made : subjects_of(subject, filler)) {
+    for (std::string& made : expand_subject(subject, filler)) {
       is_valid_subject(made) ? filled.push_back(std::move(made)) : void(is_valid = false);
     }
   }

@@ -8,6 +8,7 @@ namespace broker {
 base::Result<UserClaims> read_user(Claims claims) {
   if (claims.kind != ClaimKind::user)
     return base::Error(base::ErrorCode::invalid, "not user claim");
+
   UserClaims user;
   // In version 1, a missing limit means unlimited, and issuer_account is outside of the "nats"
   // object.
@@ -24,6 +25,7 @@ base::Result<UserClaims> read_user(Claims claims) {
     user.unlimited = silent && user.limits == UserLimits{};
   });
   TRY(in.done());
+
   user.claims = std::move(claims);
   return user;
 }

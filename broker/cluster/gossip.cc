@@ -43,7 +43,7 @@ void gossip_peer(const Mesh& mesh, const Peer& new_peer) {
 
 void on_gossip(const Mesh& mesh, const nats::ServerInfo& info) {
   if (info.server_id == mesh.identity().server_id || mesh.table().has(info.server_id)) return;
-  // Dedicated routes to that server are opened after it has been dialed.
+  // Ignores gossip about dedicated routes, which are opened after the server has been dialed.
   if (!info.route_account.empty()) return;
   mesh.notify_gossip(info);
 }

@@ -77,6 +77,7 @@ nats::ServerInfo Mesh::info() const {
   info.tls_required = tls() != nullptr;
   info.tls_verify = info.tls_required;
   info.max_payload = identity_.max_payload;
+
   info.cluster = name_.text();
   info.cluster_dynamic = name_.is_dynamic();
   if (!settings->no_advertise) {
@@ -91,6 +92,7 @@ nats::ServerInfo Mesh::info() const {
   // Leaf node origins are supported in LS+ ("lnoc") and in LS- ("lnocu").
   info.lnoc = true;
   info.lnocu = true;
+
   if (auto advertised = nats::HostPort::parse(settings->advertise, info.port);
       !settings->advertise.empty() && advertised) {
     info.host = advertised->host;
@@ -161,6 +163,7 @@ void Mesh::update_routes(const std::shared_ptr<const ClusterSettings>& before) {
   for (const std::string& account : before->pool.accounts) {
     if (!after->pool.has_dedicated_route(account)) table_.return_to_pool(account);
   }
+
   const bool resized = before->pool.size != after->pool.size;
   for (const Peer& peer : table_.connections()) {
     const std::string& own = peer.slot.account;

@@ -13,7 +13,7 @@ namespace broker {
 
 namespace {
 
-std::string key(const nats::Url& url) {
+std::string address_key(const nats::Url& url) {
   return url.address().text();
 }
 
@@ -53,7 +53,7 @@ class RouteConnector::Route final : public Reconnector {
   }
 
   void log_dial(const nats::Url& url) const override {
-    log::debug("Trying to connect to route on {} ({})", key(url), key(url));
+    log::debug("Trying to connect to route on {} ({})", address_key(url), address_key(url));
   }
 
   void connected(const nats::Url&, Socket socket) override {
@@ -73,7 +73,7 @@ class RouteConnector::Route final : public Reconnector {
     return default_delay(settings->connect_backoff);
   }
 
-  void ended() override { connector_.pending_.erase(key(target_.url)); }
+  void ended() override { connector_.pending_.erase(address_key(target_.url)); }
 
   RouteConnector& connector_;
   Mesh& mesh_;
@@ -99,11 +99,12 @@ void RouteConnector::reload(const ClusterSettings& before) {
   const auto settings = mesh_.settings();
   for (const nats::Url& url : before.routes) {
     if (base::contains(settings->routes, url)) continue;
-    pending_.erase(key(url));
+    pending_.erase(address_key(url));
     for (const Peer& peer : mesh_.table().connections()) {
       if (base::contains(peer.configured, url)) mesh_.close(peer, CloseReason::route_removed);
     }
   }
+
   // Added routes come last: one may have the address of a removed route, with a different password.
   for (const nats::Url& url : settings->routes) {
     if (!base::contains(before.routes, url)) solicit({url, true}, {}, false);
@@ -113,7 +114,7 @@ void RouteConnector::reload(const ClusterSettings& before) {
 void RouteConnector::on_gossip(const nats::ServerInfo& info) {
   if (mesh_.table().has(info.server_id)) return;
   const auto url = dial_address(info);
-  if (const auto found = pending_.find(key(url)); found != pending_.end()) {
+  if (const auto found = pending_.find(address_key(url)); found != pending_.end()) {
     if (found->second->is_waiting()) found->second->start(jitter());
   } else if (!is_configured(*mesh_.settings(), url)) {
     solicit({url, false}, jitter(), false);
@@ -142,8 +143,9 @@ void RouteConnector::on_route_closed(const ClosedRoute& closed) {
     }
     return;
   }
-  // The pool slot was taken by another connection; other slots may be free.
+
   if (!closed.dialed) return;
+  // The pool slot was taken by another connection; other slots may be free.
   if (closed.cause == ClosedRoute::Cause::duplicate && !closed.dialed->server_id.empty())
     return complete(*closed.dialed);
   if (closed.cause != ClosedRoute::Cause::lost || !closed.dialed->configured) return;
@@ -161,6 +163,7 @@ void RouteConnector::on_route_lost(const ClosedRoute& closed) {
     return;  // the peer dialed it and reconnects
   }
   target.server_id = closed.peer->info.server_id;
+
   // Use the delay of a full disconnect, because the other connections may be about to close, too. A
   // connection that was closed right after connecting is also delayed.
   const bool wait = target.configured || closed.lived < nats::kRouteConnectDelay;
@@ -176,7 +179,7 @@ void RouteConnector::solicit(const RouteTarget& target, base::nanoseconds after,
     log::debug("Detected route to self, ignoring \"{}\"", target.url.redacted());
     return;
   }
-  auto& route = pending_[key(target.url)];
+  auto& route = pending_[address_key(target.url)];
   if (route != nullptr) return;
   route = std::make_unique<Route>(*this, target, reconnect);
   route->start(after);

@@ -28,6 +28,7 @@ bool RouteInterestSender::start(RoutePermission peer_export,
   }
   started_ = true;
   origins_ = origins;
+
   bool has_sent = false;
   registry_.add_listener(*this, origins_, [&](const Interest& interest) {
     std::size_t buffered = 0;
@@ -56,6 +57,7 @@ void RouteInterestSender::set_import(const RoutePermission& import) {
     const std::lock_guard lock(mutex_);
     previous = std::exchange(import_, import);
   }
+
   registry_.each(origins_, [&](const Interest& interest) {
     const bool was_allowed = previous.allows(interest.subject);
     if (was_allowed == import.allows(interest.subject)) return;

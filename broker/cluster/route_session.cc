@@ -103,6 +103,7 @@ void RouteSession::start_handshake() {
       close(CloseReason::authentication_timeout, "Authentication Timeout");
     });
   }
+
   if (!is_compression_enabled(settings_->compression.mode)) return keepalive().start();
   // PINGs start after the compression negotiation: the peer may already expect compressed data.
   handshake_timeout_.start(settings_->ping_interval * (settings_->ping_max + 1),
@@ -195,6 +196,7 @@ void RouteSession::on_interest(Operation operation) {
                operation.subject);
     return;
   }
+
   if (operation.verb == Verb::rs_minus || operation.verb == Verb::ls_minus) {
     remote_.remove(*account, {operation.subject, operation.queue, operation.origin});
   } else if (!export_.allows(operation.subject)) {
@@ -232,6 +234,7 @@ void RouteSession::on_close(CloseReason reason) {
   tls_timer_.stop();
   handshake_timeout_.stop();
   interest_sender_->stop();
+
   log::info("{} - Router connection closed: {}", label(), to_string(reason));
   if (log::debug_on()) {
     for (const auto& [account, count] : remote_.counts())
@@ -239,6 +242,7 @@ void RouteSession::on_close(CloseReason reason) {
   }
   remote_.clear(worker());
   state_.subscriptions = 0;
+
   ClosedRoute closed{
       .cause = cause_, .dialed = dialed_, .lived = worker().loop().now() - start_time_};
   if (auto removed = mesh_.table().remove(*destination())) {
@@ -266,6 +270,7 @@ std::optional<RouteState> RouteSession::route_state(bool with_subscriptions) con
                    .compression = compression_,
                    .import_permissions = peer->info.import_permissions,
                    .export_permissions = peer->info.export_permissions};
+
   if (with_subscriptions) {
     std::vector<SubscriptionPtr> list;
     for (const auto& [account, subscription] : remote_.all())
@@ -296,11 +301,14 @@ void RouteSession::on_connect(const Operation& operation) {
         CloseReason::wrong_gateway,
         "Rejecting connection from gateway \"" + connect->gateway + "\" on the Route port");
   }
+
   peer_connect_ = *connect;
   if (!is_still_authorized()) return reject_login();
+
   const std::string err = "Rejecting connection, cluster name \"" + connect->cluster +
                           "\" does not match \"" + mesh_.name() + "\"";
   if (!check_cluster_name({connect->cluster, connect->cluster_dynamic, connect->name}, err)) return;
+
   authorized_ = true;
   auth_timer_.stop();
   parser().require_connect(false);
@@ -321,7 +329,7 @@ void RouteSession::on_info(const Operation& operation) {
   if (!info->route_account_request.empty()) return on_account_removed_from_pool(*std::move(info));
   if (!info->gateway.empty()) return on_gateway_info(*info);
   const auto peer = mesh_.table().find(*destination());
-  if (peer && peer->info.server_id == info->server_id) return on_own_info(*info);
+  if (peer && peer->info.server_id == info->server_id) return on_peer_info_update(*info);
   on_gossip(mesh_, *info);
 }
 
@@ -335,6 +343,7 @@ void RouteSession::on_first_info(const nats::ServerInfo& info) {
     log::error("{} - Remote server has a duplicate name: \"{}\"", label(), info.server_name);
     return close(CloseReason::duplicate_server_name);
   }
+
   // A peer without a cluster name in INFO has sent it in CONNECT.
   if (!info.cluster.empty() &&
       !check_cluster_name({info.cluster, info.cluster_dynamic, info.server_id}, {}))
@@ -365,6 +374,7 @@ bool RouteSession::set_up_compression(const nats::ServerInfo& info) {
     return false;
   }
   compression_ = *std::move(mode);
+
   if (!is_compression_enabled(own.mode)) return true;
   handshake_timeout_.stop();
   keepalive().start();
@@ -389,7 +399,7 @@ bool RouteSession::check_cluster_name(const PeerCluster& peer, std::string_view 
 }
 
 // Handles an updated INFO of the peer: it entered lame duck mode, or its permissions changed.
-void RouteSession::on_own_info(const nats::ServerInfo& info) {
+void RouteSession::on_peer_info_update(const nats::ServerInfo& info) {
   if (info.lame_duck && mesh_.table().mark_lame_duck(*destination())) mesh_.notify_changed();
   interest_sender_->set_peer_export(RoutePermission(info.export_permissions));
 }
@@ -417,6 +427,7 @@ bool RouteSession::assign_pool_slot(const nats::ServerInfo& info) {
           fmt::format("{}\"{}\" between those servers", kNoDedicatedRoute, slot_.account));
     return false;
   }
+
   if (peer_size != pool->size)
     return reject(fmt::format("Mismatch route pool size: {} vs {}", pool->size, peer_size));
   if (dialed_ && info.route_pool_idx != 0) {
@@ -460,6 +471,7 @@ bool RouteSession::add_to_table(const nats::ServerInfo& info, bool& is_new) {
   slot_ = peer.slot;
   is_new = outcome == RouteTable::Outcome::first;
   if (outcome != RouteTable::Outcome::already_connected) return true;
+
   log::debug("{} - Detected duplicate remote route \"{}\"", label(), info.server_id);
   if (dialed_ && dialed_->configured && !has_pool_) {
     log::debug("Not attempting reconnect for solicited route, already connected to \"{}\"",
@@ -475,6 +487,7 @@ void RouteSession::register_peer(const nats::ServerInfo& info) {
   registered_ = true;
   if (!is_still_authorized())
     return reject_login();  // a reload ran before this route was registered
+
   server_id_ = info.server_id;
   state_.connected = true;
   state_.name = info.server_name;
@@ -485,6 +498,7 @@ void RouteSession::register_peer(const nats::ServerInfo& info) {
   destination()->name = std::make_shared<const std::string>(info.server_name);
   peer_sends_origins_ = info.lnocu;
   remote_.set_peer_sends_origins(peer_sends_origins_);
+
   if (awaits_info()) send_info();
   if (interest_sender_->start(
           RoutePermission(info.export_permissions), origins_for(info), carried_accounts()))
@@ -493,6 +507,7 @@ void RouteSession::register_peer(const nats::ServerInfo& info) {
              label(),
              info.server_id,
              slot_.account.empty() ? "" : fmt::format(" for account \"{}\"", slot_.account));
+
   if (dialed_ && has_pool_) {
     needs_pool_completion_ = true;
     write(kPing);
@@ -538,10 +553,12 @@ void RouteSession::apply_reload(const ClusterSettings& previous) {
       needs_renegotiation(compression_, settings->compression.mode)) {
     return close(CloseReason::client_closed);
   }
+
   if (settings->import_permissions != previous.import_permissions ||
       settings->export_permissions != previous.export_permissions) {
     update_permissions(*settings);
   }
+
   if (!has_pool_ || settings->pool == previous.pool) return;
   for (const std::string& account : settings->pool.accounts) {
     if (!previous.pool.has_dedicated_route(account)) remove_from_pool(account);
@@ -579,10 +596,12 @@ void RouteSession::on_account_removed_from_pool(nats::ServerInfo info) {
     log::error("Error looking up account \"{}\": account missing", info.route_account);
     return;
   }
+
   mesh_.table().remove_from_pool(server_id_, account->name());
   remote_.clear(*account);
   interest_sender_->set_accounts(carried_accounts());
   state_.subscriptions = remote_.size();
+
   info.route_account.clear();
   send_line(info_line(to_json(info).dump()));
   // The dialing side opens the dedicated route.

@@ -82,7 +82,7 @@ class RouteSession final : public Session {
   void on_err(std::string_view text);
   void on_info(const Operation& operation);
   void on_first_info(const nats::ServerInfo& info);
-  void on_own_info(const nats::ServerInfo& info);
+  void on_peer_info_update(const nats::ServerInfo& info);
   void on_interest(Operation operation);
   void on_gateway_info(const nats::ServerInfo& info);
   bool set_up_compression(const nats::ServerInfo& info);

@@ -49,6 +49,7 @@ RouteTable::Outcome RouteTable::add(Peer& peer, int pool_size) {
   for (const nats::Url& url : peer.configured) {
     if (!base::contains(configured, url)) configured.push_back(url);
   }
+
   const bool has_connection = has_pooled_connection(id);
   if (peer.has_pool && peer.dialed_here && is_pooled(peer)) {
     const auto index = free_index(id, pool_size);
@@ -57,6 +58,7 @@ RouteTable::Outcome RouteTable::add(Peer& peer, int pool_size) {
   } else if (peer.has_pool ? is_taken(id, peer.slot) : has_connection) {
     return Outcome::already_connected;
   }
+
   peers_.push_back(peer);
   if (peer.dialed_here) ++servers_[id].dialed_connections;
   if (!is_pooled(peer)) return Outcome::additional;
@@ -86,6 +88,7 @@ std::vector<PoolSlot> RouteTable::missing(std::string_view server_id, const Rout
   });
   std::vector<PoolSlot> slots;
   if (!pooled) return slots;
+
   const std::string id(server_id);
   const auto add_if_free = [&](PoolSlot slot) {
     if (!is_taken(id, slot)) slots.push_back(std::move(slot));

@@ -125,6 +125,7 @@ void update_service_imports(Dispatcher& dispatcher, AccountTable& accounts, Acco
     added.push_back(subscription);
     updated.push_back(std::move(subscription));
   }
+
   for (const SubscriptionPtr& removed : current)
     dispatcher.unsubscribe(account, *removed);
   for (const SubscriptionPtr& subscription : added)
@@ -192,6 +193,7 @@ void update_shadow_subscriptions(Dispatcher& dispatcher,
       added.push_back(each);
     }
   }
+
   for (const ShadowSubscription& removed : shadows)
     dispatcher.unsubscribe(*removed.account, *removed.subscription);
   for (const ShadowSubscription& shadow : added)

@@ -98,7 +98,7 @@ const Subscription* weighted_choice(const std::vector<SubscriptionPtr>& members,
   return nullptr;
 }
 
-void add_name(std::string& names, std::string_view name) {
+void append_queue_name(std::string& names, std::string_view name) {
   if (!names.empty()) names += ' ';
   names += name;
 }
@@ -123,6 +123,7 @@ std::string request_info_for(const Requester& requester,
                              const ActiveServiceImport* previous_import,
                              std::string_view headers) {
   if (previous_import == nullptr) return requester.request_info(service_import.disclosure);
+
   auto previous_info = Json::parse(find_header(headers, kRequestInfo));
   if (!previous_info)
     previous_info = Json::parse(requester.request_info(previous_import->disclosure));
@@ -131,6 +132,7 @@ std::string request_info_for(const Requester& requester,
     info.set(name, value);
     if (name == "acc") info.set("svc", service_import.from->name());
   }
+
   if (previous_import->disclosure != RequestorDetail::everything &&
       service_import.disclosure != RequestorDetail::account) {
     const auto server_info =
@@ -211,17 +213,20 @@ unsigned Dispatcher::deliver_arrived(const PublishContext& context) {
     if (const auto routed = parse_routed_reply(message.subject))
       return deliver_routed_reply(context, *routed);
   }
+
   const Match& match = worker.match(account, message.subject);
   if (!from_leaf && may_be_sampled(message.reply)) requests_.record_remote_sample(context);
   unsigned receivers = 0;
   for (const SubscriptionPtr& subscription : match.plain)
     receivers += deliver(context, subscription) ? 1 : 0;
+
   const bool from_route = arrival.connection.kind == ConnectionHandle::Kind::route;
   const bool routes_done = match.scope == Match::MatchScope::routes && from_route;
   if (match.scope != Match::MatchScope::nothing && !routes_done)
     receivers += forward_to_servers(context, match);
   if (from_leaf && gateways_ != nullptr) receivers += forward_to_gateways(context);
   worker.served().clear();  // its elements point into this match
+
   if (match.service_imports.empty()) return receivers;
   // A server of this cluster has already forwarded the message to imports; a leaf node cannot.
   return receivers + forward_to_imports(context,
@@ -350,8 +355,8 @@ struct Dispatcher::ForwardingRules {
     return to.leaf == nullptr || to.leaf->allowed == nullptr || to.leaf->allowed->match(subject);
   }
 
-  // Which members behind leaf nodes are considered. Source: observed on 2.10.27 and 2.15.1; up to
-  // 2.9.10 all were near
+  // Which queue members behind leaf nodes are eligible: `near` means only those without an origin
+  // cluster. Source: observed on 2.10.27 and 2.15.1; up to 2.9.10 all were near
   enum class Distance : std::uint8_t { near, any };
 
   bool is_eligible(Distance distance,
@@ -445,6 +450,7 @@ unsigned Dispatcher::forward_to_servers(const PublishContext& context, const Mat
     if ((rules.to_hub || !hub) && rules.allows(context, *leaf))
       find_or_add_delivery(deliveries, leaf->to, leaf->imported.get());
   }
+
   unsigned receivers = 0;
   for (const MatchedGroup& group : match.groups) {
     if (context.arrival != nullptr && !has_token(context.arrival->queues, group.queue)) continue;
@@ -473,6 +479,7 @@ bool Dispatcher::deliver_to_group(const PublishContext& context,
       rules.ranks_leafs_equally
           ? rules.total_queue_weight(ForwardingRules::Distance::near, context, group.leafs)
           : 0;
+
   const Subscription* chosen = nullptr;
   if (const std::size_t candidates = local + routed + leafs; candidates > 0) {
     std::size_t number = random() % candidates;
@@ -480,15 +487,18 @@ bool Dispatcher::deliver_to_group(const PublishContext& context,
       if (deliver_to_local(context, group, number)) return true;
       number = local + (routed > 0 ? random() % routed : 0);
     }
-    // Numbers past the routes select leaf nodes; a weight may have changed concurrently.
+    // A number beyond the total routed weight falls through to the leaf nodes. This also happens if
+    // a weight was lowered concurrently.
     if (routed > 0) chosen = weighted_choice(group.routed, number - local);
   }
+
   if (chosen == nullptr && leafs > 0)
     chosen = rules.choose_member(ForwardingRules::Distance::near, context, group.leafs);
   if (chosen == nullptr)
     chosen = rules.choose_member(ForwardingRules::Distance::any, context, group.leafs);
   if (chosen == nullptr) return false;
-  add_name(
+
+  append_queue_name(
       find_or_add_delivery(context.worker.server_deliveries(), chosen->to, chosen->imported.get())
           .queues,
       group.queue);
@@ -502,6 +512,7 @@ unsigned Dispatcher::write_deliveries(const PublishContext& context, const Forwa
   for (const ServerDelivery& delivery : context.worker.server_deliveries()) {
     const auto& to = *delivery.to;
     if (!to->open.load(std::memory_order_relaxed)) continue;
+
     RoutingFields line{.account = context.account.name(), .queues = delivery.queues};
     if (to->kind == ConnectionHandle::Kind::leaf) {
       if (ResponsePermissions* const permits = to->reply_permits;
@@ -511,6 +522,7 @@ unsigned Dispatcher::write_deliveries(const PublishContext& context, const Forwa
                to->supports_origins.load(std::memory_order_relaxed)) {
       line.origin = rules.origin;
     }
+
     OutgoingMessage message = context.message;
     std::string translated;
     if (delivery.imported != nullptr)
@@ -519,6 +531,7 @@ unsigned Dispatcher::write_deliveries(const PublishContext& context, const Forwa
     if (MessageTrace* const trace = context.publisher.trace; trace != nullptr) [[unlikely]] {
       if (!trace->forwarded(*to, message, body)) continue;
     }
+
     if (!write_to_server(context.worker, to, message, line)) continue;
     ++written;
     if (gateways_ == nullptr) continue;
@@ -585,10 +598,12 @@ unsigned Dispatcher::deliver_routed_reply(const PublishContext& context,
                  ? 1
                  : 0;
   }
+
   OutgoingMessage message = context.message;
   message.subject = routed.subject;
   const Publisher server_publisher;
   const PublishContext answer{context.worker, context.account, message, server_publisher};
+
   const Match& match = context.worker.match(context.account, message.subject);
   unsigned receivers = 0;
   for (const SubscriptionPtr& subscription : match.plain)
@@ -597,6 +612,7 @@ unsigned Dispatcher::deliver_routed_reply(const PublishContext& context,
   if (gateways_ != nullptr && !message.subject.starts_with(kServiceReplyPrefix))
     receivers += forward_to_gateways(answer);
   context.worker.served().clear();
+
   if (match.service_imports.empty()) return receivers;
   return receivers + forward_to_imports(answer, match.service_imports, ImportFilter::responses);
 }
@@ -626,6 +642,7 @@ unsigned Dispatcher::forward_to_imports(const PublishContext& context,
 unsigned Dispatcher::forward_request(const PublishContext& context,
                                      const ActiveServiceImport& service_import) {
   if (is_import_cycle(context.publisher, service_import)) return 0;
+
   std::string reply(context.message.reply);
   const bool has_new_reply = !reply.empty() && !reply.starts_with(kAckPrefix);
   const auto sample = requests_.start_latency_sample(context, service_import);
@@ -638,6 +655,7 @@ unsigned Dispatcher::forward_request(const PublishContext& context,
                                             service_import.threshold,
                                             sample});
   }
+
   OutgoingMessage message = context.message;
   message.set_reply(reply);
   std::string subject;
@@ -646,6 +664,7 @@ unsigned Dispatcher::forward_request(const PublishContext& context,
   } else if (!service_import.subject.empty()) {
     message.subject = service_import.subject;
   }
+
   MessageBody trace_body;
   bool is_allowed = true;
   if (context.publisher.trace != nullptr) [[unlikely]]
@@ -659,6 +678,7 @@ unsigned Dispatcher::forward_request(const PublishContext& context,
         request_info_for(*requester, service_import, context.publisher.service_import, headers),
         info_body);
   }
+
   const unsigned receivers =
       is_allowed ? publish_in_account(context, *service_import.to, message, service_import) : 0;
   if (receivers > 0 || !has_new_reply) return receivers;
@@ -670,6 +690,7 @@ unsigned Dispatcher::forward_response(const PublishContext& context,
                                       const ActiveServiceImport& service_import) {
   const auto request = requests_.take_answered(context);
   if (!request) return 0;
+
   OutgoingMessage message = context.message;
   message.subject = request->reply;
   // The response may be a request itself.
@@ -682,6 +703,7 @@ unsigned Dispatcher::forward_response(const PublishContext& context,
         {&context.account, std::move(reply), request->response, request->threshold});
     message.set_reply(reply);
   }
+
   const unsigned receivers =
       publish_in_account(context, *request->account, message, service_import);
   if (receivers > 0) return receivers;
@@ -767,7 +789,7 @@ bool Dispatcher::trace_import(const PublishContext& context,
   return true;
 }
 
-// The sampling decision was made by the first server, so the draw here is 0.
+// The first server already made the sampling decision, so `random_percent` is 0 here.
 unsigned Dispatcher::publish_traced(const PublishContext& context) {
   const std::string_view headers = context.message.body.substr(0, context.message.header_bytes);
   auto options = parse_trace_options(headers, context.account.settings()->rules.trace, 0);

@@ -86,11 +86,13 @@ void InterestRegistry::change(Entry& entry,
   members += by;
   std::erase_if(entry.others, [](const SourceCount& item) { return item.members == 0; });
   if (by == 0) return;
+
   const auto& [index, subject, queue] = key;
   for (const ChangeListenerEntry& registration : change_listeners_) {
     if (registration.only == nullptr || registration.only == entry.account)
       registration.listener->on_change({*entry.account, subject, queue, source, by});
   }
+
   if (!is_propagated_to_routes(source.kind)) return;
   for (const ListenerEntry& registration : interest_listeners_) {
     switch (registration.origins) {
@@ -138,6 +140,7 @@ void InterestRegistry::append_interests(const Key& key,
   append(is_separate ? count(entry, {}) : count_all(entry),
          origins == Origins::if_unique ? only_origin(entry) : std::string());
   if (!is_separate) return;
+
   std::vector<std::string_view> seen;
   for (const SourceCount& item : entry.others) {
     const std::string& origin = item.source.origin;

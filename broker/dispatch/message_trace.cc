@@ -61,7 +61,7 @@ bool is_true(std::string_view value) {
 }
 
 // Returns nats-server's number for the kind of connection.
-int kind_of(const ConnectionHandle& connection) {
+int connection_kind_code(const ConnectionHandle& connection) {
   switch (connection.kind) {
     case ConnectionHandle::Kind::route:
       return 1;
@@ -74,8 +74,8 @@ int kind_of(const ConnectionHandle& connection) {
   }
 }
 
-void describe(Json& event, const ConnectionHandle& connection) {
-  event.set("kind", kind_of(connection));
+void set_connection_fields(Json& event, const ConnectionHandle& connection) {
+  event.set("kind", connection_kind_code(connection));
   event.set("cid", connection.id);
   if (connection.name != nullptr && !connection.name->empty()) event.set("name", *connection.name);
 }
@@ -104,6 +104,7 @@ MessageTrace::MessageTrace(TraceOptions options,
     : options_(std::move(options)), account_(account), request_(Json::object()) {
   const std::string_view headers = message.body.substr(0, message.header_bytes);
   if (by.kind != ConnectionHandle::Kind::client) hop_ = find_header(headers, kTraceHopHeader);
+
   std::map<std::string, std::vector<std::string>> values_by_name;
   for_each_header(headers, [&](std::string_view name, std::string_view value) {
     values_by_name[std::string(name)].emplace_back(value);
@@ -113,8 +114,9 @@ MessageTrace::MessageTrace(TraceOptions options,
     header_values.set(name, values);
   request_.set("header", std::move(header_values));
   request_.set("msgsize", static_cast<std::int64_t>(message.body.size()));
+
   Json& event = add("in");
-  describe(event, by);
+  set_connection_fields(event, by);
   event.set("acc", account_);
   event.set("subj", message.subject);
 }
@@ -152,7 +154,7 @@ void MessageTrace::delivered(const Subscription& subscription,
                              const std::string& account,
                              std::string_view reason) {
   Json& event = add("eg");
-  describe(event, *subscription.to);
+  set_connection_fields(event, *subscription.to);
   if (account != account_) event.set("acc", account);
   event.set("sub", subscription.subject);
   if (!subscription.queue.empty()) event.set("queue", subscription.queue);
@@ -165,7 +167,7 @@ bool MessageTrace::forwarded(const ConnectionHandle& to,
   const std::string number = std::to_string(++hops_);
   const std::string hop = hop_.empty() ? number : hop_ + "." + number;
   Json& event = add("eg");
-  describe(event, to);
+  set_connection_fields(event, to);
   event.set("hop", hop);
   const bool is_supported = to.supports_tracing.load(std::memory_order_relaxed);
   if (!is_supported) event.set("error", only() ? kRemoteUnsupported : kNoRemoteEvents);

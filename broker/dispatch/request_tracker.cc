@@ -32,8 +32,10 @@ std::shared_ptr<const LatencySample> RequestTracker::start_latency_sample(
   if (!service_import.latency || hash_.empty() || context.publisher.requester == nullptr)
     return nullptr;
   const std::string_view headers = context.message.body.substr(0, context.message.header_bytes);
-  auto sampled_headers = sampled(*service_import.latency, headers, context.worker.random());
+  auto sampled_headers =
+      latency_sample_headers(*service_import.latency, headers, context.worker.random());
   if (!sampled_headers) return nullptr;
+
   const auto disclosure = service_import.disclosure == RequestorDetail::everything
                               ? RequestorDetail::everything
                               : RequestorDetail::account;
@@ -57,6 +59,7 @@ void RequestTracker::report_latency(const PublishContext& context,
   const bool is_remote = responder == nullptr && context.publisher.from == nullptr;
   if (!is_remote)
     return publish_latency(context.worker, context.account, request.sample->subject, message);
+
   Json requester_half = message;
   requester_half.set("subject", request.sample->subject);
   const auto responder_half = context.account.pending_responses().add_latency_half(
@@ -65,6 +68,7 @@ void RequestTracker::report_latency(const PublishContext& context,
       requester_half.dump(),
       context.worker.loop().now() + request.threshold);
   if (!responder_half) return sweep_later(context.worker, request.threshold);
+
   if (const auto half = Json::parse(*responder_half)) {
     publish_latency(context.worker,
                     context.account,
@@ -131,6 +135,7 @@ void RequestTracker::send_latency_half(const PublishContext& context) {
     received = found->second;
     remote_samples_.erase(found);
   }
+
   if (system_ == nullptr || context.publisher.requester == nullptr) return;
   const Json half =
       latency_half(context.account.name(),
@@ -213,6 +218,7 @@ void RequestTracker::sweep(Worker& worker) {
     const std::lock_guard lock(mutex_);
     accounts = accounts_with_pending_;
   }
+
   const base::Time now = worker.loop().now();
   std::optional<base::Time> next;
   for (Account* account : accounts) {

@@ -22,7 +22,7 @@ constexpr int kAllPercent = 100;
 using Headers = std::map<std::string, std::vector<std::string>>;
 
 // Canonicalizes a header name as Go does: "x-b3-sampled" -> "X-B3-Sampled".
-std::string canonical(std::string_view name) {
+std::string canonical_header_name(std::string_view name) {
   std::string result;
   bool first = true;
   for (const char c : name) {
@@ -40,13 +40,14 @@ Headers read_headers(std::string_view block) {
     const std::string_view line = base::trim(text);
     const auto colon = line.find(':');
     if (!std::exchange(first, false) && colon != std::string_view::npos) {
-      headers[canonical(line.substr(0, colon))].emplace_back(base::trim(line.substr(colon + 1)));
+      headers[canonical_header_name(line.substr(0, colon))].emplace_back(
+          base::trim(line.substr(colon + 1)));
     }
   }
   return headers;
 }
 
-// Returns as JSON the headers with one of these names, or with the last one as a prefix.
+// Returns the headers listed in `names` as JSON. A name that ends with '-' matches as a prefix.
 std::string select_headers(const Headers& headers, const std::vector<std::string>& names) {
   Json json = Json::object();
   for (const auto& header : headers) {
@@ -82,6 +83,7 @@ std::optional<std::string> trace_headers(const Headers& headers) {
     if (parts.size() != 4 || !is_odd_hex(parts[3])) return std::nullopt;
     return select_headers(headers, {"Uber-Trace-Id", "Uberctx-"});
   }
+
   if (const auto* sampling = first_value(headers, "X-B3-Sampled")) {
     if (*sampling == "1") return select_headers(headers, kB3);
     if (*sampling == "0") return std::nullopt;
@@ -93,6 +95,7 @@ std::optional<std::string> trace_headers(const Headers& headers) {
     if (denied) return std::nullopt;
     return select_headers(headers, {"B3"});
   }
+
   if (const auto* context = first_value(headers, "Traceparent")) {
     const auto parts = base::split(*context, '-');
     if (parts.size() != 4 || parts[3].size() != 2 || !is_odd_hex(parts[3])) return std::nullopt;
@@ -110,7 +113,7 @@ Json parse_or_null(std::string_view json) {
   return value ? *std::move(value) : Json();
 }
 
-const char* description(int status) {
+const char* status_description(int status) {
   switch (status) {
     case 400:
       return "Bad Request";
@@ -145,7 +148,7 @@ Json latency_message(const Parts& parts, base::WallTime now) {
                             {"id", random_token(kIdLength)},
                             {"timestamp", base::format_time(now)},
                             {"status", parts.status}});
-  if (parts.status != 200) json.set("description", description(parts.status));
+  if (parts.status != 200) json.set("description", status_description(parts.status));
   if (!parts.requestor.is_null()) json.set("requestor", parts.requestor);
   if (!parts.responder.is_null()) json.set("responder", parts.responder);
   if (!parts.headers.is_null()) json.set("header", parts.headers);
@@ -167,9 +170,9 @@ Parts make_parts(const LatencySample& request) {
 
 }  // namespace
 
-std::optional<std::string> sampled(const LatencySampling& latency,
-                                   std::string_view headers,
-                                   std::minstd_rand& random) {
+std::optional<std::string> latency_sample_headers(const LatencySampling& latency,
+                                                  std::string_view headers,
+                                                  std::minstd_rand& random) {
   if (latency.percent >= kAllPercent) return std::string();
   const int random_percent = std::uniform_int_distribution<int>(0, kAllPercent - 1)(random);
   if (random_percent < latency.percent) return std::string();

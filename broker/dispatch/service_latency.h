@@ -23,9 +23,9 @@ namespace broker {
 // Decides whether to measure a request's latency. Returns the tracing headers as JSON if they
 // triggered the measurement, an empty string if the request was sampled at random, or nullopt if it
 // is not sampled.
-std::optional<std::string> sampled(const LatencySampling& latency,
-                                   std::string_view headers,
-                                   std::minstd_rand& random);
+std::optional<std::string> latency_sample_headers(const LatencySampling& latency,
+                                                  std::string_view headers,
+                                                  std::minstd_rand& random);
 
 // Returns the server name hash, such as "k8sT2mQ0", used in the subject on which that server
 // receives latency measurements.

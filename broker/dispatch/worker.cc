@@ -8,7 +8,8 @@ namespace {
 // Max time for a stopping worker to flush its connections.
 constexpr auto kFinalFlushTimeout = std::chrono::seconds(1);
 
-// Max number of subscriptions removed per iteration: a few milliseconds.
+// Max calls of a run_in_slices() task per iteration. Removing this many subscriptions takes a few
+// milliseconds.
 constexpr int kMaxCallsPerIteration = 500;
 
 }  // namespace

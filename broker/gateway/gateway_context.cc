@@ -176,7 +176,7 @@ namespace {
 
 using Destinations = std::vector<GatewayInterest::Destination>;
 
-bool accepts(const Subscription& subscription, std::string_view subject) {
+bool accepts_subject(const Subscription& subscription, std::string_view subject) {
   return !subscription.closed.load(std::memory_order_relaxed) &&
          subscription.to->open.load(std::memory_order_relaxed) &&
          (subscription.except == nullptr || !subscription.except->match(subject));
@@ -192,10 +192,10 @@ GatewayInterest::Destination& find_or_add_destination(Destinations& destinations
 
 // Returns the subscription of the cluster with the lowest RTT among those with members of the queue
 // group. Only this cluster receives the message for the group.
-const SubscriptionPtr* nearest(const MatchedGroup& group, std::string_view subject) {
+const SubscriptionPtr* find_lowest_rtt_member(const MatchedGroup& group, std::string_view subject) {
   const SubscriptionPtr* best = nullptr;
   for (const SubscriptionPtr& each : group.local) {
-    if (!accepts(*each, subject)) continue;
+    if (!accepts_subject(*each, subject)) continue;
     if (best == nullptr || each->to->rtt < (*best)->to->rtt) best = &each;
   }
   return best;
@@ -213,14 +213,17 @@ unsigned GatewayContext::send(const GatewayMessage& outgoing) {
     destinations.push_back({&to, {}});
     return write(outgoing, destinations);
   }
+
   const Match& match = interest_.find(outgoing.worker, outgoing.account, subject);
   for (const SubscriptionPtr& subscription : match.plain) {
-    if (accepts(*subscription, subject)) find_or_add_destination(destinations, subscription->to);
+    if (accepts_subject(*subscription, subject))
+      find_or_add_destination(destinations, subscription->to);
   }
+
   for (const MatchedGroup& group : match.groups) {
     if (base::contains(outgoing.served, group.queue)) continue;
     if (outgoing.only_named && !has_token(outgoing.named, group.queue)) continue;
-    const SubscriptionPtr* chosen = nearest(group, subject);
+    const SubscriptionPtr* chosen = find_lowest_rtt_member(group, subject);
     if (chosen == nullptr) continue;
     std::string& queues = find_or_add_destination(destinations, (*chosen)->to).queues;
     if (!queues.empty()) queues += ' ';
@@ -239,6 +242,7 @@ unsigned GatewayContext::write(const GatewayMessage& outgoing, const Destination
     reply += message.reply;
     message.set_reply(reply);
   }
+
   unsigned written = 0;
   for (const GatewayInterest::Destination& destination : destinations) {
     const RoutingFields line{.account = outgoing.account.name(), .queues = destination.queues};

@@ -66,6 +66,7 @@ void GatewayInterestSender::on_change(const InterestChange& change) {
     members += change.change;
     const bool has_interest = members > 0;
     if (!has_interest) entry.members.erase(key);
+
     if (had_interest == has_interest) return;
     if (key.second.empty() && !entry.list_sent) return;
     append(entry, key, has_interest);

@@ -7,7 +7,7 @@ namespace broker {
 
 namespace {
 
-bool has(const std::vector<RemoteServer>& servers, std::string_view cluster) {
+bool contains_cluster(const std::vector<RemoteServer>& servers, std::string_view cluster) {
   return std::any_of(servers.begin(), servers.end(), [&](const RemoteServer& server) {
     return server.cluster == cluster;
   });
@@ -17,7 +17,7 @@ bool has(const std::vector<RemoteServer>& servers, std::string_view cluster) {
 
 bool GatewayTable::add_outbound(const RemoteServer& server) {
   const std::lock_guard lock(mutex_);
-  if (has(outbound_, server.cluster)) return false;
+  if (contains_cluster(outbound_, server.cluster)) return false;
   outbound_.push_back(server);
   return true;
 }
@@ -36,12 +36,12 @@ void GatewayTable::remove(const ConnectionHandle& connection) {
 
 bool GatewayTable::has_outbound(std::string_view cluster) const {
   const std::lock_guard lock(mutex_);
-  return has(outbound_, cluster);
+  return contains_cluster(outbound_, cluster);
 }
 
 bool GatewayTable::has_inbound(std::string_view cluster) const {
   const std::lock_guard lock(mutex_);
-  return has(inbound_, cluster);
+  return contains_cluster(inbound_, cluster);
 }
 
 std::vector<RemoteServer> GatewayTable::outbound() const {

@@ -31,6 +31,7 @@ Gateways::Gateways(ServerContext context, GatewayIdentity identity, GatewaySetti
             return cluster != nullptr && cluster->has_server(name);
           },
   });
+
   context.dispatcher.routed_replies().set_up(context_.settings().name,
                                              context_.identity().server_id);
   context.dispatcher.set_gateways(context_);
@@ -48,6 +49,7 @@ base::Result<void> Gateways::listen() {
             });
       }));
   context_.set_address(listener_->address());
+
   log::info("Gateway name is {}", settings.name);
   log::info("Listening for gateways connections on {}",
             nats::HostPort{settings.host, address().port}.text());
@@ -56,6 +58,7 @@ base::Result<void> Gateways::listen() {
   } else {
     log::info("Advertise address for gateway \"{}\" is set to {}", settings.name, url());
   }
+
   const auto is_insecure = [](const auto& each) { return each.tls && each.tls->insecure; };
   if (is_insecure(settings) ||
       std::any_of(settings.remotes.begin(), settings.remotes.end(), is_insecure)) {
@@ -63,6 +66,7 @@ base::Result<void> Gateways::listen() {
         "TLS certificate chain and hostname of solicited gateways will not be verified. DO NOT USE "
         "IN PRODUCTION!");
   }
+
   context_.add_url(url());
   return {};
 }

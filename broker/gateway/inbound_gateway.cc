@@ -54,6 +54,7 @@ bool InboundGateway::is_authorized(const nats::RouteConnect& connect) {
 void InboundGateway::on_connect(const Operation& operation) {
   const auto connect = nats::read_route_connect(operation.text);
   if (!connect) return close(CloseReason::protocol_violation);
+
   const GatewaySettings& settings = context_.settings();
   if (!is_authorized(*connect)) {
     log::error("{} - authentication error", label());
@@ -66,6 +67,7 @@ void InboundGateway::on_connect(const Operation& operation) {
     return close(CloseReason::wrong_gateway,
                  "Connection to gateway \"" + settings.name + "\" rejected");
   }
+
   handshake_timeout_.stop();
   parser().require_connect(false);
   keepalive().start();
@@ -80,6 +82,7 @@ void InboundGateway::on_info(const nats::ServerInfo& info) {
             label(),
             cluster_,
             info.server_id);
+
   interest_sender_->begin();
   context_.on_gossip(info);
   for (const std::string& line : context_.gossip_for(cluster_))

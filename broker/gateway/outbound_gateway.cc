@@ -70,6 +70,7 @@ bool OutboundGateway::is_expected(const nats::ServerInfo& info) {
     context_.on_gossip(info);
     return false;
   }
+
   log::error("{} - Failing connection to gateway \"{}\", remote gateway name is \"{}\"",
              label(),
              cluster_,
@@ -86,6 +87,7 @@ bool OutboundGateway::finish_handshake(const nats::ServerInfo& info) {
   send_line(connect_line(to_json(context_.connect(url_)).dump()));
   log::debug("{} - Gateway connect protocol sent to \"{}\"", label(), cluster_);
   send_line(info_line(to_json(context_.info()).dump()));
+
   if (!context_.table().add_outbound({cluster_, info, destination()})) {
     redundant_ = true;
     close(CloseReason::wrong_gateway);
@@ -108,12 +110,14 @@ void OutboundGateway::on_command(const nats::ServerInfo& info) {
     log::warn("Received unknown command {} from gateway \"{}\"", info.gateway_cmd, cluster_);
     return;
   }
+
   const std::string& account = info.gateway_cmd_payload;
   if (account.empty()) {
     return reject(CloseReason::protocol_violation,
                   std::string("Account absent from receive-all-subscriptions-") +
                       (is_start ? "start" : "complete") + " command");
   }
+
   if (is_start) {
     interest_.begin_interest_list(account);
   } else {

@@ -24,6 +24,7 @@ void OutboundInterest::add(const std::string& account,
     if (std::erase_if(entry.no_interest, is_covered) > 0) update_catch_all(entry);
     return;
   }
+
   auto [it, is_new] = entry.subscriptions.try_emplace(Key(subject, queue));
   if (!is_new) return;
   auto subscription = std::make_shared<Subscription>();

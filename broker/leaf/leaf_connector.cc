@@ -16,7 +16,7 @@ namespace {
 // Source: nats-server server/leafnode.go (sharedSysAccDelay)
 constexpr base::nanoseconds kSharedSystemAccountDelay = std::chrono::milliseconds(250);
 
-bool is_address(const std::string& host) {
+bool is_ip_address(const std::string& host) {
   return host.find_first_not_of("0123456789.") == std::string::npos ||
          host.find(':') != std::string::npos;
 }
@@ -39,7 +39,7 @@ LeafConnector::LeafConnector(Worker& worker,
       urls_(settings_.urls) {
   if (settings_.randomize) std::shuffle(urls_.begin(), urls_.end(), worker_.random());
   for (const nats::Url& url : urls_) {
-    if (tls_name_.empty() && !is_address(url.host)) tls_name_ = url.host;
+    if (tls_name_.empty() && !is_ip_address(url.host)) tls_name_ = url.host;
   }
 }
 
@@ -72,11 +72,12 @@ void LeafConnector::discovered(const std::vector<std::string>& addresses) {
                                    [&](const nats::Url& each) { return same_address(each, url); });
     if (!known) urls.push_back(std::move(url));
   }
+
   urls.insert(urls.end(), settings_.urls.begin(), settings_.urls.end());
   urls_ = std::move(urls);
 }
 
-// Returns the first address of the list. If it was dialed last, moves it to the end before.
+// Returns the next URL to dial, in round-robin order.
 const nats::Url& LeafConnector::next_url() {
   if (urls_.size() > 1 && same_address(current_, urls_.front()))
     std::rotate(urls_.begin(), urls_.begin() + 1, urls_.end());
@@ -107,12 +108,13 @@ void LeafConnector::log_dial(const nats::Url&) const {
 
 void LeafConnector::connected(const nats::Url&, Socket socket) {
   auto accounts = context_.clients().rules()->authenticator->trusted();
-  // A known account does not wait behind those that are being fetched.
+  // A cached account needs no fetch, so it is not queued behind the fetches of other accounts.
   if (accounts != nullptr &&
       accounts->look_up(settings_.account, OperatorAccounts::Fetch::cached_only)) {
     accounts = nullptr;
   }
   if (!settings_.proxy && accounts == nullptr) return open_session(std::move(socket));
+
   auto shared = std::make_shared<Socket>(std::move(socket));
   context_.workers().fetch_thread().submit(
       [this, accounts, shared, hub = current_.address().text()] {
@@ -143,7 +145,7 @@ void LeafConnector::open_session(Socket socket) {
   // Uses the current settings, because a reload may have changed the TLS options.
   HubTarget dialed{
       .remote = index_, .settings = context_.settings()->remotes.at(index_), .url = current_};
-  dialed.tls_name = is_address(current_.host) && !tls_name_.empty() ? tls_name_ : current_.host;
+  dialed.tls_name = is_ip_address(current_.host) && !tls_name_.empty() ? tls_name_ : current_.host;
   for (const nats::Url& each : settings_.urls) {
     if (!each.has_user) continue;
     dialed.user = each.user;

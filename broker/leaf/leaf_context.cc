@@ -9,8 +9,8 @@ namespace broker {
 
 namespace {
 
-std::shared_ptr<const Authenticator> make_own_authenticator(const LeafSettings& settings,
-                                                            AccountTable& accounts) {
+std::shared_ptr<const Authenticator> make_leaf_user_authenticator(const LeafSettings& settings,
+                                                                  AccountTable& accounts) {
   if (settings.users.empty()) return nullptr;
   AuthRules rules;
   rules.users = settings.users;
@@ -38,7 +38,7 @@ std::shared_ptr<const LeafSettings> LeafContext::settings() const {
 }
 
 void LeafContext::set_settings(LeafSettings settings) {
-  auto users = make_own_authenticator(settings, clients_.accounts());
+  auto users = make_leaf_user_authenticator(settings, clients_.accounts());
   auto updated = std::make_shared<const LeafSettings>(std::move(settings));
   const std::lock_guard lock(mutex_);
   settings_ = std::move(updated);
@@ -61,10 +61,12 @@ std::shared_ptr<const Authenticator> LeafContext::authenticator(
   const auto client_authenticator = clients_.rules()->authenticator;
   const std::lock_guard lock(mutex_);
   if (own_authenticator_ != nullptr) return own_authenticator_;
+
   if (client_authenticator_ != client_authenticator) leaf_authenticators_.clear();
   client_authenticator_ = client_authenticator;
   auto& cached = leaf_authenticators_[connection_type];
   if (cached != nullptr) return cached;
+
   AuthRules rules = client_authenticator->rules();
   rules.connection_type = connection_type;
   if (connection_type == ConnectionType::leafnode_websocket) {
@@ -92,6 +94,7 @@ nats::ServerInfo LeafContext::info() const {
   const auto rules = clients_.rules();
   const std::lock_guard lock(mutex_);
   const nats::HostPort address = own_address(*settings_, port_);
+
   nats::ServerInfo info;
   info.server_id = identity_.server_id;
   info.server_name = identity_.server_name;
@@ -107,6 +110,7 @@ nats::ServerInfo LeafContext::info() const {
   info.max_payload = static_cast<std::int64_t>(rules->limits.max_payload);
   info.cluster = cluster_;
   info.info_on_connect = true;
+
   info.leafnode_urls = {address.text()};
   for (const std::string& url : others_.urls) {
     if (url != address.text()) info.leafnode_urls.push_back(url);

@@ -17,6 +17,7 @@ void LeafInterest::add(Account& account,
       dispatcher_.set_queue_weight(*shadow.account, *shadow.subscription, weight);
     return;
   }
+
   auto subscription = std::make_shared<Subscription>();
   subscription->subject = subject;
   subscription->queue = queue;
@@ -25,6 +26,7 @@ void LeafInterest::add(Account& account,
   subscription->origin = to_->leaf->cluster;
   subscription->except = std::move(except);
   subscription->weight = weight;
+
   entry.subscription = subscription;
   dispatcher_.subscribe(account, subscription);
   update_shadows(entry);

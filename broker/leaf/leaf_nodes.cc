@@ -56,10 +56,12 @@ base::Result<void> LeafNodes::listen() {
       }));
   port_ = listener_->address().port;
   context_.set_port(port_);
+
   log::info("Listening for leafnode connections on {}",
             nats::HostPort{settings->host, port_}.text());
   if (!settings->advertise.empty())
     log::info("Advertise address for leafnode is set to {}", context_.info().ip);
+
   const auto is_insecure = [](const auto& each) { return each.tls && each.tls->insecure; };
   if (is_insecure(*settings) ||
       std::any_of(settings->remotes.begin(), settings->remotes.end(), is_insecure)) {

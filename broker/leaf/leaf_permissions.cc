@@ -38,6 +38,7 @@ LeafPermissions::LeafPermissions(const Rules& rules)
       denied_interest_(rules.in.deny) {
   if (!rules.allows_jetstream_api) deny_jetstream(denied_in_, rules.system);
   deny_jetstream(denied_interest_, rules.system);
+
   SubjectSet denied(rules.out.deny);
   deny_jetstream(denied, rules.system);
   denied_out_ = std::make_shared<const SubjectSet>(std::move(denied));

@@ -52,9 +52,9 @@ SessionLimits make_session_limits(const ClientLimits& clients, const LeafSetting
   return limits;
 }
 
-std::shared_ptr<const TlsContext> tls_of(const LeafTls& tls,
-                                         const std::optional<HubTarget>& dialed,
-                                         ConnectionType connection_type) {
+std::shared_ptr<const TlsContext> select_tls_context(const LeafTls& tls,
+                                                     const std::optional<HubTarget>& dialed,
+                                                     ConnectionType connection_type) {
   if (!dialed) return connection_type == ConnectionType::leafnode ? tls.listener : nullptr;
   return dialed->remote < tls.remotes.size() ? tls.remotes[dialed->remote] : nullptr;
 }
@@ -88,13 +88,13 @@ bool allows_anonymous(const Authenticator& authenticator,
                       const Credentials& given) {
   const AuthRules& rules = authenticator.rules();
   if (!authenticator.configured()) return true;
-  // These methods authenticate every leaf node.
+  // Auth callout, leaf node users and certificate mapping each make authentication mandatory.
   if (rules.callout || !settings.users.empty() || rules.map_certificates) return false;
   const bool has_no_user = given.user.empty() && given.nkey.empty();
   return rules.users.empty() || (has_no_user && rules.no_auth_user.empty());
 }
 
-std::optional<nats::SubjectPermissions> to_wire(const SubjectRules& rules) {
+std::optional<nats::SubjectPermissions> to_info_permissions(const SubjectRules& rules) {
   if (!rules.allow && rules.deny.empty()) return std::nullopt;
   return nats::SubjectPermissions{rules.allow.value_or(std::vector<std::string>{}), rules.deny};
 }
@@ -116,6 +116,7 @@ LeafSession& LeafSession::make(Worker& worker,
   if (websocket) params.id_prefix = "lid_ws";
   const auto connection_type =
       websocket ? ConnectionType::leafnode_websocket : ConnectionType::leafnode;
+
   auto session = std::unique_ptr<LeafSession>(
       new LeafSession(std::move(params), context, std::move(dialed), connection_type));
   LeafSession& leaf = *session;
@@ -132,7 +133,7 @@ LeafSession::LeafSession(SessionParams params,
       context_(context),
       settings_(context.settings()),
       dialed_(std::move(dialed)),
-      tls_(tls_of(*context.tls(), dialed_, connection_type)),
+      tls_(select_tls_context(*context.tls(), dialed_, connection_type)),
       interest_(context.dispatcher(), destination()),
       handshake_timeout_(worker().loop()),
       start_time_(worker().loop().now()),
@@ -264,6 +265,7 @@ void LeafSession::on_interest(const Operation& operation) {
     state_.subscriptions = interest_.size();
     return;
   }
+
   if (subject == context_.loop_subject(*account_)) return on_loop_detected(true);
   const auto access = leaf_permissions_->check_peer_interest(subject);
   if (access == LeafPermissions::LeafInterestAccess::denied) {
@@ -279,6 +281,7 @@ void LeafSession::on_interest(const Operation& operation) {
     log::error("{} - maximum subscriptions exceeded", label());
     return write_err("maximum subscriptions exceeded");
   }
+
   interest_.add(*account_,
                 subject,
                 operation.queue,
@@ -310,6 +313,7 @@ void LeafSession::on_message(const Operation& operation) {
     if (permits == nullptr || !permits->use(operation.subject, worker().loop().now()))
       return close_on_violation("Publish to", "Publish", operation.subject);
   }
+
   OutgoingMessage message = OutgoingMessage::of(operation);
   // Requests that already have a Nats-Request-Info header keep it.
   const std::string_view headers = operation.body.substr(0, operation.header_bytes);
@@ -369,6 +373,7 @@ void LeafSession::on_close(CloseReason reason) {
             label(),
             to_string(reason),
             account_ == nullptr ? std::string() : " - Account: " + account_->full_name());
+
   if (account_ != nullptr) {
     context_.table().remove(*destination());
     --account_->leafs();
@@ -416,6 +421,7 @@ void LeafSession::start_with_tls() {
   } else {
     secure({tls_, std::nullopt});
   }
+
   if (tls_ != nullptr && !handshake_timeout_.is_running())
     handshake_timeout_.start(tls_->settings().timeout, [this] { close_tls_timeout(); });
   begin();
@@ -433,12 +439,14 @@ void LeafSession::start_websocket() {
   const bool secure = url.scheme == "wss" || remote.tls.has_value();
   std::optional<TlsStart> tls;
   if (secure) tls = TlsStart{tls_, dialed_->tls_name};
+
   change_transport([&loop = worker().loop(), request, tls](std::unique_ptr<Transport> below,
                                                            TransportHandler& handler,
                                                            std::string_view input) {
     if (tls) below = tls_transport(loop, std::move(below), handler, *tls, input);
     return websocket_client_transport(loop, std::move(below), handler, request);
   });
+
   if (secure) {
     handshake_timeout_.start(tls_->settings().timeout, [this] { close_tls_timeout(); });
   } else {
@@ -508,6 +516,7 @@ void LeafSession::on_info(const Operation& operation) {
     log::error("{} - {}", label(), info.error().what);
     return close(CloseReason::protocol_violation);
   }
+
   if (!dialed_) {
     // Before authentication, INFO contains the leaf node's compression mode. Later ones are
     // ignored.
@@ -515,6 +524,7 @@ void LeafSession::on_info(const Operation& operation) {
     set_up_compression(info->compression);
     return parser().require_connect(true);
   }
+
   const bool first = !hub_.has_value();
   if (first) return on_first_info(*info);
   learn_addresses(*info);
@@ -539,6 +549,7 @@ void LeafSession::on_first_info(const nats::ServerInfo& info) {
     log::error("{} - {}", label(), kSpacesInName);
     return close(CloseReason::protocol_violation, kSpacesInName);
   }
+
   hub_ = info;
   learn_addresses(info);
   const bool needs_tls =
@@ -564,11 +575,13 @@ void LeafSession::send_connect() {
   connect.protocol = nats::kServerProtocol;
   connect.tls_required = secured_;
   connect.compression = compression_;
+
   if (!sign(connect)) return close(CloseReason::write_error);
   const nats::Url& url = dialed_->url;
   connect.user = url.has_user ? url.user : dialed_->user;
   connect.password = url.has_user ? url.password : dialed_->password;
   if (connect.password.empty()) connect.token = connect.user;
+
   send_line(connect_line(to_json(connect).dump()));
   log::debug("{} - Remote leafnode connect msg sent", label());
   if (!hub_->info_on_connect) return on_connect_info({});
@@ -600,6 +613,7 @@ bool LeafSession::sign(LeafConnect& connect) const {
     }
     connect.nkey = *key;
   }
+
   if (seed.empty()) return true;
   const auto signature = nats::nkey_sign(seed, hub_->nonce);
   if (!signature) {
@@ -672,6 +686,7 @@ void LeafSession::accept(const Identity& identity) {
         reject(CloseReason::minimum_version_required,
                "connection rejected since minimum version required is \"" + min_version + "\""));
   }
+
   peer_info_ = {.hub = connect_.is_hub, .cluster = connect_.cluster};
   isolated_ = isolated_ || connect_.isolate;
   peer_ = {.server = connect_.name, .remote_account = connect_.remote_account};
@@ -684,6 +699,7 @@ void LeafSession::accept(const Identity& identity) {
     compression_ =
         connect_.compression.empty() ? kNotSupported : std::string_view(connect_.compression);
   }
+
   LeafPermissions::Rules rules;
   if (permissions_ != nullptr) {
     rules.in = permissions_->rules().publish;
@@ -724,6 +740,7 @@ bool LeafSession::set_up_compression(std::string_view peer_mode) {
     return false;
   }
   compression_ = *std::move(mode);
+
   if (!is_compression_enabled(compression_)) return true;
   if (dialed_) {
     // Sends nothing else until the hub replies: its first bytes are already compressed.
@@ -777,15 +794,17 @@ Credentials LeafSession::credentials() {
 
 void LeafSession::authenticate() {
   const auto authenticator = context_.authenticator(state_.connection_type);
-  // As for clients. Trusted proxies are configured for the whole server.
+  // Trusted proxies are a server-wide setting, so the client authenticator verifies the proxy.
   const auto proxy =
       context_.clients().rules()->authenticator->proxy_of(connect_.proxy_signature, nonce_);
   if (!proxy) return reject_login(proxy_auth_failure(nullptr, CloseReason::proxy_not_trusted));
   state_.proxy = *proxy;
+
   if (authenticator->trusted() != nullptr) {
     pause_parsing();
     return start_login(OperatorAccounts::Fetch::cached_only);
   }
+
   const Credentials given = credentials();
   if (allows_anonymous(*authenticator, *settings_, given)) {
     // No authentication is configured, so credentials are ignored.
@@ -823,6 +842,7 @@ void LeafSession::request_admission(const std::optional<Identity>& identity) {
     return finish_connect(
         admit_without_callout(identity, *authenticator, clients.accounts(), nullptr));
   }
+
   pause_parsing();
   AuthorizationRequest& request = callout->request;
   request.client.id = state_.id;
@@ -831,6 +851,7 @@ void LeafSession::request_admission(const std::optional<Identity>& identity) {
   request.connect.version = connect_.version;
   request.connect.protocol = connect_.protocol;
   request.tls = describe(connection().tls_peer());
+
   clients.callout().authenticate(
       *std::move(callout), [to = destination(), &worker = worker()](const Admission& admission) {
         worker.post([to, admission](Worker&) {
@@ -850,7 +871,7 @@ void LeafSession::start_login(OperatorAccounts::Fetch fetch) {
                 fetch,
                 to = destination(),
                 &worker = worker()] {
-    worker.post([to, login = log_in(*trusted, given, fetch)](Worker&) {
+    worker.post([to, login = authenticate_jwt(*trusted, given, fetch)](Worker&) {
       if (to->endpoint == nullptr) return;  // already closed
       static_cast<LeafSession&>(*to->endpoint).finish_login(login);
     });
@@ -899,12 +920,14 @@ void LeafSession::bind(Account& account, const LeafPermissions::Rules& rules) {
     return void(reject(CloseReason::max_account_connections_exceeded,
                        "maximum account active connections exceeded"));
   }
+
   parser().require_connect(false);
   account_ = &account;
   state_.account = account.name();
   state_.name = peer_.server;
   state_.connected = true;
   mappings_ = account.settings()->mappings;
+
   LeafPermissions::Rules all_rules = rules;
   all_rules.system = &account == &context_.clients().accounts().system();
   leaf_permissions_ = std::make_shared<const LeafPermissions>(all_rules);
@@ -913,6 +936,7 @@ void LeafSession::bind(Account& account, const LeafPermissions::Rules& rules) {
   destination()->name = std::make_shared<const std::string>(peer_.server);
   destination()->supports_tracing =
       (dialed_ ? hub_->proto : connect_.protocol) >= nats::kServerProtocol;
+
   peer_.to = destination();
   peer_.account = &account;
   if (const auto old = context_.table().add(peer_)) {
@@ -921,6 +945,7 @@ void LeafSession::bind(Account& account, const LeafPermissions::Rules& rules) {
                    to_string(CloseReason::duplicate_remote_leafnode_connection));
     log::warn("{} - Replacing connection from same server", label());
   }
+
   log_jetstream(all_rules.system);
   exchange_interest();
   keepalive().start();
@@ -933,14 +958,15 @@ void LeafSession::exchange_interest() {
     nats::ServerInfo info = context_.info();
     info.client_id = state_.id;
     if (permissions_ != nullptr) {
-      info.import_permissions = to_wire(permissions_->rules().subscribe);
-      info.export_permissions = to_wire(permissions_->rules().publish);
+      info.import_permissions = to_info_permissions(permissions_->rules().subscribe);
+      info.export_permissions = to_info_permissions(permissions_->rules().publish);
     }
     info.remote_account = account_->name();
     info.is_system_account = account_ == &context_.clients().accounts().system();
     info.connect_info = true;
     send_line(info_line(nats::to_json(info).dump()));
   }
+
   if (interest_sender_ != nullptr) interest_sender_->stop();
   interest_sender_ = std::make_shared<LeafInterestSender>(
       worker(),

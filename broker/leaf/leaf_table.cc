@@ -7,7 +7,7 @@ namespace broker {
 
 namespace {
 
-bool is_same(const LeafPeer& old, const LeafPeer& updated) {
+bool is_duplicate_connection(const LeafPeer& old, const LeafPeer& updated) {
   return !old.dialed && old.server == updated.server && old.account == updated.account &&
          old.to->leaf->cluster == updated.to->leaf->cluster &&
          old.remote_account == updated.remote_account;
@@ -19,8 +19,9 @@ std::optional<LeafPeer> LeafTable::add(const LeafPeer& peer) {
   const std::lock_guard lock(mutex_);
   std::optional<LeafPeer> old;
   if (!peer.dialed && !peer.server.empty() && !peer.remote_account.empty()) {
-    const auto found = std::find_if(
-        peers_.begin(), peers_.end(), [&](const LeafPeer& each) { return is_same(each, peer); });
+    const auto found = std::find_if(peers_.begin(), peers_.end(), [&](const LeafPeer& each) {
+      return is_duplicate_connection(each, peer);
+    });
     if (found != peers_.end()) old = *found;
   }
   peers_.push_back(peer);

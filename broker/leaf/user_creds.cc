@@ -9,7 +9,7 @@ namespace broker {
 
 namespace {
 
-bool is_dashed(std::string_view line) {
+bool is_block_delimiter(std::string_view line) {
   return line.starts_with("---") && line.ends_with("---");
 }
 
@@ -20,12 +20,13 @@ base::Result<UserCreds> read_user_creds(std::string_view text) {
   bool is_in_block = false;
   for (const std::string& raw_line : base::split(text, '\n')) {
     const std::string_view line = base::trim(raw_line);
-    if (is_dashed(line)) {
+    if (is_block_delimiter(line)) {
       is_in_block = !is_in_block;
     } else if (is_in_block && !line.empty()) {
       lines.emplace_back(line);
     }
   }
+
   if (lines.size() < 2) {
     return base::Error(
         base::ErrorCode::invalid,

@@ -72,7 +72,7 @@ State& state() {
   return the_state;
 }
 
-std::uint64_t size_of(const std::string& file) {
+std::uint64_t file_size_or_zero(const std::string& file) {
   std::error_code none;
   const auto size = file.empty() ? 0 : std::filesystem::file_size(file, none);
   return none ? 0 : size;
@@ -88,6 +88,7 @@ void remove_old_files(const Settings& settings) {
     if (entry.path().filename().string().starts_with(file.filename().string() + "."))
       old.push_back(entry.path());
   }
+
   std::sort(old.begin(), old.end());
   while (old.size() > static_cast<std::size_t>(settings.keep_files)) {
     fs::remove(old.front(), ignored);
@@ -141,6 +142,7 @@ base::Result<std::optional<Syslog>> open_syslog(const Settings& settings) {
 base::Result<void> configure(const Settings& settings) {
   TRY(check_file(settings.file));
   auto syslog = TRY(open_syslog(settings));
+
   auto& s = state();
   const std::lock_guard lock(s.mutex);
   try {
@@ -148,9 +150,10 @@ base::Result<void> configure(const Settings& settings) {
   } catch (const spdlog::spdlog_ex& failure) {
     return base::Error(base::ErrorCode::io, fmt::format("error opening file: {}", failure.what()));
   }
+
   s.syslog = std::move(syslog);
   s.settings = settings;
-  s.written = size_of(settings.file);
+  s.written = file_size_or_zero(settings.file);
   set_debug(settings.debug);
   set_trace(settings.trace);
   return {};
@@ -165,7 +168,7 @@ base::Result<void> reopen() {
   } catch (const spdlog::spdlog_ex& failure) {
     return base::Error(base::ErrorCode::io, failure.what());
   }
-  s.written = size_of(s.settings.file);
+  s.written = file_size_or_zero(s.settings.file);
   return {};
 }
 
@@ -182,11 +185,13 @@ void internal::write(Level level, std::string_view text) {
   const std::lock_guard lock(s.mutex);
   const auto index = static_cast<std::size_t>(level);
   if (s.syslog) return s.syslog->write(kSeverities[index], text);
+
   std::string line = fmt::format("[{}] ", ::getpid());
   if (s.settings.time) line += format_timestamp("%Y/%m/%d %H:%M:%S", s.settings.utc) + " ";
   line += s.settings.color ? fmt::format("[{}{}\033[0m] ", kColors[index], kNames[index])
                            : fmt::format("[{}] ", kNames[index]);
   line += text;
+
   spdlog::details::log_msg message("", spdlog::level::info, line);
   try {
     s.sink->log(message);

@@ -38,7 +38,7 @@ int open_socket(int family, int type, const sockaddr* address, socklen_t size) {
   return -1;
 }
 
-int connect_to_file(const std::string& path) {
+int connect_to_unix_socket(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof address.sun_path - 1);
@@ -55,6 +55,7 @@ int connect_to_host(int type, const std::string& host_and_port) {
   auto host = host_and_port.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   const auto port = colon == std::string::npos ? "" : host_and_port.substr(colon + 1);
+
   addrinfo hints{};
   hints.ai_socktype = type;
   addrinfo* addresses = nullptr;
@@ -62,6 +63,7 @@ int connect_to_host(int type, const std::string& host_and_port) {
     errno = EHOSTUNREACH;
     return -1;
   }
+
   int fd = -1;
   for (const auto* at = addresses; at != nullptr && fd < 0; at = at->ai_next)
     fd = open_socket(at->ai_family, type, at->ai_addr, at->ai_addrlen);
@@ -69,7 +71,7 @@ int connect_to_host(int type, const std::string& host_and_port) {
   return fd;
 }
 
-std::string date(const char* pattern) {
+std::string format_now(const char* pattern) {
   const std::time_t now = std::time(nullptr);
   std::tm parts{};
   ::localtime_r(&now, &parts);
@@ -78,9 +80,9 @@ std::string date(const char* pattern) {
 }
 
 // "2026-12-22T00:31:07Z", "2026-12-22T01:31:07+01:00"
-std::string format_date() {
-  const auto zone = date("%z");
-  return date("%Y-%m-%dT%H:%M:%S") +
+std::string rfc3339_now() {
+  const auto zone = format_now("%z");
+  return format_now("%Y-%m-%dT%H:%M:%S") +
          (zone == "+0000" ? "Z" : zone.substr(0, 3) + ":" + zone.substr(3));
 }
 
@@ -95,20 +97,22 @@ base::Result<Syslog> Syslog::open(const std::string& target) {
 base::Result<void> Syslog::connect() {
   socket_.reset();
   if (target_.empty()) {
-    socket_.reset(connect_to_file(kLocalSocket));
+    socket_.reset(connect_to_unix_socket(kLocalSocket));
     if (socket_) return {};
     return base::Error(base::ErrorCode::io,
                        "error connecting to syslog: \"Unix syslog delivery error\"");
   }
+
   const auto scheme_end = target_.find("://");
   const auto scheme = target_.substr(0, scheme_end);
   if (scheme_end == std::string::npos || (scheme != "udp" && scheme != "tcp" && scheme != "unix"))
     return base::Error(base::ErrorCode::invalid,
                        fmt::format("error invalid network type: \"{}\"",
                                    scheme_end == std::string::npos ? "" : scheme));
+
   const auto address = target_.substr(scheme_end + 3);
   socket_.reset(scheme == "unix"
-                    ? connect_to_file(address)
+                    ? connect_to_unix_socket(address)
                     : connect_to_host(scheme == "udp" ? SOCK_DGRAM : SOCK_STREAM, address));
   if (socket_) return {};
   return base::Error(base::ErrorCode::io,
@@ -122,10 +126,13 @@ std::string Syslog::line(Severity severity, std::string_view text) const {
   const auto tag = fmt::format("{}[{}]", program_invocation_short_name, ::getpid());
   const auto number = static_cast<int>(severity);
   return target_.empty()
-             ? fmt::format(
-                   "<{}>{} {}: {}\n", kDaemonFacility + number, date("%b %e %H:%M:%S"), tag, text)
+             ? fmt::format("<{}>{} {}: {}\n",
+                           kDaemonFacility + number,
+                           format_now("%b %e %H:%M:%S"),
+                           tag,
+                           text)
              : fmt::format(
-                   "<{}>{} {} {}: {}\n", number, format_date(), base::host_name(), tag, text);
+                   "<{}>{} {} {}: {}\n", number, rfc3339_now(), base::host_name(), tag, text);
 }
 
 void Syslog::write(Severity severity, std::string_view text) {

@@ -37,7 +37,7 @@ std::optional<bool> read_bool(const std::string& text) {
 }
 
 template <class Member>
-Flag text(Member member) {
+Flag text_flag(Member member) {
   return {Kind::text, [member](const std::string& value, Options& options) -> base::Result<void> {
             member(options) = value;
             return {};
@@ -45,7 +45,7 @@ Flag text(Member member) {
 }
 
 template <class Member>
-Flag number(Member member) {
+Flag number_flag(Member member) {
   return {Kind::number, [member](const std::string& value, Options& options) -> base::Result<void> {
             using T = std::remove_reference_t<decltype(member(options))>;
             member(options) = static_cast<T>(*base::parse_int(value));
@@ -54,7 +54,7 @@ Flag number(Member member) {
 }
 
 // A boolean flag; `set` receives its value.
-Flag on_off(const std::function<void(bool, Options&)>& set) {
+Flag bool_flag(const std::function<void(bool, Options&)>& set) {
   return {Kind::flag, [set](const std::string& value, Options& options) -> base::Result<void> {
             set(read_bool(value).value_or(false), options);
             return {};
@@ -81,6 +81,7 @@ base::Result<void> set_cluster(const std::string& value, Options& options) {
     }
     return refused("missing port in address");
   }
+
   const auto url = nats::Url::parse(value);
   if (!url) return refused("parse \"" + value + "\": " + url.error().what);
   const bool any_port = base::trim(value).ends_with(":-1");
@@ -88,6 +89,7 @@ base::Result<void> set_cluster(const std::string& value, Options& options) {
     return refused("address " + url->host + ": missing port in address");
   }
   if (url->has_user && !url->has_password) return refused("expected cluster password to be set");
+
   // Replaces the credentials of the config file, even with empty ones.
   cluster.user = url->user;
   cluster.password = url->password;
@@ -140,43 +142,45 @@ void add(Table& table, std::initializer_list<const char*> names, const Flag& fla
     table.emplace(name, flag);
 }
 
-// NOLINTBEGIN(bugprone-return-const-ref-from-parameter): the places live in the options handed in
+// NOLINTBEGIN(bugprone-return-const-ref-from-parameter): they refer to the caller's Options
 void add_server_flags(Table& table) {
-  add(table, {"a", "addr", "net"}, text([](Options & o) -> auto& { return o.host; }));
-  add(table, {"p", "port"}, number([](Options & o) -> auto& { return o.port; }));
-  add(table, {"n", "name", "server_name"}, text([](Options & o) -> auto& {
+  add(table, {"a", "addr", "net"}, text_flag([](Options & o) -> auto& { return o.host; }));
+  add(table, {"p", "port"}, number_flag([](Options & o) -> auto& { return o.port; }));
+  add(table, {"n", "name", "server_name"}, text_flag([](Options & o) -> auto& {
         return o.server_name;
       }));
-  add(table, {"client_advertise"}, text([](Options & o) -> auto& { return o.client_advertise; }));
-  add(table, {"P", "pid"}, text([](Options & o) -> auto& { return o.pid_file; }));
-  add(table, {"m", "http_port"}, number([](Options & o) -> auto& { return o.http_port; }));
-  add(table, {"ms", "https_port"}, number([](Options & o) -> auto& { return o.https_port; }));
-  add(table, {"ports_file_dir"}, text([](Options & o) -> auto& { return o.ports_file_dir; }));
-  add(table, {"user"}, text([](Options & o) -> auto& { return o.auth.user; }));
-  add(table, {"pass"}, text([](Options & o) -> auto& { return o.auth.password; }));
-  add(table, {"auth"}, text([](Options & o) -> auto& { return o.auth.token; }));
+  add(table, {"client_advertise"}, text_flag([](Options & o) -> auto& {
+        return o.client_advertise;
+      }));
+  add(table, {"P", "pid"}, text_flag([](Options & o) -> auto& { return o.pid_file; }));
+  add(table, {"m", "http_port"}, number_flag([](Options & o) -> auto& { return o.http_port; }));
+  add(table, {"ms", "https_port"}, number_flag([](Options & o) -> auto& { return o.https_port; }));
+  add(table, {"ports_file_dir"}, text_flag([](Options & o) -> auto& { return o.ports_file_dir; }));
+  add(table, {"user"}, text_flag([](Options & o) -> auto& { return o.auth.user; }));
+  add(table, {"pass"}, text_flag([](Options & o) -> auto& { return o.auth.password; }));
+  add(table, {"auth"}, text_flag([](Options & o) -> auto& { return o.auth.token; }));
 }
 
 void add_log_flags(Table& table) {
-  add(table, {"D", "debug"}, on_off([](bool on, Options& o) { o.log.debug = on; }));
-  add(table, {"V", "trace"}, on_off([](bool on, Options& o) { o.log.trace = on; }));
-  add(table, {"VV"}, on_off(set_verbose_trace));
-  add(table, {"DV"}, on_off([](bool on, Options& o) { o.log.debug = o.log.trace = on; }));
-  add(table, {"DVV"}, on_off([](bool on, Options& o) {
+  add(table, {"D", "debug"}, bool_flag([](bool on, Options& o) { o.log.debug = on; }));
+  add(table, {"V", "trace"}, bool_flag([](bool on, Options& o) { o.log.trace = on; }));
+  add(table, {"VV"}, bool_flag(set_verbose_trace));
+  add(table, {"DV"}, bool_flag([](bool on, Options& o) { o.log.debug = o.log.trace = on; }));
+  add(table, {"DVV"}, bool_flag([](bool on, Options& o) {
         o.log.debug = on;
         set_verbose_trace(on, o);
       }));
-  add(table, {"T", "logtime"}, on_off([](bool on, Options& o) { o.log.time = on; }));
-  add(table, {"logtime_utc"}, on_off([](bool on, Options& o) { o.log.utc = on; }));
-  add(table, {"l", "log"}, text([](Options & o) -> auto& { return o.log.file; }));
-  add(table, {"log_size_limit"}, number([](Options & o) -> auto& {
+  add(table, {"T", "logtime"}, bool_flag([](bool on, Options& o) { o.log.time = on; }));
+  add(table, {"logtime_utc"}, bool_flag([](bool on, Options& o) { o.log.utc = on; }));
+  add(table, {"l", "log"}, text_flag([](Options & o) -> auto& { return o.log.file; }));
+  add(table, {"log_size_limit"}, number_flag([](Options & o) -> auto& {
         return o.log.rotate_at_bytes;
       }));
-  add(table, {"s", "syslog"}, on_off([](bool on, Options& o) { o.log.syslog = on; }));
-  add(table, {"r", "remote_syslog"}, text([](Options & o) -> auto& {
+  add(table, {"s", "syslog"}, bool_flag([](bool on, Options& o) { o.log.syslog = on; }));
+  add(table, {"r", "remote_syslog"}, text_flag([](Options & o) -> auto& {
         return o.log.remote_syslog;
       }));
-  add(table, {"max_traced_msg_len"}, number([](Options & o) -> auto& {
+  add(table, {"max_traced_msg_len"}, number_flag([](Options & o) -> auto& {
         return o.max_traced_msg_len;
       }));
 }
@@ -184,10 +188,12 @@ void add_log_flags(Table& table) {
 void add_cluster_flags(Table& table) {
   add(table, {"cluster", "cluster_listen"}, {Kind::text, set_cluster});
   add(table, {"routes"}, {Kind::text, set_routes});
-  add(table, {"cluster_name"}, text([](Options & o) -> auto& { return o.cluster.name; }));
-  add(table, {"cluster_advertise"}, text([](Options & o) -> auto& { return o.cluster.advertise; }));
-  add(table, {"no_advertise"}, on_off([](bool on, Options& o) { o.cluster.no_advertise = on; }));
-  add(table, {"connect_retries"}, number([](Options & o) -> auto& {
+  add(table, {"cluster_name"}, text_flag([](Options & o) -> auto& { return o.cluster.name; }));
+  add(table, {"cluster_advertise"}, text_flag([](Options & o) -> auto& {
+        return o.cluster.advertise;
+      }));
+  add(table, {"no_advertise"}, bool_flag([](bool on, Options& o) { o.cluster.no_advertise = on; }));
+  add(table, {"connect_retries"}, number_flag([](Options & o) -> auto& {
         return o.cluster.connect_retries;
       }));
 }
@@ -195,8 +201,8 @@ void add_cluster_flags(Table& table) {
 // NOLINTEND(bugprone-return-const-ref-from-parameter)
 
 void add_other_flags(Table& table) {
-  add(table, {"tls"}, on_off(set_tls));
-  add(table, {"tlsverify"}, on_off(set_tls_verify));
+  add(table, {"tls"}, bool_flag(set_tls));
+  add(table, {"tlsverify"}, bool_flag(set_tls_verify));
   // Applied together by apply_tls_files(); no effect without --tls.
   add(table, {"tlscert", "tlskey", "tlscacert"}, {Kind::text, ignore_value});
   add(table, {"js", "jetstream"}, ignored(Kind::flag));
@@ -218,7 +224,7 @@ const Table& table() {
   return kTable;
 }
 
-// Checks a flag's value; a boolean flag without a value gets "true".
+// Checks that a flag's value can be parsed as the flag's type.
 base::Result<void> check_value(const std::string& name, Kind kind, const std::string& value) {
   if (kind == Kind::flag && !read_bool(value)) {
     return invalid_flag("invalid boolean value \"" + value + "\" for -" + name + ": parse error");
@@ -276,6 +282,7 @@ base::Result<CommandLine> read_command_line(const std::vector<std::string>& argu
       TRY(apply_command(argument, line));
       break;
     }
+
     const std::string body = argument.substr(argument.starts_with("--") ? 2 : 1);
     if (body.empty() || body[0] == '-' || body[0] == '=') {
       return invalid_flag("bad flag syntax: " + argument);
@@ -284,6 +291,7 @@ base::Result<CommandLine> read_command_line(const std::vector<std::string>& argu
     const std::string name = body.substr(0, equals);
     const auto row = table().find(name);
     if (row == table().end()) return invalid_flag("flag provided but not defined: -" + name);
+
     std::string value = "true";
     if (equals != std::string::npos) {
       value = body.substr(equals + 1);
@@ -294,6 +302,7 @@ base::Result<CommandLine> read_command_line(const std::vector<std::string>& argu
     TRY(check_value(name, row->second.kind, value));
     apply_flag(name, value, line);
   }
+
   if (line.action == CommandLine::Action::serve && !line.signal.empty()) {
     line.action = CommandLine::Action::send_signal;
   }

@@ -42,9 +42,9 @@ int test_config(const CommandLine& line) {
 
 // Reads the config file, then applies the flags. If `prints_errors` is set, warnings are written to
 // stderr, as in nats-server.
-base::Result<ReadOptions> read_all(const CommandLine& line,
-                                   const std::string& version,
-                                   bool prints_errors) {
+base::Result<ReadOptions> load_options(const CommandLine& line,
+                                       const std::string& version,
+                                       bool prints_errors) {
   ReadOptions read;
   read.options.version = version;
   if (!line.config_file.empty()) {
@@ -59,6 +59,7 @@ base::Result<ReadOptions> read_all(const CommandLine& line,
     }
     read.notices = std::move(report.notices);
   }
+
   TRY(apply_flags(line, read.options));
   for (const std::string& flag : unsupported_flags(line)) {
     read.notices.push_back(flag + " has no effect in this broker");
@@ -67,7 +68,7 @@ base::Result<ReadOptions> read_all(const CommandLine& line,
 }
 
 int serve(const CommandLine& line, const std::string& version) {
-  auto read = read_all(line, version, true);
+  auto read = load_options(line, version, true);
   if (!read) return fail(read.error().what);
   if (const auto good = validate(read->options); !good) return fail(good.error().what);
   if (const auto logging = log::configure(read->options.log); !logging) {
@@ -75,7 +76,7 @@ int serve(const CommandLine& line, const std::string& version) {
     return kFailed;
   }
 
-  Server server(read->options, [&line, &version] { return read_all(line, version, false); });
+  Server server(read->options, [&line, &version] { return load_options(line, version, false); });
   // Created before the server's threads, so that they inherit the blocked signals.
   Signals signals([&server](int number) { server.on_signal(number); });
 
@@ -87,12 +88,14 @@ int serve(const CommandLine& line, const std::string& version) {
   if (const auto announced = server.announce(read->notices); !announced) {
     return fatal(announced.error());
   }
+
   const auto monitor_state = observe(server);
   std::unique_ptr<System> system;
   if (read->options.has_system_account()) {
     system = std::make_unique<System>(server, monitor_state);
     server.before_lame_duck([&system] { system->publish_lame_duck(); });
   }
+
   std::unique_ptr<Monitor> monitor;
   if (read->options.http_port != 0 || read->options.https_port != 0) {
     auto opened = Monitor::open(server, monitor_state);
@@ -100,6 +103,7 @@ int serve(const CommandLine& line, const std::string& version) {
     monitor = *std::move(opened);
     server.set_monitor_urls({monitor->url()});
   }
+
   server.before_stopping([&monitor, &system] {
     monitor.reset();
     if (system != nullptr) system->stop();
@@ -121,6 +125,7 @@ int run_program(const char* version, const std::vector<std::string>& arguments) 
     std::fputs(kUsage, stdout);
     return 0;
   }
+
   switch (line->action) {
     case CommandLine::Action::show_version:
       std::printf("nats-server: v%s\n", version);

@@ -17,7 +17,7 @@ base::Error signal_error(const std::string& what) {
   return {base::ErrorCode::refused, what};
 }
 
-int signal_of(const std::string& command) {
+int signal_for_command(const std::string& command) {
   if (command == "stop") return SIGKILL;
   if (command == "quit") return SIGINT;
   if (command == "term") return SIGTERM;
@@ -44,6 +44,7 @@ base::Result<std::vector<pid_t>> read_pids(std::string text) {
       list += "\n" + std::to_string(pid);
     return signal_error(list);
   }
+
   std::error_code error;
   std::string digits = text;
   if (std::filesystem::is_regular_file(text, error)) {
@@ -81,8 +82,9 @@ base::Result<void> send_signal_command(const std::string& command) {
     return signal_error("invalid signal parameters: [" + base::join(rest, " ") + "]");
   }
   const auto pids = TRY(read_pids(parts.size() == 2 ? parts[1] : ""));
-  const int number = signal_of(parts[0]);
+  const int number = signal_for_command(parts[0]);
   if (number == 0) return signal_error("unknown signal \"" + parts[0] + "\"");
+
   std::string failed;
   for (const pid_t pid : pids) {
     if (::kill(pid, number) == 0) continue;

@@ -12,7 +12,7 @@ namespace {
 
 using base::Json;
 
-const char* name_of(ResponseType response) {
+const char* response_type_name(ResponseType response) {
   switch (response) {
     case ResponseType::single:
       return "Singleton";
@@ -45,7 +45,7 @@ Json exports_json(const AccountRules& rules) {
   for (const ServiceExport& each : rules.service_exports) {
     Json json = Json::object({{"subject", each.subject},
                               {"type", "service"},
-                              {"response_type", name_of(each.response)}});
+                              {"response_type", response_type_name(each.response)}});
     if (each.latency) json.set("service_latency", latency_json(*each.latency));
     add_access(json, each.access);
     exports.push(std::move(json));
@@ -95,9 +95,9 @@ Json imports_json(const Account& account, const AccountSettings& settings) {
   return imports;
 }
 
-void add_shares(Json& to,
-                const std::vector<SubjectMappings::Share>& shares,
-                const std::string& cluster) {
+void add_mapping_destinations(Json& to,
+                              const std::vector<SubjectMappings::Share>& shares,
+                              const std::string& cluster) {
   for (const auto& share : shares) {
     Json json = Json::object({{"subject", share.transform.destination()}, {"weight", share.up_to}});
     if (!cluster.empty()) json.set("cluster", cluster);
@@ -110,9 +110,9 @@ Json mappings_json(const SubjectMappings& mappings) {
   Json json = Json::object();
   for (const auto& rule : mappings.rules()) {
     Json destinations = Json::array();
-    add_shares(destinations, rule.shares, {});
+    add_mapping_destinations(destinations, rule.shares, {});
     for (const auto& [cluster, shares] : rule.by_cluster)
-      add_shares(destinations, shares, cluster);
+      add_mapping_destinations(destinations, shares, cluster);
     json.set(rule.source, std::move(destinations));
   }
   return json;
@@ -140,6 +140,7 @@ void add_claims(Json& detail, const KnownClaims& known, std::int64_t now) {
   detail.set("decoded_jwt", claims.body);
   const Issues issues = check(known.claims, now);
   if (!issues.list.empty()) detail.set("validation_result_jwt", issues_json(issues));
+
   if (known.claims.revocations.empty()) return;
   Json revoked = Json::object();
   for (const auto& [user, since] : known.claims.revocations) {
@@ -158,6 +159,7 @@ Json account_detail(const MonitorContext& context, Account& account) {
   nats::Subsz stats;
   stats.num_subscriptions = subscriptions;
   stats.num_inserts = subscriptions;
+
   Json json = Json::object({{"account_name", account.name()},
                             {"update_time", base::format_time(context.server.started())}});
   if (is_system) json.set("is_system", true);
@@ -168,12 +170,14 @@ Json account_detail(const MonitorContext& context, Account& account) {
   json.set("client_connections", account.clients().load());
   json.set("subscriptions", subscriptions);
   if (settings->mappings != nullptr) json.set("mappings", mappings_json(*settings->mappings));
+
   AccountRules rules = settings->rules;
   if (is_system) add_system_service_exports(rules);
   Json exports = exports_json(rules);
   if (!exports.items().empty()) json.set("exports", std::move(exports));
   Json imports = imports_json(account, *settings);
   if (!imports.items().empty()) json.set("imports", std::move(imports));
+
   const auto known = account.claims();
   const auto trusted = context.server.trusted();
   if (known != nullptr && trusted != nullptr) add_claims(json, *known, trusted->now_seconds());

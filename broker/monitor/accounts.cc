@@ -19,7 +19,7 @@ Json page_head(const MonitorContext& context) {
       {{"server_id", context.server.id()}, {"now", base::format_time(base::wall_now())}});
 }
 
-Json traffic(std::uint64_t messages, std::uint64_t bytes) {
+Json traffic_json(std::uint64_t messages, std::uint64_t bytes) {
   return Json::object({{"msgs", messages}, {"bytes", bytes}});
 }
 
@@ -31,8 +31,8 @@ Json account_stats(Account& account, const AccountActivity& activity) {
        {"leafnodes", account.leafs().load()},
        {"total_conns", account.clients().load() + account.leafs().load()},
        {"num_subscriptions", static_cast<std::int64_t>(account.subscriptions().size())},
-       {"sent", traffic(total.out_messages, total.out_bytes)},
-       {"received", traffic(total.in_messages, total.in_bytes)},
+       {"sent", traffic_json(total.out_messages, total.out_bytes)},
+       {"received", traffic_json(total.in_messages, total.in_bytes)},
        {"slow_consumers", activity.slow_consumers}});
 }
 
@@ -51,6 +51,7 @@ base::Result<Answer> accountz_page(const MonitorContext& context, const Query& q
     page.set("account_detail", account_detail(context, *account));
     return Answer::json(page);
   }
+
   std::vector<std::string> names;
   for (const Account* account : accounts.all())
     names.push_back(account->name());
@@ -67,6 +68,7 @@ base::Result<Answer> accstatz_page(const MonitorContext& context, const Query& q
   const auto is_selected = [&](const std::string& name) {
     return names.empty() || base::contains(names, name);
   };
+
   auto activity =
       TRY(activity_by_account(context.server.workers(), context.monitor_state.closed_activity));
   Json list = Json::array();
@@ -75,6 +77,7 @@ base::Result<Answer> accstatz_page(const MonitorContext& context, const Query& q
     if (is_selected(account->name()) && (include_unused || used))
       list.push(account_stats(*account, activity[account->name()]));
   }
+
   Json page = page_head(context);
   page.set("account_statz", std::move(list));
   return Answer::json(page);

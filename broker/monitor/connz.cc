@@ -63,7 +63,7 @@ constexpr Sorting kSortings[] = {
     {"rtt", larger<[](const SessionState& s) { return s.rtt; }>},
 };
 
-base::Error refused(std::string what) {
+base::Error invalid_query(std::string what) {
   return {base::ErrorCode::invalid, std::move(what)};
 }
 
@@ -72,7 +72,7 @@ base::Result<StateFilter> read_state(const std::string& text) {
   if (state.empty() || state == "open") return StateFilter::open;
   if (state == "closed") return StateFilter::closed;
   if (state == "any" || state == "all") return StateFilter::both;
-  return refused("Error decoding state for " + text);
+  return invalid_query("Error decoding state for " + text);
 }
 
 base::Result<Detail> read_detail(const Query& query) {
@@ -93,17 +93,18 @@ base::Result<ConnzQuery> read_query(const Query& query) {
   // Used only by the system account's version of this endpoint.
   if (query.text("subject") != ">") result.subject = query.text("subject");
   if (result.cid != 0) result.page = {.offset = 0, .limit = 1};
+
   const auto found =
       std::find_if(std::begin(kSortings), std::end(kSortings), [&](const Sorting& sorting) {
         return sorting.name == result.sort;
       });
-  if (found == std::end(kSortings)) return refused("invalid sorting option: " + result.sort);
+  if (found == std::end(kSortings)) return invalid_query("invalid sorting option: " + result.sort);
   if ((result.sort == "stop" || result.sort == "reason") &&
       result.state_filter != StateFilter::closed) {
-    return refused("sort by " + result.sort + " only valid on closed connections");
+    return invalid_query("sort by " + result.sort + " only valid on closed connections");
   }
   if (!result.subject.empty() && result.account.empty())
-    return refused("filter by subject only valid with account filtering");
+    return invalid_query("filter by subject only valid with account filtering");
   return result;
 }
 
@@ -140,6 +141,7 @@ base::Result<std::vector<SessionState>> collect_connections(const MonitorContext
   const bool counted = query.detail == Detail::none && query.subject.empty();
   const auto listed = counted ? Subscriptions::omitted : Subscriptions::listed;
   std::vector<SessionState> all;
+
   if (query.state_filter != StateFilter::closed) {
     for (SessionState& state : TRY(client_states(workers, listed)))
       all.push_back(std::move(state));
@@ -153,6 +155,7 @@ base::Result<std::vector<SessionState>> collect_connections(const MonitorContext
     for (SessionState& state : context.monitor_state.closed.all())
       all.push_back(std::move(state));
   }
+
   std::erase_if(all, [&](const SessionState& state) { return !matches_query(state, query); });
   return all;
 }
@@ -183,6 +186,7 @@ nats::ConnInfo to_info(const SessionState& state, const ConnzQuery& query, base:
     info.name_tag = state.name_tag;
     info.tags = state.tags;
   }
+
   if (query.detail == Detail::subjects) info.subscriptions_list = subjects_of(state);
   if (query.detail == Detail::full) info.subscriptions_list_detail = subscriptions_of(state);
   return info;

@@ -57,7 +57,7 @@ Json account_interest(const AccountInterest& account, Detail detail, std::uint64
   return json;
 }
 
-Json connection(const GatewayState& gateway, bool configured, const GatewayzQuery& query) {
+Json gateway_json(const GatewayState& gateway, bool configured, const GatewayzQuery& query) {
   nats::ConnInfo info = connection_info(gateway.session, base::wall_now());
   info.kind = "Gateway";
   info.version.clear();
@@ -79,25 +79,25 @@ bool is_configured(const Gateways& gateways, const std::string& cluster) {
   });
 }
 
-Json outbound(const Gateways& gateways,
-              const std::vector<GatewayState>& states,
-              const GatewayzQuery& query) {
+Json outbound_gateways_json(const Gateways& gateways,
+                            const std::vector<GatewayState>& states,
+                            const GatewayzQuery& query) {
   Json all = Json::object();
   bool any = false;
   for (const GatewayState& state : states) {
     if (!state.outbound || (!query.cluster.empty() && state.cluster != query.cluster)) continue;
-    all.set(state.cluster, connection(state, is_configured(gateways, state.cluster), query));
+    all.set(state.cluster, gateway_json(state, is_configured(gateways, state.cluster), query));
     any = true;
   }
   return any || query.cluster.empty() ? all : Json();
 }
 
-Json inbound(const std::vector<GatewayState>& states, const GatewayzQuery& query) {
+Json inbound_gateways_json(const std::vector<GatewayState>& states, const GatewayzQuery& query) {
   std::map<std::string, Json> clusters;
   for (const GatewayState& state : states) {
     if (state.outbound || (!query.cluster.empty() && state.cluster != query.cluster)) continue;
     clusters.try_emplace(state.cluster, Json::array())
-        .first->second.push(connection(state, false, query));
+        .first->second.push(gateway_json(state, false, query));
   }
   Json all = Json::object();
   for (auto& [cluster, list] : clusters)
@@ -117,16 +117,18 @@ base::Result<Answer> gatewayz_page(const MonitorContext& context, const Query& q
     page.set("inbound_gateways", Json::object());
     return Answer::json(page);
   }
+
   const nats::ServerInfo info = gateways->info();
   page.set("name", info.gateway);
   page.set("host", info.host);
   page.set("port", info.port);
+
   std::vector<GatewayState> states = TRY(gateway_states(context.server.workers()));
   std::sort(states.begin(), states.end(), [](const GatewayState& a, const GatewayState& b) {
     return a.session.id < b.session.id;
   });
-  page.set("outbound_gateways", outbound(*gateways, states, gateway_query));
-  page.set("inbound_gateways", inbound(states, gateway_query));
+  page.set("outbound_gateways", outbound_gateways_json(*gateways, states, gateway_query));
+  page.set("inbound_gateways", inbound_gateways_json(states, gateway_query));
   return Answer::json(page);
 }
 

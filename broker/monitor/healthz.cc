@@ -9,7 +9,7 @@ namespace {
 constexpr char kNotReady[] = "failed to be ready for connections after 1ms: server";
 
 // Compact JSON, unlike the other endpoints.
-Answer answer(const nats::Healthz& health, int status) {
+Answer health_response(const nats::Healthz& health, int status) {
   base::Json json = health.to_json();
   std::string body = json.dump();
   return {.status = status, .body = std::move(body), .value = std::move(json)};
@@ -24,7 +24,7 @@ Answer unhealthy(int status, std::string_view type, std::string error, bool deta
   } else {
     health.error = std::move(error);
   }
-  return answer(health, status);
+  return health_response(health, status);
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ base::Result<Answer> healthz_page(const MonitorContext& context, const Query& qu
     return unhealthy(
         400, "BAD_REQUEST", "\"account\" must not be empty when checking stream health", details);
   }
-  return answer({.status = "ok"}, 200);
+  return health_response({.status = "ok"}, 200);
 }
 
 }  // namespace broker

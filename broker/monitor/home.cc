@@ -22,6 +22,7 @@ base::Result<Answer> home_page(const MonitorContext& context, const Query&) {
                                  {"gatewayz", "Gateways"},
                                  {"jsz", "JetStream"},
                                  {"healthz", "Health"}};
+
   std::string list;
   for (const PageLink& link : kLinks)
     list += fmt::format("<li><a href=\"./{}\">{}</a></li>\n", link.page, link.title);

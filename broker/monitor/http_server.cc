@@ -46,14 +46,14 @@ std::string_view status_text(int status) {
 }
 
 // The response of Go's server to an invalid request.
-HttpServerResponse refusal(int status) {
+HttpServerResponse http_error(int status) {
   return {.status = status,
           .headers = {{"Content-Type", "text/plain; charset=utf-8"}},
           .body = fmt::format("{} {}", status, status_text(status))};
 }
 
 // Length of the request body; none if it has no valid Content-Length.
-std::optional<std::size_t> body_of(const HttpRequest& request) {
+std::optional<std::size_t> body_length(const HttpRequest& request) {
   if (!request.has_body()) return 0;
   const auto bytes = base::parse_int(request.header("content-length"));
   if (!bytes || *bytes < 0 || !request.header("transfer-encoding").empty()) return std::nullopt;
@@ -89,6 +89,7 @@ struct HttpServer::State {
       if (is_closing_) return bytes.size();
       const std::size_t skipped = std::min(body_bytes_left_, bytes.size());
       body_bytes_left_ -= skipped;
+
       const std::string_view input = bytes.substr(skipped);
       const auto end = end_of_head(input);
       if (end != std::string_view::npos) {
@@ -97,8 +98,9 @@ struct HttpServer::State {
         on_request(input.substr(0, end));
         return skipped + end;
       }
+
       if (input.size() > kMaxRequestHeadBytes) {
-        respond(refusal(431), false);
+        respond(http_error(431), false);
       } else if (input.empty() && body_bytes_left_ == 0) {
         request_timeout_.stop();
       } else {
@@ -109,7 +111,8 @@ struct HttpServer::State {
 
     void on_written(std::size_t bytes) override {
       if (bytes > 0) last_served_ = server_.served++;
-      // In a later iteration, so that a peer with many pipelined requests does not block others.
+      // Resumes reading in a later event loop iteration, so that a peer with many pipelined
+      // requests does not block others.
       if (transport_.pending_bytes() == 0)
         next_request_.start({}, [this] { transport_.resume_reading(); });
     }
@@ -123,8 +126,8 @@ struct HttpServer::State {
 
     void on_request(std::string_view head) {
       const auto request = HttpRequest::parse(head);
-      if (!request) return respond(refusal(400), false);
-      const auto body_bytes = body_of(*request);
+      if (!request) return respond(http_error(400), false);
+      const auto body_bytes = body_length(*request);
       body_bytes_left_ = body_bytes.value_or(0);
       const bool keep_alive = body_bytes && !request->lists("connection", "close") &&
                               (!request->is_1_0 || request->lists("connection", "keep-alive"));
@@ -141,6 +144,7 @@ struct HttpServer::State {
                           keep_alive ? "" : "Connection: close\r\n");
       transport_.write(head);
       if (!head_only) transport_.write(response.body);
+
       last_served_ = server_.served++;
       server_.evict_connections();
       if (keep_alive) return;
@@ -164,7 +168,7 @@ struct HttpServer::State {
     evict_connections();
   }
 
-  // In a later iteration, since the connection may be on the call stack.
+  // Destroys the connection in a later event loop iteration, since it may be on the call stack.
   void remove(std::uint64_t id) {
     loop.post([this, id] { connections.erase(id); });
   }

@@ -14,7 +14,7 @@ using base::Json;
 
 namespace {
 
-// "S (sleeping)"
+// Returns the State field of a /proc status file, e.g. "S (sleeping)".
 std::string thread_state(const std::string& status) {
   constexpr std::string_view kName = "State:\t";
   const auto at = status.find(kName);

@@ -42,6 +42,7 @@ base::Result<Answer> leafz_page(const MonitorContext& context, const Query& quer
   std::sort(leafs.begin(), leafs.end(), [](const LeafState& a, const LeafState& b) {
     return a.session.id < b.session.id;
   });
+
   Json list = Json::array();
   for (const LeafState& leaf : leafs)
     list.push(to_json(leaf, with_subjects));

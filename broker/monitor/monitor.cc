@@ -75,7 +75,7 @@ struct Monitor::State {
     return http;
   }
 
-  // "" or "/monitor", without a trailing slash.
+  // Returns http_base_path without a trailing slash, e.g. "" or "/monitor".
   std::string base_path() const {
     std::string base = server.options()->http_base_path;
     while (base.ends_with('/'))
@@ -135,12 +135,14 @@ base::Result<std::unique_ptr<Monitor>> Monitor::open(Server& server,
   state->host = options->http_host.empty() ? options->host : options->http_host;
   const bool is_https = options->https_port != 0;
   state->scheme = is_https ? "https" : "http";
+
   HttpServer::TlsProvider tls;
   if (is_https) {
     auto loaded = state->load_tls();
     if (!loaded) return std::move(loaded).error().in("Can't start monitoring");
     tls = [raw = state.get()] { return raw->current_tls(); };
   }
+
   auto http_server = HttpServer::open(
       state->host,
       is_https ? options->https_port : options->http_port,
@@ -150,6 +152,7 @@ base::Result<std::unique_ptr<Monitor>> Monitor::open(Server& server,
     return base::Error(http_server.error().code,
                        "Can't listen to the monitor port: " + http_server.error().what);
   }
+
   state->http_server = *std::move(http_server);
   const int port = state->http_server->address().port;
   log::info("Starting {} monitor on {}", state->scheme, nats::HostPort{state->host, port}.text());

@@ -11,7 +11,7 @@ namespace broker {
 
 namespace {
 
-base::nanoseconds time_used() {
+base::nanoseconds process_cpu_time() {
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
   const auto part = [](const timeval& time) {
@@ -34,7 +34,7 @@ double ProcessUsage::cpu_percent() {
   const auto now = std::chrono::steady_clock::now();
   const auto elapsed = now - last_sample_;
   if (elapsed < std::chrono::seconds(1)) return percent_;
-  const auto used = time_used();
+  const auto used = process_cpu_time();
   // The first call has no previous sample.
   if (last_sample_ != base::Time{}) {
     percent_ = std::round(1000.0 * static_cast<double>((used - used_).count()) /

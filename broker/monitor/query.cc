@@ -7,17 +7,17 @@ namespace broker {
 
 namespace {
 
-base::Error bad(std::string_view kind,
-                std::string_view name,
-                std::string_view reader,
-                std::string_view text) {
+base::Error decode_error(std::string_view kind,
+                         std::string_view name,
+                         std::string_view reader,
+                         std::string_view text) {
   return {base::ErrorCode::invalid,
           "Error decoding " + std::string(kind) + " for '" + std::string(name) + "': strconv." +
               std::string(reader) + ": parsing \"" + std::string(text) + "\": invalid syntax"};
 }
 
 template <class Number>
-bool read(const std::string& text, Number& number) {
+bool parse_integer(const std::string& text, Number& number) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc{} && end == text.data() + text.size();
 }
@@ -37,20 +37,22 @@ base::Result<bool> Query::flag(const std::string& name) const {
   for (const std::string_view no : {"", "0", "f", "F", "FALSE", "false", "False"}) {
     if (value == no) return false;
   }
-  return bad("boolean", name, "ParseBool", value);
+  return decode_error("boolean", name, "ParseBool", value);
 }
 
 base::Result<std::int64_t> Query::integer(const std::string& name, std::int64_t otherwise) const {
   const std::string value = text(name);
   std::int64_t number = otherwise;
-  if (!value.empty() && !read(value, number)) return bad("int", name, "Atoi", value);
+  if (!value.empty() && !parse_integer(value, number))
+    return decode_error("int", name, "Atoi", value);
   return number;
 }
 
 base::Result<std::uint64_t> Query::unsigned_integer(const std::string& name) const {
   const std::string value = text(name);
   std::uint64_t number = 0;
-  if (!value.empty() && !read(value, number)) return bad("uint64", name, "ParseUint", value);
+  if (!value.empty() && !parse_integer(value, number))
+    return decode_error("uint64", name, "ParseUint", value);
   return number;
 }
 

@@ -8,7 +8,7 @@ namespace broker {
 namespace {
 
 template <class T>
-std::vector<T> joined(std::vector<std::vector<T>> parts) {
+std::vector<T> flatten(std::vector<std::vector<T>> parts) {
   std::vector<T> result;
   for (auto& part : parts)
     std::move(part.begin(), part.end(), std::back_inserter(result));
@@ -19,7 +19,7 @@ std::vector<T> joined(std::vector<std::vector<T>> parts) {
 
 base::Result<std::vector<SessionState>> client_states(Workers& workers,
                                                       Subscriptions subscriptions) {
-  return joined(TRY(call_every_worker(workers, [subscriptions](Worker& worker) {
+  return flatten(TRY(call_every_worker(workers, [subscriptions](Worker& worker) {
     std::vector<SessionState> states;
     for_each_client(worker, [&](ClientSession& client) {
       states.push_back(subscriptions == Subscriptions::listed ? client.snapshot_with_subscriptions()
@@ -30,7 +30,7 @@ base::Result<std::vector<SessionState>> client_states(Workers& workers,
 }
 
 base::Result<std::vector<RouteState>> route_states(Workers& workers, Subscriptions subscriptions) {
-  return joined(TRY(call_every_worker(workers, [subscriptions](Worker& worker) {
+  return flatten(TRY(call_every_worker(workers, [subscriptions](Worker& worker) {
     std::vector<RouteState> states;
     for_each_route(worker, [&](RouteSession& route) {
       auto state = route.route_state(subscriptions == Subscriptions::listed);
@@ -41,7 +41,7 @@ base::Result<std::vector<RouteState>> route_states(Workers& workers, Subscriptio
 }
 
 base::Result<std::vector<GatewayState>> gateway_states(Workers& workers) {
-  return joined(TRY(call_every_worker(workers, [](Worker& worker) {
+  return flatten(TRY(call_every_worker(workers, [](Worker& worker) {
     std::vector<GatewayState> states;
     for_each_gateway(worker, [&](GatewaySession& gateway) {
       if (auto state = gateway.gateway_state()) states.push_back(*std::move(state));
@@ -51,7 +51,7 @@ base::Result<std::vector<GatewayState>> gateway_states(Workers& workers) {
 }
 
 base::Result<std::vector<LeafState>> leaf_states(Workers& workers, Subscriptions subscriptions) {
-  return joined(TRY(call_every_worker(workers, [subscriptions](Worker& worker) {
+  return flatten(TRY(call_every_worker(workers, [subscriptions](Worker& worker) {
     std::vector<LeafState> states;
     for_each_leaf(worker, [&](LeafSession& leaf) {
       if (leaf.is_closed()) return;

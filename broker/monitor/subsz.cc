@@ -30,9 +30,9 @@ nats::SubInfo to_info(const Account& account, const Subscription& subscription) 
 }
 
 // Sums up the match caches of all workers.
-base::Result<void> count_matches(Workers& workers,
-                                 const std::vector<Account*>& accounts,
-                                 nats::Subsz& subsz) {
+base::Result<void> add_match_cache_stats(Workers& workers,
+                                         const std::vector<Account*>& accounts,
+                                         nats::Subsz& subsz) {
   MatchCacheStats all;
   const auto parts = TRY(call_every_worker(workers, [accounts](Worker& worker) {
     MatchCacheStats stats;
@@ -42,6 +42,7 @@ base::Result<void> count_matches(Workers& workers,
   }));
   for (const MatchCacheStats& part : parts)
     all.add(part);
+
   subsz.num_cache = static_cast<std::int64_t>(all.subjects);
   subsz.num_matches = static_cast<std::int64_t>(all.lookups);
   subsz.max_fanout = static_cast<std::int64_t>(all.max_fanout);
@@ -63,12 +64,14 @@ base::Result<Answer> subsz_page(const MonitorContext& context, const Query& quer
     return base::Error(base::ErrorCode::invalid,
                        "invalid test subject, must be valid publish subject: " + test);
   }
+
   nats::Subsz subsz;
   std::vector<nats::SubInfo> all;
   std::vector<Account*> accounts = context.server.accounts().all();
   std::erase_if(accounts, [&](const Account* account) {
     return !account_name.empty() && account->name() != account_name;
   });
+
   for (const Account* account : accounts) {
     const Sublist& sublist = account->subscriptions();
     subsz.num_subscriptions += static_cast<std::int64_t>(sublist.size());
@@ -80,7 +83,8 @@ base::Result<Answer> subsz_page(const MonitorContext& context, const Query& quer
         all.push_back(to_info(*account, subscription));
     });
   }
-  TRY(count_matches(context.server.workers(), accounts, subsz));
+  TRY(add_match_cache_stats(context.server.workers(), accounts, subsz));
+
   // Without a list, the HTTP response contains only the statistics.
   Answer answer = Answer::json(subsz.to_json());
   auto entries = page.cut(all);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr double kTlsTimeoutSeconds = 2;  // nats-server reports its default even without TLS
 
-std::int64_t number(std::uint64_t value) {
+std::int64_t to_int64(std::uint64_t value) {
   return static_cast<std::int64_t>(value);
 }
 
@@ -37,6 +37,7 @@ nats::ClusterVarz cluster_varz(const MonitorContext& context) {
     varz.name = context.server.client_info().cluster;
     return varz;
   }
+
   varz.name = cluster->name();
   varz.addr = settings.host;
   varz.cluster_port = cluster->address().port;
@@ -65,6 +66,7 @@ base::Json websocket_varz(const MonitorContext& context) {
   const auto list = [&](std::string_view name, const std::vector<std::string>& values) {
     if (!values.empty()) varz.set(name, values);
   };
+
   text("host", settings.host);
   varz.set("port", context.server.websocket_port());
   text("advertise", settings.advertise);
@@ -103,6 +105,7 @@ base::Json gateway_varz(const MonitorContext& context) {
   if (settings.connect_retries != 0) varz.set("connect_retries", settings.connect_retries);
   if (settings.reject_unknown) varz.set("reject_unknown", true);
   if (settings.write_timeout) varz.set("write_timeout", to_string(settings.write_timeout));
+
   base::Json remotes = base::Json::array();
   for (const RemoteCluster& remote : settings.remotes)
     remotes.push(gateway_varz(*gateways, remote));
@@ -126,6 +129,7 @@ base::Json leaf_varz(const MonitorContext& context) {
     if (settings->tls && settings->tls->verify) json.set("tls_verify", true);
   }
   if (settings->write_timeout) json.set("write_timeout", to_string(settings->write_timeout));
+
   if (settings->remotes.empty()) return json;
   base::Json list = base::Json::array();
   for (const LeafRemoteSettings& remote : settings->remotes) {
@@ -157,7 +161,7 @@ base::Json proxies_varz(const Options& options) {
 }
 
 // Version 1 JWTs have their type next to "nats", later versions inside it.
-base::Json in_second_version(const base::Json& claims) {
+base::Json to_v2_claims(const base::Json& claims) {
   const base::Json* const type = claims.find("type");
   if (type == nullptr) return claims;
   base::Json nats = claims["nats"];
@@ -174,6 +178,7 @@ void add_settings(nats::Varz& varz, const MonitorContext& context) {
   const Server& server = context.server;
   const auto options = server.options();
   const nats::ServerInfo info = server.client_info();
+
   varz.server_id = server.id();
   varz.server_name = server.name();
   varz.version = options->version;
@@ -191,13 +196,15 @@ void add_settings(nats::Varz& varz, const MonitorContext& context) {
   varz.http_base_path = options->http_base_path == "/" ? std::string{} : options->http_base_path;
   varz.https_port = context.monitor_state.https_port;
   varz.auth_timeout = base::to_seconds(context.server.clients().rules()->limits.auth_timeout);
-  varz.max_control_line = number(options->limits.max_control_line);
-  varz.max_payload = number(options->limits.max_payload);
-  varz.max_pending = number(options->limits.max_pending);
+  varz.max_control_line = to_int64(options->limits.max_control_line);
+  varz.max_payload = to_int64(options->limits.max_payload);
+  varz.max_pending = to_int64(options->limits.max_pending);
+
   varz.cluster = cluster_varz(context);
   varz.websocket = websocket_varz(context);
   varz.gateway = gateway_varz(context);
   varz.leaf = leaf_varz(context);
+
   varz.tls_timeout =
       options->tls ? base::to_seconds(options->tls->settings.timeout) : kTlsTimeoutSeconds;
   varz.tls_required = options->tls && !options->allow_non_tls;
@@ -207,9 +214,10 @@ void add_settings(nats::Varz& varz, const MonitorContext& context) {
   varz.tags = options->tags;
   if (!options->metadata.empty()) varz.metadata = metadata_of(*options);
   if (!options->auth.trusted_proxies.empty()) varz.proxies = proxies_varz(*options);
+
   for (const TrustedOperator& one : options->trust.operators) {
     varz.trusted_operators_jwt.push_back(one.token);
-    varz.trusted_operators_claim.push_back(in_second_version(one.claims.claims.body));
+    varz.trusted_operators_claim.push_back(to_v2_claims(one.claims.claims.body));
   }
   if (const auto& trusted = server.trusted())
     varz.pinned_account_fails = trusted->pinned_account_failures();
@@ -226,22 +234,24 @@ void add_state(nats::Varz& varz, const MonitorContext& context, const Counters& 
   varz.cores = static_cast<int>(std::thread::hardware_concurrency());
   varz.gomaxprocs = static_cast<int>(server.workers().size());
   varz.cpu = context.monitor_state.usage.cpu_percent();
+
   varz.connections = server.clients().connected().load();
-  varz.total_connections = number(server.clients().total());
-  varz.leafnodes = number(server.leafs() != nullptr ? server.leafs()->size() : 0);
-  varz.in_msgs = number(counters.total.in_messages);
-  varz.out_msgs = number(counters.total.out_messages);
-  varz.in_bytes = number(counters.total.in_bytes);
-  varz.out_bytes = number(counters.total.out_bytes);
-  varz.slow_consumers = number(counters.slow_clients + counters.slow_routes + counters.slow_leafs +
-                               counters.slow_gateways);
-  varz.slow_consumer_stats = nats::SlowConsumerStats{.clients = number(counters.slow_clients),
-                                                     .routes = number(counters.slow_routes),
-                                                     .gateways = number(counters.slow_gateways),
-                                                     .leafs = number(counters.slow_leafs)};
+  varz.total_connections = to_int64(server.clients().total());
+  varz.leafnodes = to_int64(server.leafs() != nullptr ? server.leafs()->size() : 0);
+  varz.in_msgs = to_int64(counters.total.in_messages);
+  varz.out_msgs = to_int64(counters.total.out_messages);
+  varz.in_bytes = to_int64(counters.total.in_bytes);
+  varz.out_bytes = to_int64(counters.total.out_bytes);
+  varz.slow_consumers = to_int64(counters.slow_clients + counters.slow_routes +
+                                 counters.slow_leafs + counters.slow_gateways);
+  varz.slow_consumer_stats = nats::SlowConsumerStats{.clients = to_int64(counters.slow_clients),
+                                                     .routes = to_int64(counters.slow_routes),
+                                                     .gateways = to_int64(counters.slow_gateways),
+                                                     .leafs = to_int64(counters.slow_leafs)};
+
   std::int64_t subscriptions = 0;
   for (const Account* account : server.accounts().all())
-    subscriptions += number(account->subscriptions().size());
+    subscriptions += to_int64(account->subscriptions().size());
   varz.subscriptions = subscriptions;
   for (const auto& [path, count] : context.monitor_state.counts.all())
     varz.http_req_stats.emplace_back(path, count);
@@ -256,8 +266,8 @@ base::Result<Answer> varz_page(const MonitorContext& context, const Query&) {
   add_settings(varz, context);
   add_state(varz, context, TRY(total_counters(workers)));
   const Cluster* cluster = context.server.cluster();
-  varz.routes = cluster != nullptr ? number(cluster->routes().connection_count()) : 0;
-  varz.remotes = cluster != nullptr ? number(cluster->routes().size()) : 0;
+  varz.routes = cluster != nullptr ? to_int64(cluster->routes().connection_count()) : 0;
+  varz.remotes = cluster != nullptr ? to_int64(cluster->routes().size()) : 0;
   return Answer::json(varz.to_json());
 }
 

@@ -18,7 +18,8 @@ struct SizeClass {
   std::size_t max_shared;
 };
 
-// The last two hold the default maximum payload and a quarter of it; 64 KiB is a full chunk.
+// The last two classes fit a quarter of the default max payload and all of it, respectively. 64 KiB
+// is a full chunk.
 constexpr std::array<SizeClass, 5> kClasses = {{{1024, 256, 1024},
                                                 {8 * 1024, 32, 128},
                                                 {64 * 1024, 8, 48},
@@ -40,7 +41,8 @@ Blocks& thread_blocks(std::size_t index) {
   return blocks[index];
 }
 
-// Takes one block, and refills half of the thread's cache.
+// Moves blocks from the shared pool to the thread's cache: one for the caller, plus half of the
+// cache's limit.
 void refill(std::size_t index, Blocks& to) {
   SharedPool& pool = shared_pool(index);
   const std::lock_guard lock(pool.mutex);
@@ -77,6 +79,7 @@ Block allocate_block(std::size_t min_bytes) {
     cached.pop_back();
     return block;
   }
+
   std::size_t bytes = min_bytes;
   for (auto size = kClasses.rbegin(); size != kClasses.rend(); ++size) {
     if (min_bytes <= size->bytes) bytes = size->bytes;

@@ -127,6 +127,7 @@ void Connection::on_read(std::size_t bytes, IoError error) {
     paused_ ? input_.consume(0) : deliver_input();
   }
   if (state_ != State::open) return;
+
   if (error == IoError::none) return read_more();
   const ConnectionError connection_error =
       error == IoError::end_of_stream      ? ConnectionError::end_of_stream
@@ -151,6 +152,7 @@ void Connection::on_writable() {
 
 void Connection::flush() {
   if (state_ == State::closed || waiting_writable_) return;
+
   // Not initialized: written before it is read, on the hot path.
   std::array<iovec, kMaxPieces> room;  // NOLINT(cppcoreguidelines-pro-type-member-init)
   while (!queue_.empty()) {
@@ -160,6 +162,7 @@ void Connection::flush() {
       offered += piece.iov_len;
     const auto written = transport_->write(pieces);
     if (written.error != IoError::none) return fail(ConnectionError::write_failed);
+
     queue_.written(written.bytes);
     overdue_ -= std::min(overdue_, written.bytes);
     if (state_ == State::open) handler_.on_written(written.bytes);
@@ -171,6 +174,7 @@ void Connection::flush() {
       return start_deadline();
     }
   }
+
   deadline_.stop();
   overdue_ = 0;
   has_progress_ = false;

@@ -30,13 +30,12 @@ base::Error dial_error(const Address& address, std::string_view what, base::Erro
   return {code, fmt::format("dial tcp {}: {}", to_string(address), what)};
 }
 
-// A name lookup on its own thread, since it blocks for as long as the name servers take. It may
-// outlive the caller's timeout and the caller.
+// A DNS lookup, which runs on its own thread because it blocks. It may outlive the caller.
 class Lookup {
  public:
   using Callback = std::function<void(Addresses)>;
 
-  // Calls `found` on the loop, in a later iteration, unless cancel() is called first.
+  // Calls `callback` on the loop, in a later iteration, unless cancel() is called first.
   static std::shared_ptr<Lookup> start(EventLoop& loop,
                                        const std::string& host,
                                        std::uint16_t port,

@@ -143,7 +143,7 @@ void EventLoop::wait() {
 }
 
 void EventLoop::run_ready() {
-  // By index, and checked each time: a handler may remove others.
+  // Each entry is checked just before its call, because a handler may unwatch other handlers.
   for (std::size_t i = 0; i < ready_.size(); ++i) {
     const Ready ready = ready_[i];
     if (ready.handler != nullptr) ready.handler->on_ready(ready.events);
@@ -168,7 +168,7 @@ void EventLoop::cancel(DeferredTask& task) {
 }
 
 void EventLoop::end_iteration() {
-  // Writing may fail and end a session, which may add more work of both kinds.
+  // A failed write may close a session, which may add tasks to both lists.
   while (!mail_tasks_.empty() || !write_tasks_.empty()) {
     run_all(mail_tasks_);
     run_all(write_tasks_);
@@ -176,10 +176,10 @@ void EventLoop::end_iteration() {
 }
 
 void EventLoop::run_all(std::vector<DeferredTask*>& list) {
-  // By index: work may register more work, which belongs to this iteration too.
+  // Iterates by index, because a task may append further tasks, which also run in this iteration.
   for (std::size_t i = 0; i < list.size(); ++i) {
     DeferredTask* const task = list[i];
-    if (task == nullptr) continue;  // withdrawn
+    if (task == nullptr) continue;  // canceled
     task->registered_ = false;
     task->on_iteration_end();
   }

@@ -40,7 +40,7 @@ Headers headers_of(const http::fields& fields) {
 }
 
 // Reduces an absolute URL to path and query: "/a?b".
-std::string_view without_server(std::string_view target) {
+std::string_view path_and_query(std::string_view target) {
   const auto scheme = target.substr(0, target.find('?')).find("://");
   if (scheme == std::string_view::npos) return target;
   const auto slash = target.find('/', scheme + 3);
@@ -67,7 +67,7 @@ base::Result<HttpRequest> HttpRequest::parse(std::string_view head) {
   const auto message = TRY(parse_head<true>(head));
   HttpRequest request;
   request.method = message.method_string();
-  const std::string_view target = without_server(message.target());
+  const std::string_view target = path_and_query(message.target());
   const auto question = target.find('?');
   request.path = target.substr(0, question);
   if (question != std::string_view::npos) request.query = target.substr(question + 1);

@@ -39,6 +39,7 @@ base::Result<void> open_tunnel(const Socket& socket,
         "Proxy-Authorization: Basic " + base::to_base64(proxy.user + ":" + proxy.password) + "\r\n";
   }
   request += "\r\n";
+
   // The request is short and the first on its connection: the kernel accepts it whole.
   if (!wait_for(socket, POLLOUT, end) ||
       ::send(socket.fd(), request.data(), request.size(), MSG_NOSIGNAL) !=
@@ -54,6 +55,7 @@ base::Result<void> open_tunnel(const Socket& socket,
       return Error(ErrorCode::io, "failed to read proxy response");
     response_text += byte;
   }
+
   const auto response = HttpResponse::parse(response_text);
   if (!response) return Error(ErrorCode::protocol, "failed to read proxy response");
   constexpr int kOk = 200;

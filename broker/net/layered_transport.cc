@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kMaxEncodeBytes = 256 * 1024;
 constexpr std::size_t kPieces = 64;
 
-// The pieces from byte `at` on, up to the limit for one encoding step.
+// Returns the part of `pieces` that starts at byte `at`, limited to kMaxEncodeBytes.
 std::span<const iovec> next_pieces(std::span<const iovec> pieces,
                                    std::size_t at,
                                    std::span<iovec> room) {
@@ -67,6 +67,7 @@ void LayeredTransport::run_later(Task task) {
 Transport::Written LayeredTransport::write(std::span<const iovec> pieces) {
   if (!send_encoded()) return {0, IoError::failed};
   if (is_full()) return {};
+
   Written written{std::exchange(unreported_, 0), IoError::none};
   for (std::size_t at = written.bytes;;) {
     std::array<iovec, kPieces> room;  // NOLINT(cppcoreguidelines-pro-type-member-init)
@@ -77,6 +78,7 @@ Transport::Written LayeredTransport::write(std::span<const iovec> pieces) {
       bytes += piece.iov_len;
     encode(next, bytes, encoded_);
     at += bytes;
+
     if (!send_encoded()) return {written.bytes, IoError::failed};
     if (is_full()) {
       unreported_ = bytes;
@@ -180,17 +182,19 @@ void LayeredTransport::resume_decoding() {
   const auto alive = alive_;
   is_decoding_ = true;
   while (*alive && read_requested_ && !is_ended()) {
-    // Input read in place is decoded completely there, since decoding only makes it shorter.
+    // In-place decoding reuses the buffer that holds the input; the output is never longer.
     if (!in_place_ || input_.empty()) room_ = handler_->read_room();
     const std::size_t bytes_read = decode(input_, room_);
     if (bytes_read == 0) break;
     read_requested_ = false;
     handler_->on_read(bytes_read, IoError::none);
   }
+
   if (!*alive) return;
   is_decoding_ = false;
   if (!read_requested_) return;
-  // Input received before the end is answered before the end is reported.
+  // Deferred, so that responses to earlier input are written before the end of the stream is
+  // reported.
   if (is_ended()) return loop_.on_iteration_end(*this, EventLoop::Phase::write);
   if (below_error_ != IoError::none) return fail(below_error_);
   read_below();

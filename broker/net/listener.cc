@@ -38,6 +38,7 @@ Failure listen_at(const SocketAddress& address, int& descriptor) {
   ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (address.family() == AF_INET6 && address.is_any())
     ::setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+
   Failure failure;
   if (::bind(descriptor, address.get(), address.bytes) != 0) {
     failure = {"bind", errno};
@@ -109,6 +110,7 @@ base::Result<std::unique_ptr<Listener>> Listener::open(EventLoop& loop,
     return base::Error(base::ErrorCode::invalid,
                        fmt::format("listen tcp: lookup {}: no such host", host));
   }
+
   const auto v4 = std::find_if(
       found.begin(), found.end(), [](const auto& each) { return each.family() == AF_INET; });
   const SocketAddress& chosen = v4 != found.end() ? *v4 : found.front();
@@ -122,6 +124,7 @@ base::Result<std::unique_ptr<Listener>> Listener::open(EventLoop& loop,
                                    failure.operation,
                                    base::reason_of(failure.error_code)));
   }
+
   SocketAddress bound;
   ::getsockname(descriptor, bound.get(), &bound.bytes);
   bound_address.port = bound.to_address().port;

@@ -44,8 +44,7 @@ class PlainTransport final : public Transport, private EventHandler {
     return {0, IoError::failed};
   }
 
-  // A socket that was full reports when it is writable again. After an error, the next write
-  // returns the cause.
+  // epoll reports when a full socket is writable again. After a socket error, the next write fails.
   void wait_writable() override { writable_requested_ = true; }
 
   void set_handler(TransportHandler& handler) override { handler_ = &handler; }

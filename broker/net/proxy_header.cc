@@ -19,7 +19,7 @@ using Kind = ProxyHeader::Kind;
 constexpr std::string_view kV1Signature = "PROXY ";
 constexpr std::size_t kMaxV1Bytes = 107;  // including CRLF
 constexpr std::string_view kV2Signature("\r\n\r\n\0\r\nQUIT\n", 12);
-// Fixed part of the binary form, which contains the length of the rest.
+// Size of the fixed part of a v2 header, which includes the length of the variable part.
 constexpr std::size_t kV2HeaderBytes = 16;
 
 constexpr char kInvalid[] = "invalid PROXY protocol header";
@@ -45,12 +45,14 @@ ProxyHeader parse_v1_fields(std::string_view line, std::size_t bytes) {
   std::erase(words, "");
   if (!words.empty() && words[0] == "UNKNOWN") return {Kind::complete, bytes};
   if (words.size() != 5) return invalid_header(fmt::format("{}: invalid v1 format", kInvalid));
+
   const std::string& from = words[1];
   const std::string& to = words[2];
   if (!read_address(from, 0) || !read_address(to, 0))
     return invalid_header(fmt::format("{}: invalid address", kInvalid));
   if (!is_port(words[3])) return invalid_header(fmt::format("invalid source port: {}", words[3]));
   if (!is_port(words[4])) return invalid_header(fmt::format("invalid dest port: {}", words[4]));
+
   const auto is_ipv6 = [](const std::string& address) {
     return address.find(':') != std::string::npos;
   };
@@ -63,6 +65,7 @@ ProxyHeader parse_v1_fields(std::string_view line, std::size_t bytes) {
   } else {
     return invalid_header(fmt::format("{}: invalid protocol {}", kInvalid, words[0]));
   }
+
   const auto port = static_cast<std::uint16_t>(*base::parse_int(words[3]));
   return {Kind::complete, bytes, read_address(from, port)};
 }
@@ -75,7 +78,7 @@ ProxyHeader parse_v1(std::string_view input) {
   return invalid_header(fmt::format("{}: v1 line too long", kInvalid));
 }
 
-std::uint16_t number_at(std::string_view bytes, std::size_t at) {
+std::uint16_t read_uint16(std::string_view bytes, std::size_t at) {
   std::uint16_t number = 0;
   std::memcpy(&number, bytes.data() + at, sizeof number);
   return ntohs(number);
@@ -89,6 +92,7 @@ ProxyHeader parse_v2_addresses(std::string_view data, std::size_t bytes) {
   if (data.size() < 2 * kLength + 4)
     return invalid_header(
         fmt::format("IPv{} address data too short: {} bytes", kIsIpv6 ? 6 : 4, data.size()));
+
   SocketAddress from;
   auto& address = reinterpret_cast<Family&>(from.storage);
   if constexpr (kIsIpv6) {
@@ -110,7 +114,8 @@ ProxyHeader parse_v2(std::string_view input) {
   const unsigned command = byte(12) & 0x0FU;
   const unsigned family = byte(13) & 0xF0U;
   const unsigned protocol = byte(13) & 0x0FU;
-  const std::size_t bytes = kV2HeaderBytes + number_at(input, 14);
+  const std::size_t bytes = kV2HeaderBytes + read_uint16(input, 14);
+
   if (version != 0x20)
     return invalid_header(fmt::format("{}: invalid version 0x{:02x}", kInvalid, version));
   if (command > 1)
@@ -121,6 +126,7 @@ ProxyHeader parse_v2(std::string_view input) {
   if (is_proxied && family > 0x20)
     return invalid_header(
         fmt::format("{}: unsupported address family 0x{:02x}", kUnsupported, family));
+
   if (input.size() < bytes) return {Kind::incomplete};
   if (!is_proxied || family == 0) return {Kind::complete, bytes};
   const std::string_view data = input.substr(kV2HeaderBytes, bytes - kV2HeaderBytes);
@@ -139,7 +145,7 @@ ProxyHeader read_proxy_header(std::string_view input) {
   if (matches_prefix(input, kV1Signature))
     return input.size() < kV1Signature.size() ? ProxyHeader{Kind::incomplete} : parse_v1(input);
   if (matches_prefix(input, kV2Signature)) return parse_v2(input);
-  // Input that starts like the binary form cannot be anything else.
+  // Input that matches only the first six bytes of the v2 signature is a corrupt v2 header.
   const bool looks_like_v2 = input.substr(0, kV1Signature.size()) == kV2Signature.substr(0, 6);
   return looks_like_v2 ? invalid_header(fmt::format("{}: invalid signature", kInvalid))
                        : ProxyHeader{};

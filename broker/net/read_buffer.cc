@@ -30,6 +30,7 @@ std::span<char> ReadBuffer::room(std::size_t expected) {
     reading_ = buffer;
     return {buffer + remaining, kSharedBytes - remaining};
   }
+
   // An incomplete line doubles the buffer. A payload is read exactly to its end, since anything
   // after it would have to be moved.
   const bool fits = own_block_.bytes >= needed && unread_.data() == own_block_.data.get();

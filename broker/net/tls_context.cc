@@ -37,7 +37,7 @@ base::Error invalid_error(const std::string& what) {
 }
 
 // Checks that a file is readable; errors have Go's wording.
-base::Result<void> readable(const std::string& path) {
+base::Result<void> check_readable(const std::string& path) {
   if (!std::ifstream(path).is_open())
     return invalid_error("open " + path + ": " + base::reason_of(errno));
   if (std::filesystem::is_directory(path))
@@ -58,9 +58,9 @@ std::string describe_load_error(const std::string& path, const std::string& part
   return path + ": " + reason;
 }
 
-base::Result<void> read_pair(SSL_CTX* context, const TlsCertificate& pair) {
-  TRY(readable(pair.cert_file));
-  TRY(readable(pair.key_file));
+base::Result<void> load_key_pair(SSL_CTX* context, const TlsCertificate& pair) {
+  TRY(check_readable(pair.cert_file));
+  TRY(check_readable(pair.key_file));
   if (SSL_CTX_use_certificate_chain_file(context, pair.cert_file.c_str()) != 1) {
     return invalid_error(describe_load_error(pair.cert_file, "certificate"));
   }
@@ -71,14 +71,14 @@ base::Result<void> read_pair(SSL_CTX* context, const TlsCertificate& pair) {
   return {};
 }
 
-base::Result<void> read_authorities(SSL_CTX* context, const std::string& ca_file) {
+base::Result<void> load_ca_certificates(SSL_CTX* context, const std::string& ca_file) {
   if (ca_file.empty()) {
     SSL_CTX_set_default_verify_paths(context);
     return {};
   }
-  TRY(readable(ca_file));
+  TRY(check_readable(ca_file));
   if (SSL_CTX_load_verify_locations(context, ca_file.c_str(), nullptr) == 1) {
-    // Sent to clients, which select a certificate by authority.
+    // The CA names are sent to clients, which use them to select a certificate.
     SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(ca_file.c_str()));
     ERR_clear_error();
     return {};
@@ -119,26 +119,29 @@ SSL_TICKET_RETURN check_ticket(
   return read == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }
 
-void set_rules(SSL_CTX* context, const TlsSettings& settings) {
+void configure_context(SSL_CTX* context, const TlsSettings& settings) {
   // Go accepts certificates with keys that are too small for Debian's default security level.
   constexpr int kSecurityLevel = 1;
   SSL_CTX_set_security_level(context, kSecurityLevel);
   SSL_CTX_set0_security_ex_data(context,
                                 reinterpret_cast<void*>(SSL_CTX_get_security_callback(context)));
   SSL_CTX_set_security_callback(context, check_security);
+
   const std::string ciphers = openssl_ciphers(settings.ciphers);
   const bool only_1_3 = settings.only_1_3 || ciphers.empty();
   if (!ciphers.empty()) SSL_CTX_set_cipher_list(context, ciphers.c_str());
   SSL_CTX_set1_groups_list(context, openssl_groups(settings.curves).c_str());
   SSL_CTX_set_min_proto_version(context, only_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION);
+
   // Output buffers may move between two attempts, and partial writes are accepted.
   SSL_CTX_set_mode(context,
                    SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                        SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+
   // Clients decide whether to resume a session; a resumed session keeps its original certificate.
   static constexpr unsigned char kSessions[] = "nats";
   SSL_CTX_set_session_id_context(context, kSessions, sizeof kSessions - 1);
-  // Sessions are stored by clients, as with Go.
+  // No server-side session cache: resumption uses session tickets, as in Go.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_session_ticket_cb(context, nullptr, check_ticket, nullptr);
 }
@@ -156,22 +159,25 @@ int choose_certificate(SSL* ssl, int*, void* all) {
   return SSL_TLSEXT_ERR_OK;
 }
 
-base::Result<void> read_files(const std::vector<void*>& contexts, const TlsSettings& settings) {
+base::Result<void> load_certificates(const std::vector<void*>& contexts,
+                                     const TlsSettings& settings) {
   constexpr char kPair[] = "error parsing X509 certificate/key pair";
   SSL_CTX* first = as_context(contexts.front());
   if (!settings.cert_file.empty()) {
-    const auto read = read_pair(first, {settings.cert_file, settings.key_file});
+    const auto read = load_key_pair(first, {settings.cert_file, settings.key_file});
     if (!read) return invalid_error(std::string(kPair) + ": " + read.error().what);
   }
+
   const std::size_t count = settings.certificates.size();
   for (std::size_t i = 0; i < count; ++i) {
-    const auto read = read_pair(as_context(contexts[i]), settings.certificates[i]);
+    const auto read = load_key_pair(as_context(contexts[i]), settings.certificates[i]);
     if (read) continue;
     return invalid_error(std::string(kPair) + " " + std::to_string(i + 1) + "/" +
                          std::to_string(count) + ": " + read.error().what);
   }
+
   for (void* context : contexts)
-    TRY(read_authorities(as_context(context), settings.ca_file));
+    TRY(load_ca_certificates(as_context(context), settings.ca_file));
   return {};
 }
 
@@ -182,14 +188,15 @@ base::Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsSettin
   for (std::size_t i = 0; i < std::max<std::size_t>(1, settings.certificates.size()); ++i) {
     SSL_CTX* context = SSL_CTX_new(TLS_method());
     if (context == nullptr) throw std::bad_alloc();
-    set_rules(context, settings);
+    configure_context(context, settings);
     contexts.push_back(context);
   }
+
   std::shared_ptr<TlsContext> loaded(new TlsContext(settings, std::move(contexts)));
   SSL_CTX* first = as_context(loaded->contexts_.front());
   SSL_CTX_set_tlsext_servername_callback(first, choose_certificate);
   SSL_CTX_set_tlsext_servername_arg(first, &loaded->contexts_);
-  if (const auto read = read_files(loaded->contexts_, settings); !read) {
+  if (const auto read = load_certificates(loaded->contexts_, settings); !read) {
     return invalid_error(settings.location + read.error().what);
   }
   return std::shared_ptr<const TlsContext>(std::move(loaded));
@@ -242,6 +249,7 @@ void* TlsContext::new_connection(const std::optional<std::string>& dialed) const
     SSL_set_accept_state(ssl);
     return ssl;
   }
+
   SSL_set_verify(ssl, settings_.insecure ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
   if (settings_.want_staple) SSL_set_tlsext_status_type(ssl, TLSEXT_STATUSTYPE_ocsp);
   // A certificate for 127.0.0.1 is also valid for ::ffff:127.0.0.1.

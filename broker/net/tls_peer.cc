@@ -19,7 +19,7 @@ namespace broker {
 
 namespace {
 
-std::string text_of(const ASN1_STRING* string) {
+std::string asn1_to_string(const ASN1_STRING* string) {
   return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(string)),
           static_cast<std::size_t>(ASN1_STRING_length(string))};
 }
@@ -42,7 +42,7 @@ std::string subject_of(X509* certificate) {
   });
 }
 
-std::vector<std::string> chain_of(SSL* ssl) {
+std::vector<std::string> verified_chain_pem(SSL* ssl) {
   std::vector<std::string> chain;
   STACK_OF(X509)* certificates = SSL_get0_verified_chain(ssl);
   for (int i = 0; certificates != nullptr && i < sk_X509_num(certificates); ++i) {
@@ -52,17 +52,17 @@ std::vector<std::string> chain_of(SSL* ssl) {
   return chain;
 }
 
-void read_names(X509* certificate, TlsPeer& peer) {
+void read_subject_alt_names(X509* certificate, TlsPeer& peer) {
   auto* names = static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
   for (int i = 0; names != nullptr && i < sk_GENERAL_NAME_num(names); ++i) {
     const GENERAL_NAME* name = sk_GENERAL_NAME_value(names, i);
     if (name->type == GEN_EMAIL) {
-      peer.emails.push_back(text_of(name->d.rfc822Name));
+      peer.emails.push_back(asn1_to_string(name->d.rfc822Name));
     } else if (name->type == GEN_DNS) {
-      peer.dns_names.push_back(text_of(name->d.dNSName));
+      peer.dns_names.push_back(asn1_to_string(name->d.dNSName));
     } else if (name->type == GEN_URI) {
-      peer.uris.push_back(text_of(name->d.uniformResourceIdentifier));
+      peer.uris.push_back(asn1_to_string(name->d.uniformResourceIdentifier));
     }
   }
   GENERAL_NAMES_free(names);
@@ -70,15 +70,15 @@ void read_names(X509* certificate, TlsPeer& peer) {
 
 // Hex SHA-256 of the DER output of `encode`.
 template <class Object>
-std::string digest_of(int (*encode)(const Object*, unsigned char**), const Object* object) {
+std::string der_sha256(int (*encode)(const Object*, unsigned char**), const Object* object) {
   const std::string der = der_of(encode, object);
   return der.empty() ? der : base::sha256(der);
 }
 
 CertificateSummary summarize_certificate(X509* certificate) {
   return {subject_of(certificate),
-          digest_of<X509_PUBKEY>(i2d_X509_PUBKEY, X509_get_X509_PUBKEY(certificate)),
-          digest_of<X509>(i2d_X509, certificate)};
+          der_sha256<X509_PUBKEY>(i2d_X509_PUBKEY, X509_get_X509_PUBKEY(certificate)),
+          der_sha256<X509>(i2d_X509, certificate)};
 }
 
 // The peer's certificates, in the order sent.
@@ -99,15 +99,17 @@ base::Result<void> check_staple(SSL* ssl) {
   const auto refused = [](const std::string& reason) {
     return base::Error(base::ErrorCode::refused, reason);
   };
+
   const unsigned char* bytes = nullptr;
   const long size = SSL_get_tlsext_status_ocsp_resp(ssl, &bytes);
   if (bytes == nullptr || size <= 0) return refused("peer missing OCSP Staple");
-  const auto subjects = ocsp_subjects(chain_of(ssl));
+  const auto subjects = ocsp_subjects(verified_chain_pem(ssl));
   if (subjects.empty()) return refused("peer missing TLS verified chains");
   const auto response = parse_ocsp_response(
       subjects.front(), {reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size)});
   if (!response)
     return refused("failed to parse OCSP response from peer: " + response.error().what);
+
   const auto now = std::chrono::system_clock::now();
   if (!is_current(*response, {}, now)) return refused("OCSP staple from peer not current");
   if (response->status == OcspStatus::good) return {};
@@ -125,11 +127,13 @@ base::Result<TlsPeer> read_tls_peer(void* connection, const TlsSettings& setting
   if (const SSL_CIPHER* cipher = SSL_get_current_cipher(ssl)) {
     peer.cipher = suite_name(SSL_CIPHER_standard_name(cipher));
   }
+
   peer.certificates = certificates_of(ssl);
   if (X509* certificate = SSL_get0_peer_certificate(ssl)) {
-    read_names(certificate, peer);
-    if (settings.keep_chain) peer.chain = chain_of(ssl);
+    read_subject_alt_names(certificate, peer);
+    if (settings.keep_chain) peer.chain = verified_chain_pem(ssl);
   }
+
   if (settings.want_staple && SSL_is_server(ssl) == 0) TRY(check_staple(ssl));
   const auto& pinned = settings.pinned_certs;
   if (pinned.empty()) return peer;

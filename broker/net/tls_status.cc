@@ -45,7 +45,7 @@ std::vector<Certificate> from_pem(std::string_view text) {
   return found;
 }
 
-std::vector<std::string> responders_of(X509* certificate) {
+std::vector<std::string> responder_urls(X509* certificate) {
   std::vector<std::string> urls;
   STACK_OF(OPENSSL_STRING)* list = X509_get1_ocsp(certificate);
   for (int i = 0; i < sk_OPENSSL_STRING_num(list); ++i) {
@@ -68,7 +68,7 @@ bool requires_staple(X509* certificate) {
   return found;
 }
 
-std::string name_of(X509* certificate) {
+std::string subject_name(X509* certificate) {
   const Bio out(BIO_new(BIO_s_mem()));
   X509_NAME_print_ex(out.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
   char* bytes = nullptr;
@@ -79,19 +79,19 @@ std::string name_of(X509* certificate) {
 OcspSubject describe_subject(X509* certificate, X509* issuer) {
   return {der_of<X509>(i2d_X509, certificate),
           issuer != nullptr ? der_of<X509>(i2d_X509, issuer) : std::string(),
-          responders_of(certificate),
-          name_of(certificate),
+          responder_urls(certificate),
+          subject_name(certificate),
           requires_staple(certificate)};
 }
 
 using CertId = Owned<OCSP_CERTID, OCSP_CERTID_free>;
 
-CertId id_of(const OcspSubject& subject) {
+CertId make_cert_id(const OcspSubject& subject) {
   return CertId(OCSP_cert_to_id(
       EVP_sha1(), from_der(subject.certificate).get(), from_der(subject.issuer).get()));
 }
 
-std::optional<base::WallTime> time_of(const ASN1_GENERALIZEDTIME* time) {
+std::optional<base::WallTime> to_wall_time(const ASN1_GENERALIZEDTIME* time) {
   std::tm parts{};
   if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return std::nullopt;
   return base::WallTime(std::chrono::seconds(timegm(&parts)));
@@ -116,7 +116,7 @@ const char* to_string(OcspStatus status) {
   return "unknown";
 }
 
-// The issuer follows the certificate in its file, or is one of the authorities.
+// The issuer is the second certificate in the certificate file, or else a CA from ca_file.
 base::Result<OcspSubject> ocsp_subject(const TlsSettings& settings) {
   const std::string& file =
       settings.certificates.empty() ? settings.cert_file : settings.certificates.front().cert_file;
@@ -146,7 +146,7 @@ std::vector<OcspSubject> ocsp_subjects(const std::vector<std::string>& chain) {
 
 std::string ocsp_request(const OcspSubject& subject) {
   const Owned<OCSP_REQUEST, OCSP_REQUEST_free> request(OCSP_REQUEST_new());
-  CertId id = id_of(subject);
+  CertId id = make_cert_id(subject);
   if (!request || !id || OCSP_request_add0_id(request.get(), id.get()) == nullptr) return {};
   static_cast<void>(id.release());  // owned by the request now
   return der_of<OCSP_REQUEST>(i2d_OCSP_REQUEST, request.get());
@@ -168,29 +168,31 @@ base::Result<OcspResponse> parse_ocsp_response(const OcspSubject& subject, std::
     return invalid_response(std::string("ocsp: error from server: ") +
                             OCSP_response_status_str(status));
   }
+
   const Owned<OCSP_BASICRESP, OCSP_BASICRESP_free> basic(OCSP_response_get1_basic(response.get()));
   const Certificate issuer = from_der(subject.issuer);
   const Owned<X509_STORE, X509_STORE_free> trusted(X509_STORE_new());
   if (!basic || !issuer || !trusted) return invalid_response("ocsp: error parsing response");
   X509_STORE_add_cert(trusted.get(), issuer.get());
-  // Intermediate authorities are trusted here, since the chain was already verified.
+  // An intermediate CA is accepted as trust anchor, since the chain was already verified.
   X509_STORE_set_flags(trusted.get(), X509_V_FLAG_PARTIAL_CHAIN);
   STACK_OF(X509)* signers = sk_X509_new_null();
   sk_X509_push(signers, issuer.get());
   const int verified = OCSP_basic_verify(basic.get(), signers, trusted.get(), 0);
   sk_X509_free(signers);
   if (verified != 1) return invalid_response("ocsp: bad signature on response");
+
   int status = 0;
   ASN1_GENERALIZEDTIME* this_update = nullptr;
   ASN1_GENERALIZEDTIME* next_update = nullptr;
-  const CertId id = id_of(subject);
+  const CertId id = make_cert_id(subject);
   if (OCSP_resp_find_status(
           basic.get(), id.get(), &status, nullptr, nullptr, &this_update, &next_update) != 1) {
     return invalid_response("ocsp: no response matching the supplied certificate");
   }
   return OcspResponse{to_status(status),
-                      time_of(this_update).value_or(base::WallTime{}),
-                      time_of(next_update),
+                      to_wall_time(this_update).value_or(base::WallTime{}),
+                      to_wall_time(next_update),
                       std::string(bytes)};
 }
 

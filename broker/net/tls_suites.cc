@@ -9,7 +9,8 @@ namespace {
 
 using Names = std::map<std::string, const char*, std::less<>>;
 
-// Suites without an OpenSSL name belong to TLS 1.3, and cannot be configured, or were removed.
+// Maps Go's cipher suite names to OpenSSL's. The name is empty for TLS 1.3 suites, which are not
+// configurable, and for suites that were removed.
 const Names& suites() {
   static const Names kSuites = {
       {"TLS_RSA_WITH_RC4_128_SHA", ""},

@@ -20,7 +20,7 @@ constexpr std::size_t kRecordBytes = 17 * 1024;  // the longest TLS record with 
 constexpr std::string_view kPlaintextHttpResponse =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 
-// OpenSSL's errors for plaintext: it recognizes some protocols by their first letters, and takes
+// Returns whether an OpenSSL error means that the peer sent plaintext. OpenSSL mistakes a NATS
 // CONNECT for an HTTP proxy request.
 bool is_clear_text(int reason) {
   return reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_HTTP_REQUEST ||
@@ -33,7 +33,7 @@ std::string verification_error(long verified) {
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:  // another authority of the same name
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:  // a different CA with the same name
       return "x509: certificate signed by unknown authority";
     default:
       return X509_verify_cert_error_string(verified);
@@ -125,6 +125,7 @@ class TlsTransport final : public Transport, private TransportHandler {
     if (!secured_) return {};
     if (!send_ciphertext()) return {0, IoError::failed};
     if (is_full()) return {};
+
     Written written{unreported_, IoError::none};
     std::size_t skip = std::exchange(unreported_, 0);
     for (const iovec& piece : pieces) {
@@ -228,6 +229,7 @@ class TlsTransport final : public Transport, private TransportHandler {
       if (*alive) is_decoding_ = false;
       return;
     }
+
     while (*alive && read_requested_) {
       const std::span<char> room = handler_->read_room();
       const int bytes_read = SSL_read(ssl_, room.data(), static_cast<int>(room.size()));
@@ -235,6 +237,7 @@ class TlsTransport final : public Transport, private TransportHandler {
       read_requested_ = false;
       handler_->on_read(static_cast<std::size_t>(bytes_read), IoError::none);
     }
+
     if (!*alive) return;
     is_decoding_ = false;
     if (read_requested_) end_read();
@@ -260,6 +263,7 @@ class TlsTransport final : public Transport, private TransportHandler {
     const bool failed = error != SSL_ERROR_NONE && error != SSL_ERROR_WANT_READ;
     if (failed && is_https_ && ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_HTTP_REQUEST)
       return reject_plaintext_http();
+
     const std::string reason = failed ? handshake_error(ssl_) : std::string{};
     if (!send_ciphertext() || (!failed && done != 1 && below_error_ != IoError::none)) {
       return fail_handshake("EOF");
@@ -270,6 +274,7 @@ class TlsTransport final : public Transport, private TransportHandler {
       read_below();
       return false;
     }
+
     auto peer = read_tls_peer(ssl_, context_->settings());
     if (!peer) return fail_handshake(peer.error().what);
     secured_ = true;
@@ -304,7 +309,7 @@ class TlsTransport final : public Transport, private TransportHandler {
   const std::shared_ptr<const TlsContext> context_;
   const bool is_https_;
   SSL* ssl_;
-  BIO* input_bio_;  // owned by ssl_, like the next one
+  BIO* input_bio_;  // both BIOs are owned by ssl_
   BIO* output_bio_;
   std::vector<char> record_;      // input of the transport below
   std::vector<char> ciphertext_;  // output for the transport below

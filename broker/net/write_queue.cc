@@ -5,11 +5,10 @@ namespace broker {
 
 namespace {
 
-// Smaller chunks are copied to the end of the last one, which is cheaper than writing another
-// piece.
+// Chunks below this size are appended to the last chunk, which is cheaper than an extra iovec.
 constexpr std::size_t kCopyBytes = 2048;
 
-// The chunks are moved to the front when at least this many slots there, and half of all, are free.
+// The queue is compacted once at least this many chunks, and half of all chunks, have been written.
 constexpr std::size_t kMaxWrittenChunks = 64;
 
 }  // namespace
@@ -52,9 +51,10 @@ void WriteQueue::written(std::size_t bytes) {
     if (chunks() > 1) bytes_before_last_ -= chunks_[written_chunks_].size();
     chunks_[written_chunks_] = Chunk();  // frees its memory
     ++written_chunks_;
-    // The only chunk left is the last one, whose own size counts.
+    // bytes_before_last_ excludes the last chunk, which is the only one left.
     if (chunks() == 1) bytes_before_last_ = 0;
   }
+
   if (written_chunks_ == chunks_.size()) {
     chunks_.clear();
     written_chunks_ = 0;

@@ -31,7 +31,8 @@ bool PeerStatus::is_good(const std::vector<std::string>& chain, const PeerStatus
   });
 }
 
-// Returns the cached response. Removes it if it is outdated, except revocations to preserve.
+// Returns the cached response, even if it has expired. An expired response is evicted, unless it is
+// a revocation and preserve_revoked_ is set.
 std::optional<OcspResponse> PeerStatus::find_cached(const OcspSubject& subject,
                                                     const PeerStatusRules& rules) {
   const std::lock_guard lock(mutex_);
@@ -60,6 +61,7 @@ bool PeerStatus::is_certificate_good(const OcspSubject& subject, const PeerStatu
                             : "no cached revocation so allowing");
       return !was_revoked;
     }
+
     const auto new_response = parse_ocsp_response(subject, *bytes);
     if (!new_response) {
       log::error(
@@ -70,10 +72,12 @@ bool PeerStatus::is_certificate_good(const OcspSubject& subject, const PeerStatu
       log::warn("New OCSP CA response obtained for [{}] but not current", subject.name);
       return pass_with_warning(subject, rules);
     }
+
     response = *new_response;
     const std::lock_guard lock(mutex_);
     responses_[base::sha256(subject.certificate)] = *new_response;
   }
+
   const bool good = response->status == OcspStatus::good ||
                     (response->status == OcspStatus::unknown && rules.unknown_is_good);
   if (good) return true;

@@ -26,6 +26,7 @@ base::Result<std::string> query_responders(const std::vector<std::string>& urls,
     return base::Error(base::ErrorCode::io, reason);
   };
   if (urls.empty()) return failed("no available ocsp servers");
+
   constexpr int kMaxSuccessStatus = 299;
   const std::string encoded_request = url_encoded_base64(ocsp_request(subject));
   std::string reason;

@@ -20,12 +20,12 @@ constexpr base::nanoseconds kFetchTimeout = std::chrono::seconds(30);
 constexpr base::nanoseconds kDefaultRefreshInterval = std::chrono::hours(24);
 constexpr base::nanoseconds kRetryInterval = std::chrono::minutes(2);
 
-std::string until(const OcspResponse& response) {
+std::string format_next_update(const OcspResponse& response) {
   return base::format_time(response.next_update.value_or(base::WallTime{}));
 }
 
-// Half of the remaining validity.
-base::nanoseconds next_refresh(const OcspResponse& response) {
+// Returns the time until the next refresh: half of the remaining validity.
+base::nanoseconds refresh_delay(const OcspResponse& response) {
   if (!response.next_update) return kDefaultRefreshInterval;
   const base::nanoseconds left = (*response.next_update - base::wall_now()) / 2;
   return left < base::nanoseconds(0) ? kRetryInterval : left;
@@ -34,7 +34,8 @@ base::nanoseconds next_refresh(const OcspResponse& response) {
 base::Result<void> check_current(const OcspResponse& response) {
   const base::WallTime now = base::wall_now();
   if (response.next_update && *response.next_update < now) {
-    return Error(ErrorCode::invalid, "invalid ocsp NextUpdate, is past time: " + until(response));
+    return Error(ErrorCode::invalid,
+                 "invalid ocsp NextUpdate, is past time: " + format_next_update(response));
   }
   if (response.this_update > now) {
     return Error(
@@ -105,17 +106,20 @@ base::Result<void> Stapler::add(const std::string& kind,
   const std::string& file =
       tls.certificates.empty() ? tls.cert_file : tls.certificates.front().cert_file;
   if (file.empty()) return {};
+
   auto certificate = std::make_unique<Certificate>();
   certificate->kind = kind;
   certificate->file = file;
   certificate->subject = TRY(ocsp_subject(tls));
   certificate->context = context;
+
   const OcspMode mode = settings_ ? settings_->mode : OcspMode::automatic;
   if (mode == OcspMode::never && certificate->subject.must_staple)
     log::warn("Certificate at '{}' has MustStaple but OCSP is disabled", file);
   if (!is_stapled(mode, certificate->subject)) return {};
   certificate->stops_server_if_bad = mode != OcspMode::automatic;
   if (certificate->subject.issuer.empty()) return Error(ErrorCode::invalid, "no issuers found");
+
   auto response = load_stored(*certificate);
   if (!response) response = fetch(*certificate);
   if (!response) {
@@ -128,6 +132,7 @@ base::Result<void> Stapler::add(const std::string& kind,
                  "found existing OCSP status for certificate at '" + file +
                      "': " + to_string(response->status));
   }
+
   context->set_staple(response->bytes);
   certificate->response = *std::move(response);
   certificates_.push_back(std::move(certificate));
@@ -138,14 +143,14 @@ void Stapler::start() {
   if (certificates_.empty()) return;
   for (const auto& certificate : certificates_) {
     log::info("OCSP Stapling enabled for {} connections", certificate->kind);
-    const base::nanoseconds wait = next_refresh(certificate->response);
+    const base::nanoseconds wait = refresh_delay(certificate->response);
     certificate->due = clock_->now() + wait;
     if (certificate->response.status != OcspStatus::good) continue;
     log::info(
         "Found OCSP status for {} certificate at '{}': good, next update {}, checking again in {}",
         certificate->kind,
         certificate->file,
-        until(certificate->response),
+        format_next_update(certificate->response),
         base::format_go_duration(wait));
   }
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -162,10 +167,10 @@ void Stapler::run(const std::stop_token& stop) {
   }
 }
 
-// Returns false if the status is not good, which is final.
+// Refreshes the staple. Returns false if the status is revoked or unknown, which stops refreshes.
 bool Stapler::renew(Certificate& certificate) const {
   const auto response = fetch(certificate);
-  const base::nanoseconds wait = response ? next_refresh(*response) : kRetryInterval;
+  const base::nanoseconds wait = response ? refresh_delay(*response) : kRetryInterval;
   certificate.due = clock_->now() + wait;
   if (!response) {
     log::error("Bad OCSP status update for certificate '{}': {}, trying again in {}",
@@ -174,16 +179,18 @@ bool Stapler::renew(Certificate& certificate) const {
                base::format_go_duration(wait));
     return true;
   }
+
   certificate.context->set_staple(response->bytes);
   if (response->status == OcspStatus::good) {
     log::info(
         "Received OCSP status for {} certificate '{}': good, next update {}, checking again in {}",
         certificate.kind,
         certificate.file,
-        until(*response),
+        format_next_update(*response),
         base::format_go_duration(wait));
     return true;
   }
+
   log::error("Received OCSP status for {} certificate '{}': {}",
              certificate.kind,
              certificate.file,

@@ -8,7 +8,7 @@ namespace broker {
 
 namespace {
 
-// The first tokens of a line, and whether more follow.
+// The first Max tokens of a line. `count` is Max + 1 if the line has more.
 template <std::size_t Max>
 struct Tokens {
   explicit Tokens(std::string_view line) {
@@ -69,7 +69,7 @@ bool read_unsub(std::string_view line, Operation& op) {
   const Tokens<2> tokens(line);
   if (tokens.count < 1 || tokens.count > 2) return false;
   op.sid = tokens.at[0];
-  // As in nats-server, an invalid number means "now" (checked on 2.9.10 and 2.10.27).
+  // As in nats-server, an invalid number unsubscribes immediately (checked on 2.9.10 and 2.10.27).
   op.number = read_number(tokens.at[1]).value_or(0);
   return true;
 }

@@ -20,7 +20,7 @@ std::string_view take_line(std::string_view& text) {
   return line;
 }
 
-bool is_of(std::string_view line, std::string_view name) {
+bool is_header_named(std::string_view line, std::string_view name) {
   return line.size() > name.size() && line.starts_with(name) && line[name.size()] == ':';
 }
 
@@ -35,13 +35,15 @@ MessageBody with_header(std::string_view body,
   result.bytes = headers.empty() ? kFirstLine : take_line(headers);
   while (!headers.empty()) {
     const std::string_view line = take_line(headers);
-    if (line != kHeaderEnd && !is_of(line, name)) result.bytes += line;
+    if (line != kHeaderEnd && !is_header_named(line, name)) result.bytes += line;
   }
+
   result.bytes += name;
   result.bytes += ": ";
   result.bytes += value;
   result.bytes += kHeaderEnd;
   result.bytes += kHeaderEnd;
+
   result.header_bytes = result.bytes.size();
   result.bytes += body.substr(header_bytes);
   return result;
@@ -59,7 +61,7 @@ std::string_view find_header(std::string_view headers, std::string_view name) {
   take_line(headers);
   while (!headers.empty()) {
     std::string_view line = take_line(headers);
-    if (!is_of(line, name)) continue;
+    if (!is_header_named(line, name)) continue;
     line.remove_prefix(name.size() + 1);
     if (line.ends_with(kHeaderEnd)) line.remove_suffix(kHeaderEnd.size());
     return trim_blanks(line);

@@ -127,7 +127,7 @@ Parsed Parser::read_body(std::string_view& input,
 
 Parsed Parser::check_partial(std::string_view input) {
   if (!may_become_verb(dialect_, input)) return fail(ParseError::unknown_operation);
-  // For an incomplete line, the limit includes the verb; a few bytes do not matter for protection.
+  // The limit applies to the arguments, so an incomplete line gets extra room for the longest verb.
   if (input.size() > limits_.max_control_line + sizeof("CONNECT \r"))
     return fail(ParseError::control_line);
   scanned_ = input.size();

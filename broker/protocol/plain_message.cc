@@ -91,7 +91,10 @@ inline bool take_sizes(const char*& at, const char* end, Operation& op, std::siz
 }
 
 // Parses an optional reply and the sizes. Returns false for queue groups: "+ reply q1 q2 5".
-inline bool take_rest(const char*& at, const char* end, Operation& op, std::size_t& body_bytes) {
+inline bool take_reply_and_sizes(const char*& at,
+                                 const char* end,
+                                 Operation& op,
+                                 std::size_t& body_bytes) {
   const char* const begin = at;
   op.reply = {};
   if (take_sizes(at, end, op, body_bytes)) return true;
@@ -121,7 +124,7 @@ std::size_t read_head(Dialect dialect, std::string_view input, Operation& op) {
 
 // Compares strings of at least eight bytes, typically not much longer; faster than a call of
 // memcmp. The last two steps overlap.
-inline bool is_same(const char* a, const char* b, std::size_t bytes) {
+inline bool bytes_equal(const char* a, const char* b, std::size_t bytes) {
   const auto differ = [&](std::size_t at) {
     std::uint64_t word_a = 0;
     std::uint64_t word_b = 0;
@@ -138,11 +141,11 @@ inline bool is_same(const char* a, const char* b, std::size_t bytes) {
 
 // Returns the length of the line start that `input` shares with the plain message `op`: verb,
 // subject and their spaces. Returns 0 if it differs.
-inline std::size_t same_head(std::string_view input, const Operation& op) {
+inline std::size_t repeated_head_length(std::string_view input, const Operation& op) {
   if (op.tail.empty()) return 0;
   const auto bytes = static_cast<std::size_t>(op.tail.data() - op.line.data());
   const bool same = bytes >= sizeof(std::uint64_t) && input.size() >= bytes &&
-                    is_same(input.data(), op.line.data(), bytes);
+                    bytes_equal(input.data(), op.line.data(), bytes);
   return same ? bytes : 0;
 }
 
@@ -150,20 +153,21 @@ inline std::size_t same_head(std::string_view input, const Operation& op) {
 
 PlainMessage read_plain_message(Dialect dialect, std::string_view input, Operation& op) {
   PlainMessage message;
-  message.head_bytes = same_head(input, op);
+  message.head_bytes = repeated_head_length(input, op);
   op.same_subject = message.head_bytes != 0;
   if (!op.same_subject) message.head_bytes = read_head(dialect, input, op);
   if (message.head_bytes == 0) return message;
   const char* at = input.data() + message.head_bytes;
-  if (take_rest(at, input.data() + input.size(), op, message.body_bytes))
+  if (take_reply_and_sizes(at, input.data() + input.size(), op, message.body_bytes))
     message.line_bytes = static_cast<std::size_t>(at - input.data());
   return message;
 }
 
 bool take_repeated_message(std::string_view& input, Operation& op, const ParserLimits& limits) {
   constexpr std::size_t kEndBytes = 2;
-  const std::size_t head = same_head(input, op);
+  const std::size_t head = repeated_head_length(input, op);
   if (head == 0 || op.header_bytes != 0) return false;
+
   const char* const begin = input.data();
   const char* const end = begin + input.size();
   const char* at = begin + head;
@@ -175,6 +179,7 @@ bool take_repeated_message(std::string_view& input, Operation& op, const ParserL
   const char* const after = body + bytes;
   if (after[0] != '\r' || after[1] != '\n') return false;
   if (static_cast<std::size_t>(body - begin) > limits.max_control_line) return false;
+
   op.reply = {};
   op.body = {body, bytes};
   op.line = {begin, at};

@@ -37,7 +37,7 @@ bool read_lost_leaf_interest(std::string_view line, bool names_account, Operatio
 }
 
 // Parses the part between subject and sizes: nothing, "reply", "+ reply q1 q2" or "| q1 q2".
-bool read_receivers(std::string_view line, Operation& op) {
+bool read_reply_and_queues(std::string_view line, Operation& op) {
   op.reply = {};
   op.queues = {};
   line = trim_blanks(line);
@@ -72,7 +72,7 @@ bool read_message(std::string_view line, Sizes sizes, Operation& op, std::size_t
   }
   op.header_bytes = static_cast<std::size_t>(header);
   body_bytes = static_cast<std::size_t>(*total);
-  return read_receivers(line, op);
+  return read_reply_and_queues(line, op);
 }
 
 bool read_routed(std::string_view arguments,
@@ -85,6 +85,7 @@ bool read_routed(std::string_view arguments,
   const bool of_leafs = op.verb == Verb::ls_plus || op.verb == Verb::lmsg;
   if (of_leafs) op.origin = take_token(arguments);
   if (names_account) op.account = take_token(arguments);
+
   switch (op.verb) {
     case Verb::rs_plus:
     case Verb::ls_plus:

@@ -39,12 +39,14 @@ bool is_secret(std::string_view key) {
 std::string without_secrets(std::string_view line) {
   constexpr std::string_view kVerb = "connect";
   if (base::lower(line.substr(0, kVerb.size())) != kVerb) return std::string(line);
+
   std::size_t verb_bytes = line.find('{');
   if (verb_bytes == std::string_view::npos) verb_bytes = std::min(kVerb.size() + 1, line.size());
   std::string redacted(line.substr(0, verb_bytes));
   const std::string_view json = line.substr(verb_bytes);
   const auto connect = base::Json::parse(json);
   if (!connect || !connect->is_object()) return redacted.append(kRedacted);
+
   std::size_t copied = 0;
   for (std::size_t at = json.find('"'); at < json.size(); at = json.find('"', at)) {
     const std::size_t begin = at;
@@ -52,6 +54,7 @@ std::string without_secrets(std::string_view line) {
     const std::size_t colon = json.find_first_not_of(kBlanks, at);
     if (colon >= json.size() || json[colon] != ':' || !is_secret(json.substr(begin, at - begin)))
       continue;
+
     std::size_t value = json.find_first_not_of(kBlanks, colon + 1);
     const bool quoted = json[value] == '"';
     at = quoted ? skip_string(json, value) : skip_value(json, value);

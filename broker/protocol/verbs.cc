@@ -56,7 +56,7 @@ constexpr std::array kLeaf = {
     VerbRow{"LS-", Verb::ls_minus, Follows::arguments},
 };
 
-std::span<const VerbRow> rows_of(Dialect dialect) {
+std::span<const VerbRow> dialect_verbs(Dialect dialect) {
   if (dialect == Dialect::client) return kClient;
   if (dialect == Dialect::leaf) return kLeaf;
   return kRoute;
@@ -82,7 +82,7 @@ inline bool matches_row(const VerbRow& row, std::string_view line) {
   return line.size() > row.name.size() && is_blank(line[row.name.size()]);
 }
 
-bool may_become(const VerbRow& row, std::string_view line) {
+bool may_match_row(const VerbRow& row, std::string_view line) {
   if (line.size() <= row.name.size()) return matches_prefix(line, row.name);
   return matches_row(row, line);
 }
@@ -90,7 +90,7 @@ bool may_become(const VerbRow& row, std::string_view line) {
 }  // namespace
 
 std::optional<VerbMatch> find_verb(Dialect dialect, std::string_view line) {
-  for (const VerbRow& row : rows_of(dialect)) {
+  for (const VerbRow& row : dialect_verbs(dialect)) {
     if (matches_row(row, line)) return VerbMatch{row.verb, row.name.size()};
   }
   for (const VerbRow& row : kCommon) {
@@ -101,8 +101,8 @@ std::optional<VerbMatch> find_verb(Dialect dialect, std::string_view line) {
 
 bool may_become_verb(Dialect dialect, std::string_view line) {
   if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-  const auto may = [&](const VerbRow& row) { return may_become(row, line); };
-  const auto rows = rows_of(dialect);
+  const auto may = [&](const VerbRow& row) { return may_match_row(row, line); };
+  const auto rows = dialect_verbs(dialect);
   return std::any_of(rows.begin(), rows.end(), may) ||
          std::any_of(kCommon.begin(), kCommon.end(), may);
 }

@@ -8,9 +8,9 @@ namespace broker {
 
 namespace {
 
-// Copies a short string without a function call: two overlapping words for up to sixteen bytes,
-// which covers most subjects and all sids and numbers. A message has five of them, and memcpy with
-// a variable length is a call each.
+// Copies `text` and returns the end of the copy. Up to sixteen bytes, which covers most subjects
+// and all sids and numbers, are copied inline as two overlapping words. A message has five such
+// fields, and each variable-length memcpy would be a function call.
 char* put(char* to, std::string_view text) {
   const std::size_t size = text.size();
   const char* const from = text.data();
@@ -34,7 +34,7 @@ char* put(char* to, std::size_t number) {
   return std::to_chars(to, to + kMaxDigits, number).ptr;
 }
 
-char* put_blank(char* to, std::string_view text) {
+char* put_with_space(char* to, std::string_view text) {
   to = put(to, text);
   *to = ' ';
   return to + 1;
@@ -54,30 +54,30 @@ char* put_sized_body(char* to, const OutgoingMessage& message) {
 
 // Writes subject, reply and queue groups:
 // "subject [reply] ", "subject + reply q1 q2 " or "subject | q1 q2 ".
-char* put_receivers(char* to, const OutgoingMessage& message, std::string_view queues) {
-  to = put_blank(to, message.subject);
+char* put_subject_reply_queues(char* to, const OutgoingMessage& message, std::string_view queues) {
+  to = put_with_space(to, message.subject);
   if (!queues.empty())
     to = put(to, message.reply.empty() ? std::string_view("| ") : std::string_view("+ "));
-  if (!message.reply.empty()) to = put_blank(to, message.reply);
-  if (!queues.empty()) to = put_blank(to, queues);
+  if (!message.reply.empty()) to = put_with_space(to, message.reply);
+  if (!queues.empty()) to = put_with_space(to, queues);
   return to;
 }
 
 // Writes the message from the subject on, in the format for servers.
 char* put_for_server(char* to, const OutgoingMessage& message, std::string_view queues) {
   if (queues.empty() && !message.tail.empty())
-    return put(put_blank(to, message.subject), message.tail);
-  return put_sized_body(put_receivers(to, message, queues), message);
+    return put(put_with_space(to, message.subject), message.tail);
+  return put_sized_body(put_subject_reply_queues(to, message, queues), message);
 }
 
 }  // namespace
 
 char* write_msg(char* to, const OutgoingMessage& message, std::string_view sid) {
   to = put(to, message.header_bytes > 0 ? std::string_view("HMSG ") : std::string_view("MSG "));
-  to = put_blank(to, message.subject);
-  to = put_blank(to, sid);
+  to = put_with_space(to, message.subject);
+  to = put_with_space(to, sid);
   if (!message.tail.empty()) return put(to, message.tail);
-  if (!message.reply.empty()) to = put_blank(to, message.reply);
+  if (!message.reply.empty()) to = put_with_space(to, message.reply);
   return put_sized_body(to, message);
 }
 
@@ -92,7 +92,7 @@ char* write_rmsg(char* to,
                  std::string_view account,
                  std::string_view queues) {
   to = put(to, message.header_bytes > 0 ? std::string_view("HMSG ") : std::string_view("RMSG "));
-  if (!account.empty()) to = put_blank(to, account);
+  if (!account.empty()) to = put_with_space(to, account);
   return put_for_server(to, message, queues);
 }
 
@@ -107,9 +107,9 @@ char* write_origin_lmsg(char* to,
                         std::string_view account,
                         std::string_view queues) {
   to = put(to, "LMSG ");
-  to = put_blank(to, origin);
-  if (!account.empty()) to = put_blank(to, account);
-  to = put_receivers(to, message, queues);
+  to = put_with_space(to, origin);
+  if (!account.empty()) to = put_with_space(to, account);
+  to = put_subject_reply_queues(to, message, queues);
   if (message.header_bytes == 0) to = put(to, "0 ");
   return put_sized_body(to, message);
 }

@@ -51,6 +51,7 @@ base::Result<std::vector<base::nanoseconds>> validate_thresholds(const ServerCom
     }
     valid.push_back(threshold);
   }
+
   while (!valid.empty() && valid.back().count() == 0)
     valid.pop_back();
   if (valid.size() > kMaxThresholds) {
@@ -91,6 +92,7 @@ base::Result<ServerCompression> normalize_compression(const ServerCompression& g
       {"s2_better", kBetter},
       {"best", kBest},
       {"s2_best", kBest}};
+
   const auto name = names.find(base::lower(given.mode));
   if (name == names.end())
     return invalid_compression("unsupported compression mode \"" + given.mode + "\"");

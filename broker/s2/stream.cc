@@ -12,7 +12,7 @@ constexpr std::string_view kBegin("\xff\x06\x00\x00S2sTwO", 10);
 // Smaller data is never compressed.
 constexpr std::size_t kMinCompressBytes = 32;
 
-void put_number(Chunk& out, std::size_t value, std::size_t bytes) {
+void put_little_endian(Chunk& out, std::size_t value, std::size_t bytes) {
   char* to = out.reserve(bytes);
   for (std::size_t i = 0; i < bytes; ++i)
     to[i] = static_cast<char>((value >> (8 * i)) & 0xFFU);
@@ -59,9 +59,9 @@ void S2Writer::write_block(std::string_view bytes, Chunk& out) {
   const bool worth_it = tried && compressed.size() < bytes.size() - bytes.size() / 8;
   const std::string_view body =
       worth_it ? std::string_view(compressed.data(), compressed.size()) : bytes;
-  put_number(out, worth_it ? base::kS2CompressedChunk : base::kS2UncompressedChunk, 1);
-  put_number(out, body.size() + base::kS2ChecksumBytes, 3);
-  put_number(out, base::s2_checksum(bytes), base::kS2ChecksumBytes);
+  put_little_endian(out, worth_it ? base::kS2CompressedChunk : base::kS2UncompressedChunk, 1);
+  put_little_endian(out, body.size() + base::kS2ChecksumBytes, 3);
+  put_little_endian(out, base::s2_checksum(bytes), base::kS2ChecksumBytes);
   out.append(body);
 }
 

@@ -27,7 +27,7 @@ AccountRules& find_or_add_account(const std::string& name, std::vector<AccountRu
   return accounts.emplace_back(AccountRules{.name = name});
 }
 
-bool is_reserved(const std::string& name, const ConfigValue& at, ConfigReport& report) {
+bool reject_reserved_account(const std::string& name, const ConfigValue& at, ConfigReport& report) {
   if (name != nats::kGlobalAccount) return false;
   report.error(at, "\"" + name + "\" is a Reserved Account");
   return true;
@@ -61,7 +61,7 @@ void read_trace_subject(const ConfigField& field, TraceRules& trace, ConfigRepor
   }
 }
 
-// 50 or "50%".
+// Reads the sampling percentage of message traces: 50 or "50%".
 void read_trace_sampling(const ConfigField& field, TraceRules& trace, ConfigReport& report) {
   const ConfigValue& value = field.value;
   if (!value.is(Kind::integer) && !value.is(Kind::text)) {
@@ -70,6 +70,7 @@ void read_trace_sampling(const ConfigField& field, TraceRules& trace, ConfigRepo
                      " should be an integer or a percentage, got " + go_type(value));
     return;
   }
+
   std::string text = value.is(Kind::text) ? value.as_text() : std::to_string(value.as_integer());
   if (text.ends_with('%')) text.pop_back();
   const auto percent = base::parse_int(text);
@@ -93,6 +94,7 @@ void read_message_trace(const ConfigField& block, TraceRules& trace, ConfigRepor
                      " to be a string or a map/struct, got " + go_type(block.value));
     return;
   }
+
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);
     if (key == "dest") {
@@ -137,6 +139,7 @@ void read_account(const ConfigField& block, Options& options, ConfigReport& repo
       report.unknown(field);
     }
   }
+
   if (!users.empty()) check_single_user(*users_field, options, report);
   apply_default_permissions(users, defaults);
   add_users(users, *users_field, options, report);
@@ -150,7 +153,7 @@ void read_account_names(const ConfigField& block, Options& options, ConfigReport
       continue;
     }
     const std::string& name = item.as_text();
-    if (is_reserved(name, item, report)) continue;
+    if (reject_reserved_account(name, item, report)) continue;
     if (!seen.insert(name).second) {
       report.error(item, "Duplicate Account Entry: " + name);
       continue;
@@ -167,7 +170,7 @@ void apply_accounts(const ConfigField& block, Options& options, ConfigReport& re
     if (account.used_as_variable) continue;
     if (!account.value.is(Kind::map)) {
       report.error(account.value, "Expected map entries for accounts");
-    } else if (!is_reserved(account.key, account.value, report)) {
+    } else if (!reject_reserved_account(account.key, account.value, report)) {
       read_account(account, options, report);
     }
   }

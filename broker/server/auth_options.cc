@@ -69,6 +69,7 @@ ParsedUser read_user_fields(const ConfigValue& entry, ConfigReport& report) {
       report.unknown(field);
     }
   }
+
   if (!out.nkey.empty()) apply_nkey(out, entry, report);
   return out;
 }
@@ -100,6 +101,7 @@ void read_users(const ConfigField& field,
                  "Expected users field to be an array, got " + go_value_text(field.value));
     return;
   }
+
   for (const ConfigValue& entry : field.value.items()) {
     if (!entry.is(Kind::map)) {
       report.error(entry, "Expected user entry to be a map/struct, got " + go_value_text(entry));
@@ -170,6 +172,7 @@ void apply_authorization(const ConfigField& block, Options& options, ConfigRepor
       report.unknown(field);
     }
   }
+
   const bool has_single_user = !auth.user.empty() || !auth.password.empty();
   const bool any_users = has_users || !auth.users.empty();  // including users of accounts
   if (has_single_user && !auth.token.empty()) {
@@ -179,6 +182,7 @@ void apply_authorization(const ConfigField& block, Options& options, ConfigRepor
   } else if (any_users && !auth.token.empty()) {
     report.error(block.value, "Can not have a token and a users array");
   }
+
   apply_default_permissions(users, auth.default_permissions);
   add_users(users, block, options, report);
 }

@@ -47,6 +47,7 @@ std::optional<CalloutRules> read_callout(const ConfigField& block, ConfigReport&
         "Expected authorization callout to be a map/struct, got " + go_value_text(block.value));
     return std::nullopt;
   }
+
   CalloutRules callout;
   const ConfigValue* last = &block.value;
   for (const ConfigField& field : block.value.fields()) {
@@ -77,6 +78,7 @@ std::optional<CalloutRules> read_callout(const ConfigField& block, ConfigReport&
     }
     if (report.errors.size() > error_count) return std::nullopt;
   }
+
   if (callout.account.empty()) callout.account = nats::kGlobalAccount;
   if (callout.issuer.empty()) {
     report.error(*last, "Authorization callouts require an issuer to be specified");

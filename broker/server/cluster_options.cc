@@ -20,6 +20,7 @@ void read_routes(const ConfigField& field, ClusterSettings& cluster, ConfigRepor
         "interface conversion: interface {} is " + go_type(field.value) + ", not []interface {}");
     return;
   }
+
   cluster.routes.clear();
   std::set<std::string> seen;
   for (const ConfigValue& item : field.value.items()) {
@@ -41,7 +42,7 @@ void read_routes(const ConfigField& field, ClusterSettings& cluster, ConfigRepor
   }
 }
 
-std::optional<nats::SubjectPermissions> to_wire(const SubjectRules& rules) {
+std::optional<nats::SubjectPermissions> to_info_permissions(const SubjectRules& rules) {
   if (!rules.allow && rules.deny.empty()) return std::nullopt;
   return nats::SubjectPermissions{rules.allow.value_or(std::vector<std::string>{}), rules.deny};
 }
@@ -49,8 +50,8 @@ std::optional<nats::SubjectPermissions> to_wire(const SubjectRules& rules) {
 void read_cluster_permissions(const ConfigField& field, Options& options, ConfigReport& report) {
   const PermissionRules rules = read_permissions(field, report);
   // Between servers, publish permissions apply to imports and subscribe permissions to exports.
-  options.cluster.import_permissions = to_wire(rules.publish);
-  options.cluster.export_permissions = to_wire(rules.subscribe);
+  options.cluster.import_permissions = to_info_permissions(rules.publish);
+  options.cluster.export_permissions = to_info_permissions(rules.subscribe);
 }
 
 // authorization { user, password, timeout } of the cluster; supports a single user.
@@ -58,6 +59,7 @@ void read_cluster_authorization(const ConfigField& block, Options& options, Conf
   Options own;
   own.limits.auth_timeout = options.cluster.auth_timeout;
   apply_authorization(block, own, report);
+
   const auto& fields = block.value.fields();
   const bool has_users = std::any_of(fields.begin(), fields.end(), [](const ConfigField& field) {
     return base::lower(field.key) == "users";
@@ -70,9 +72,11 @@ void read_cluster_authorization(const ConfigField& block, Options& options, Conf
     report.error(block.value, "Cluster authorization does not support tokens");
     return;
   }
+
   options.cluster.user = own.auth.user;
   options.cluster.password = own.auth.password;
   options.cluster.auth_timeout = own.limits.auth_timeout;
+
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);
     if (key != "permissions" && key != "permission" && key != "default_permissions") continue;
@@ -149,6 +153,7 @@ void apply_cluster(const ConfigField& block, Options& options, ConfigReport& rep
     report.error(block.value, "Expected map to define cluster, got " + go_type(block.value));
     return;
   }
+
   ClusterSettings& cluster = options.cluster;
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);

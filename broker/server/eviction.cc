@@ -42,6 +42,7 @@ std::vector<std::shared_ptr<ConnectionHandle>> newest_clients(Workers& workers, 
        })) {
     clients.insert(clients.end(), found.begin(), found.end());
   }
+
   std::sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) {
     return a.start > b.start;
   });
@@ -71,6 +72,7 @@ void close_unpinned(Workers& workers, const Options& before, const Options& afte
   const auto routes = changed(before.cluster.tls, after.cluster.tls);
   const auto leafs = changed(before.leaf.tls, after.leaf.tls);
   if (routes.empty() && leafs.empty()) return;
+
   const auto closed = workers.call_all([&](Worker& worker) {
     int count = 0;
     const auto check = [&](Session& session, const std::vector<std::string>& required) {
@@ -82,6 +84,7 @@ void close_unpinned(Workers& workers, const Options& before, const Options& afte
     for_each_leaf(worker, [&](LeafSession& leaf) { check(leaf, leafs); });
     return count;
   });
+
   const int total = std::accumulate(closed.begin(), closed.end(), 0);
   if (total > 0) log::info("Disconnect {} clients due to pinned certs reload", total);
 }
@@ -97,6 +100,7 @@ void close_excess_clients(Workers& workers, std::int64_t max_connections) {
   std::vector<std::shared_ptr<ConnectionHandle>> all;
   for (const auto& clients : found)
     all.insert(all.end(), clients.begin(), clients.end());
+
   if (all.size() <= static_cast<std::size_t>(max_connections)) return;
   std::shuffle(all.begin(), all.end(), std::mt19937_64(std::random_device{}()));
   all.resize(all.size() - static_cast<std::size_t>(max_connections));

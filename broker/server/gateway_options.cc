@@ -16,13 +16,15 @@ using nats::ConfigField;
 using nats::ConfigValue;
 using Kind = ConfigValue::Kind;
 
-void wrong_kind(const ConfigValue& value, const std::string& expected, ConfigReport& report) {
+void report_type_mismatch(const ConfigValue& value,
+                          const std::string& expected,
+                          ConfigReport& report) {
   report.error(value,
                "interface conversion: interface {} is " + go_type(value) + ", not " + expected);
 }
 
 void read_url(const ConfigValue& value, RemoteCluster& remote, ConfigReport& report) {
-  if (!value.is(Kind::text)) return wrong_kind(value, "string", report);
+  if (!value.is(Kind::text)) return report_type_mismatch(value, "string", report);
   auto url = read_server_url(base::trim(value.as_text()));
   if (url) {
     remote.urls.push_back(*std::move(url));
@@ -32,7 +34,7 @@ void read_url(const ConfigValue& value, RemoteCluster& remote, ConfigReport& rep
 }
 
 void read_urls(const ConfigValue& list, RemoteCluster& remote, ConfigReport& report) {
-  if (!list.is(Kind::list)) return wrong_kind(list, "[]interface {}", report);
+  if (!list.is(Kind::list)) return report_type_mismatch(list, "[]interface {}", report);
   remote.urls.clear();
   std::vector<std::string> seen;
   for (const ConfigValue& item : list.items()) {
@@ -61,6 +63,7 @@ void read_remotes(const ConfigField& field, GatewaySettings& gateway, ConfigRepo
     report.errors.push_back("Expected gateways field to be an array, got " + go_type(field.value));
     return;
   }
+
   gateway.remotes.clear();
   for (const ConfigValue& item : field.value.items()) {
     if (!item.is(Kind::map)) {
@@ -129,6 +132,7 @@ void apply_gateway(const ConfigField& block, Options& options, ConfigReport& rep
     report.error(block.value, "Expected gateway to be a map, got " + go_type(block.value));
     return;
   }
+
   GatewaySettings& gateway = options.gateway;
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);
@@ -157,12 +161,14 @@ base::Result<void> validate_gateway(const Options& options) {
     return invalid_gateway("gateway \"" + gateway.name +
                            "\" has no port specified (select -1 for random port)");
   }
+
   for (std::size_t i = 0; i < gateway.remotes.size(); ++i) {
     const RemoteCluster& remote = gateway.remotes[i];
     if (remote.name.empty())
       return invalid_gateway("gateway in the list " + std::to_string(i) + " has no name");
     if (remote.urls.empty()) return invalid_gateway("gateway \"" + remote.name + "\" has no URL");
   }
+
   if (!options.cluster.name.empty() && options.cluster.name != gateway.name)
     return invalid_gateway("cluster name conflicts between cluster and gateway definitions");
   return validate_advertise("gateway INFO with Gateway.Advertise", gateway.advertise);

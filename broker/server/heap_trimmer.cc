@@ -27,7 +27,7 @@ std::size_t used_bytes() {
 }
 
 // CPU time of this thread, independent of the load of the host.
-base::nanoseconds processor_time() {
+base::nanoseconds thread_cpu_time() {
   timespec time{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
   return std::chrono::seconds(time.tv_sec) + base::nanoseconds(time.tv_nsec);
@@ -42,9 +42,9 @@ void HeapTrimmer::start() {
 void HeapTrimmer::check_usage() {
   base::nanoseconds duration{0};
   if (used_bytes() > used_after_trim_ + kMinGrowthBytes || ++checks_ >= kMaxChecksWithoutTrim) {
-    const base::nanoseconds before = processor_time();
+    const base::nanoseconds before = thread_cpu_time();
     ::malloc_trim(0);
-    duration = processor_time() - before;
+    duration = thread_cpu_time() - before;
     used_after_trim_ = used_bytes();
     checks_ = 0;
   }

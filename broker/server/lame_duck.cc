@@ -55,7 +55,9 @@ void LameDuck::close_batch() {
     done_();
     return;
   }
-  // Every second delay is the shortest one, so that the mean is 5/8 of a step.
+
+  // The delay is random in [0, step] and then raised to at least step / 2. Its mean is 5/8 of a
+  // step.
   // Source: nats-server server/server.go, lameDuckMode.
   std::uniform_int_distribution<std::int64_t> jitter(0, pace_.step.count());
   const auto delay = std::max(base::nanoseconds(jitter(random_)), pace_.step / 2);

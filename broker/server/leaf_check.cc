@@ -13,7 +13,7 @@ base::Error invalid_leafnodes(std::string what) {
   return {base::ErrorCode::invalid, std::move(what)};
 }
 
-// The URLs of a remote must be either all WebSocket URLs or none.
+// Rejects a remote that mixes WebSocket and non-WebSocket URLs.
 base::Result<void> check_urls(const LeafRemoteSettings& remote) {
   std::vector<std::string> texts;
   bool all_same_kind = true;
@@ -34,6 +34,7 @@ base::Result<void> check_accounts(const Options& options) {
     account_names.insert(nats::kSystemAccount);
   for (const AccountRules& account : options.accounts)
     account_names.insert(account.name);
+
   const auto check = [&](const std::string& name, const char* where) -> base::Result<void> {
     if (account_names.contains(name)) return {};
     return invalid_leafnodes("cannot find local account " + base::in_quotes(name) +
@@ -48,7 +49,7 @@ base::Result<void> check_accounts(const Options& options) {
 }
 
 // Checks the accounts in operator mode.
-base::Result<void> check_signed_accounts(const LeafSettings& leaf) {
+base::Result<void> check_operator_accounts(const LeafSettings& leaf) {
   const auto is_account = [](const std::string& name) {
     return nats::is_nkey(name, nats::NkeyKind::account);
   };
@@ -84,13 +85,15 @@ base::Result<void> validate_leafs(const Options& options) {
   if (options.trust.operators.empty()) {
     TRY(check_accounts(options));
   } else {
-    TRY(check_signed_accounts(leaf));
+    TRY(check_operator_accounts(leaf));
   }
+
   TRY(normalize_compression(leaf.compression));
   for (const LeafRemoteSettings& remote : leaf.remotes) {
     TRY(check_urls(remote));
     TRY(normalize_compression(remote.compression));
   }
+
   TRY(validate_advertise("leafnode INFO with LeafNode.Advertise", leaf.advertise));
   if (leaf.listens() && options.gateway.enabled() && options.system_account.empty()) {
     return invalid_leafnodes(

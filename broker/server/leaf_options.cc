@@ -21,6 +21,7 @@ void read_user_entry(const ConfigValue& entry, std::vector<User>& users, ConfigR
     report.error(entry, "Expected user entry to be a map/struct, got " + go_value_text(entry));
     return;
   }
+
   User user;
   for (const ConfigField& field : entry.fields()) {
     const std::string key = base::lower(field.key);
@@ -96,6 +97,7 @@ void read_leaf_authorization(const ConfigField& block, LeafSettings& leaf, Confi
       report.unknown(field);
     }
   }
+
   for (User& user : leaf.users)
     user.proxy_required = user.proxy_required || single.proxy_required;
   if (single.name.empty()) {
@@ -103,6 +105,7 @@ void read_leaf_authorization(const ConfigField& block, LeafSettings& leaf, Confi
       report.error(block.value, checked.error().what);
     return;
   }
+
   if (!leaf.users.empty()) {
     report.error(block.value,
                  single.nkey ? "can not have a single nkey and a users array"
@@ -114,7 +117,7 @@ void read_leaf_authorization(const ConfigField& block, LeafSettings& leaf, Confi
   leaf.single = true;
 }
 
-// ---- the block
+// ---- the leafnodes block
 
 void read_listener_tls(const ConfigField& field, LeafSettings& leaf, ConfigReport& report) {
   const ClientTlsOptions tls = read_tls_block(field, report);
@@ -161,6 +164,7 @@ void apply_leafnodes(const ConfigField& block, Options& options, ConfigReport& r
     report.error(block.value, "Expected map to define a leafnode, got " + go_type(block.value));
     return;
   }
+
   LeafSettings& leaf = options.leaf;
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);

@@ -42,6 +42,7 @@ void read_urls(const ConfigField& field, LeafRemoteSettings& remote, ConfigRepor
         "Expected remote leafnode url to be an array or string, got " + go_value_text(value));
     return;
   }
+
   std::vector<std::string> seen;
   for (const ConfigValue& item : value.items()) {
     const std::string text = item.is(Kind::text) ? item.as_text() : std::string();
@@ -72,6 +73,7 @@ std::vector<std::string> read_denied(const ConfigField& field, ConfigReport& rep
                  "Expected subject permissions to be a subject, or array of subjects, got " +
                      go_type(value));
   }
+
   for (const std::string& subject : subjects) {
     if (is_valid_subject(subject)) continue;
     report.error(value, "subject \"" + subject + "\" is not a valid subject");
@@ -119,6 +121,7 @@ void read_proxy(const ConfigField& field, LeafRemoteSettings& remote, ConfigRepo
     report.error(field.value, "Expected proxy to be a map, got " + go_type(field.value));
     return;
   }
+
   std::string url;
   HttpProxy proxy;
   for (const ConfigField& inner : field.value.fields()) {
@@ -135,6 +138,7 @@ void read_proxy(const ConfigField& field, LeafRemoteSettings& remote, ConfigRepo
       report.unknown(inner);
     }
   }
+
   if (url.empty()) return;
   apply_proxy_url(url, proxy, report, field.value);
   if (proxy.user.empty() != proxy.password.empty()) {

@@ -34,6 +34,7 @@ void read_listen(const ConfigField& field, std::string& host, int& port, ConfigR
     report.error(value, "expected port or host:port, got " + go_type(value));
     return;
   }
+
   const std::string& text = value.as_text();
   const auto colon = text.rfind(':');
   const std::string_view head = std::string_view(text).substr(0, colon);
@@ -42,6 +43,7 @@ void read_listen(const ConfigField& field, std::string& host, int& port, ConfigR
     report.error(value, "could not parse address string \"" + text + "\"");
     return;
   }
+
   const auto number = base::parse_int(text.substr(colon + 1));
   if (!number) {
     report.error(value, "could not parse port \"" + text.substr(colon + 1) + "\"");

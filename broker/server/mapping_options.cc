@@ -14,7 +14,7 @@ using Kind = ConfigValue::Kind;
 
 constexpr std::int64_t kMaxWeight = 100;
 
-// 10, "10" or "10%".
+// Reads the weight of a destination: 10, "10" or "10%". Returns false if it is invalid.
 bool read_weight(const ConfigField& field, MappingDestination& to, ConfigReport& report) {
   const ConfigValue& value = field.value;
   std::int64_t weight = 0;
@@ -33,6 +33,7 @@ bool read_weight(const ConfigField& field, MappingDestination& to, ConfigReport&
     report.error(value, "Unknown entry type for weight of " + go_value_text(value) + "\n");
     return false;
   }
+
   if (weight < 0 || weight > kMaxWeight) {
     report.error(value, "Invalid weight " + std::to_string(weight) + " for mapping destination");
     return false;
@@ -42,9 +43,9 @@ bool read_weight(const ConfigField& field, MappingDestination& to, ConfigReport&
 }
 
 // As in nats-server, a type mismatch is reported at the position of the enclosing value.
-std::optional<std::string> text_of(const ConfigField& field,
-                                   const ConfigValue& item,
-                                   ConfigReport& report) {
+std::optional<std::string> read_string_field(const ConfigField& field,
+                                             const ConfigValue& item,
+                                             ConfigReport& report) {
   if (field.value.is(Kind::text)) return field.value.as_text();
   report.error(item,
                "interface conversion: interface {} is " + go_type(field.value) + ", not string");
@@ -57,19 +58,20 @@ std::optional<MappingDestination> read_destination(const ConfigValue& item, Conf
     report.error(item, "Expected an entry for the mapping destination");
     return std::nullopt;
   }
+
   MappingDestination to;
   bool has_weight = false;
   for (const ConfigField& field : item.fields()) {
     const std::string key = base::lower(field.key);
     if (key == "dest" || key == "destination") {
-      const auto subject = text_of(field, item, report);
+      const auto subject = read_string_field(field, item, report);
       if (!subject) return std::nullopt;
       to.subject = *subject;
     } else if (key == "weight") {
       if (!read_weight(field, to, report)) return std::nullopt;
       has_weight = true;
     } else if (key == "cluster") {
-      const auto cluster = text_of(field, item, report);
+      const auto cluster = read_string_field(field, item, report);
       if (!cluster) return std::nullopt;
       to.cluster = *cluster;
     } else {
@@ -78,6 +80,7 @@ std::optional<MappingDestination> read_destination(const ConfigValue& item, Conf
       return std::nullopt;
     }
   }
+
   if (has_weight) return to;
   report.error(item, "Missing weight for mapping destination " + base::in_quotes(to.subject));
   return std::nullopt;
@@ -91,6 +94,7 @@ void read_mapping(const ConfigField& block,
     return report.error(block.value,
                         "Subject " + base::in_quotes(field.key) + " is not a valid subject");
   }
+
   Mapping mapping{.source = field.key};
   std::string context = "Error adding mapping for " + base::in_quotes(field.key);
   if (field.value.is(Kind::text)) {
@@ -105,6 +109,7 @@ void read_mapping(const ConfigField& block,
     if (!to) return;
     mapping.destinations.push_back(*std::move(to));
   }
+
   SubjectMappings trial;
   if (const auto added = trial.add(mapping); !added)
     return report.error(field.value, context + " : " + added.error().what);
@@ -124,6 +129,7 @@ void read_account_limits(const ConfigField& field, AccountRules& account, Config
         field.value,
         "Expected account limits to be a map/struct, got " + go_value_text(field.value));
   }
+
   for (const ConfigField& inner : field.value.fields()) {
     const std::string key = base::lower(inner.key);
     AccountLimits& limits = account.limits;

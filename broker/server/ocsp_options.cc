@@ -53,6 +53,7 @@ std::optional<OcspSettings> read_ocsp(const ConfigField& field, ConfigReport& re
     report.error(value, prefix + "type " + go_type(value));
     return std::nullopt;
   }
+
   for (const ConfigField& inner : value.fields()) {
     if (inner.key == "mode") {
       const auto name = report.text(inner);
@@ -79,6 +80,7 @@ std::string read_peer_status(const ConfigField& field, std::optional<PeerStatusR
   if (!value.is(Kind::boolean) && !value.is(Kind::map)) {
     return "error parsing ocsp peer config: unsupported type *conf.token";
   }
+
   const std::map<std::string, bool*, std::less<>> flags = {
       {"verify", &on},
       {"warn_only", &read.warn_only},
@@ -88,6 +90,7 @@ std::string read_peer_status(const ConfigField& field, std::optional<PeerStatusR
       {"ca_timeout", &read.timeout},
       {"allowed_clockskew", &read.clock_skew},
       {"cache_ttl_when_next_update_unset", &read.ttl_without_end}};
+
   for (const ConfigField& inner : value.fields()) {
     const std::string key = base::lower(inner.key);
     if (const auto flag = flags.find(key); flag != flags.end() && inner.value.is(Kind::boolean)) {
@@ -111,6 +114,7 @@ bool read_ocsp_cache(const ConfigField& field, ConfigReport& report) {
     report.unsupported(field, "it is neither a boolean nor a block");
     return false;
   }
+
   bool preserve = false;
   for (const ConfigField& inner : value.fields()) {
     const std::string key = base::lower(inner.key);

@@ -81,6 +81,7 @@ base::Result<void> validate(const Options& options) {
                           ") cannot be higher than max_pending (" +
                           std::to_string(options.limits.max_pending) + ")");
   }
+
   TRY(validate_trust(options));
   if (!options.auth.no_auth_user.empty()) {
     TRY(validate_no_auth_user(options, options.auth.no_auth_user));
@@ -101,6 +102,7 @@ ClusterSettings route_settings(const Options& options) {
   if (auto compression = normalize_compression(settings.compression)) {
     settings.compression = *std::move(compression);
   }
+
   RoutePool& pool = settings.pool;
   if (pool.size == 0) pool.size = kRoutePoolSize;
   const std::string& system =

@@ -23,7 +23,8 @@ constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
 
 using Apply = std::function<void(const ConfigField&, Options&, ConfigReport&)>;
 
-// Table entries by type of key. `member` selects the member that receives the value.
+// The set_*() functions create the handler of a config key, one per value type. `member` selects
+// the member of Options that receives the value.
 template <class Member>
 Apply set_text(Member member) {
   return [member](const ConfigField& field, Options& options, ConfigReport& report) {
@@ -45,7 +46,7 @@ Apply set_integer(Member member) {
   };
 }
 
-// Sizes that nats-server stores in 32 bits. Negative: the maximum.
+// For sizes that nats-server stores in 32 bits. A negative value selects the maximum.
 template <class Member>
 Apply set_size(Member member) {
   return [member](const ConfigField& field, Options& options, ConfigReport& report) {
@@ -305,7 +306,7 @@ void add_security(Table& table) {
   add(table, {"resolver_pinned_accounts"}, read_trust(read_pinned_accounts));
 }
 
-// Keys of nats-server that have no effect in this broker.
+// Adds the remaining keys, including those that are accepted but have no effect in this broker.
 void add_other_options(Table& table) {
   add(table, {"jetstream"}, read_jetstream);
   add(table, {"mqtt"}, check_only(check_mqtt));
@@ -393,6 +394,7 @@ ConfigReport read_options(const std::filesystem::path& file, Options& options) {
     report.is_unreadable = true;
     return report;
   }
+
   options.config_file = file.string();
   if (config->fields().empty()) {
     report.warnings.push_back(file.string() + ": config has no values or is empty");

@@ -39,6 +39,7 @@ std::vector<std::string> read_subjects(const ConfigValue& value, ConfigReport& r
                      go_type(value));
     return out;
   }
+
   for (const ConfigValue& item : value.items()) {
     if (!item.is(Kind::text)) {
       report.error(item, "Subject in permissions array cannot be cast to string");
@@ -50,7 +51,7 @@ std::vector<std::string> read_subjects(const ConfigValue& value, ConfigReport& r
 }
 
 // An empty list allows everything, like a missing one.
-void allow(std::vector<std::string> subjects, SubjectRules& rules) {
+void set_allow_list(std::vector<std::string> subjects, SubjectRules& rules) {
   if (!subjects.empty()) rules.allow = std::move(subjects);
 }
 
@@ -59,15 +60,16 @@ SubjectRules read_subject_rules(const ConfigField& field, ConfigReport& report) 
   if (!field.value.is(Kind::map)) {
     std::vector<std::string> subjects = read_subjects(field.value, report);
     check_subjects(subjects, nullptr, report);
-    allow(std::move(subjects), rules);
+    set_allow_list(std::move(subjects), rules);
     return rules;
   }
+
   for (const ConfigField& inner : field.value.fields()) {
     const std::string key = base::lower(inner.key);
     if (key == "allow") {
       std::vector<std::string> subjects = read_subjects(inner.value, report);
       check_subjects(subjects, &inner.value, report);
-      allow(std::move(subjects), rules);
+      set_allow_list(std::move(subjects), rules);
     } else if (key == "deny") {
       rules.deny = read_subjects(inner.value, report);
       check_subjects(rules.deny, &inner.value, report);
@@ -90,6 +92,7 @@ std::optional<ResponseRules> read_responses(const ConfigField& field, ConfigRepo
     report.error(field.value, "error parsing response permissions, expected a boolean or a map");
     return std::nullopt;
   }
+
   ResponseRules rules;
   for (const ConfigField& inner : field.value.fields()) {
     const std::string key = base::lower(inner.key);
@@ -114,6 +117,7 @@ PermissionRules read_permissions(const ConfigField& block, ConfigReport& report)
                  "Expected permissions to be a map/struct, got " + go_value_text(block.value));
     return rules;
   }
+
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);
     if (key == "pub" || key == "publish" || key == "import") {

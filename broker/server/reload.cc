@@ -56,8 +56,9 @@ bool has_jwt_directory(const Options& options) {
   return options.trust.resolver && !options.trust.resolver->directory.empty();
 }
 
-// Fills in the default, the global account, so that it equals an explicit setting.
-LeafSettings with_accounts(LeafSettings leaf) {
+// Assigns the global account to remotes without an account, so that the default and an explicit
+// setting compare equal.
+LeafSettings with_default_accounts(LeafSettings leaf) {
   for (LeafRemoteSettings& remote : leaf.remotes) {
     if (remote.account.empty()) remote.account = nats::kGlobalAccount;
   }
@@ -66,7 +67,7 @@ LeafSettings with_accounts(LeafSettings leaf) {
 
 // The leafnodes settings that cannot be reloaded: everything except TLS and compression.
 std::string format_leafs(const Options& options) {
-  const LeafSettings leaf = with_accounts(options.leaf);
+  const LeafSettings leaf = with_default_accounts(options.leaf);
   std::string text = fmt::format("{}:{} {} {} {}",
                                  leaf.host,
                                  leaf.port,
@@ -131,12 +132,12 @@ struct ReloadableOption {
   bool logs_value = true;
 };
 
-// Log lines that are preceded by others, see plan_reload().
+// Positions in the reload log at which plan_reload() inserts additional lines.
 constexpr char kUserLine[] = "Reloaded: authorization username";
 constexpr char kPidFileLine[] = "Reloaded: pid_file";
 constexpr char kWriteDeadlineLine[] = "Reloaded: write_deadline";
 
-const std::vector<ReloadableOption>& changeable_options() {
+const std::vector<ReloadableOption>& reloadable_options() {
   static const std::vector<ReloadableOption> kRows = {
       {"Reload: client_advertise", SHOW(client_advertise)},
       {"Reloaded: trace", SHOW(log.trace)},
@@ -187,7 +188,7 @@ void keep_only_timeout(std::optional<Tls>& tls) {
 // The leafnodes settings without those that can be reloaded: certificates, handshake order and
 // compression.
 LeafSettings leafs_without_certificates(const Options& options) {
-  LeafSettings settings = with_accounts(options.leaf);
+  LeafSettings settings = with_default_accounts(options.leaf);
   keep_only_timeout(settings.tls);
   settings.handshake_first.reset();
   settings.compression = {};
@@ -214,6 +215,7 @@ void log_handshake_first(const LeafSettings& before,
                  now.end(),
                  same_handshake_first))
     return;
+
   constexpr const char* kValue = "TLS HandshakeFirst value is: ";
   lines.push_back(
       fmt::format("Reloaded: LeafNode {}{}", kValue, after.handshake_first.has_value()));
@@ -260,7 +262,7 @@ base::Result<ReloadPlan> plan_reload(const Options& before, const Options& after
                        std::string("config reload not supported for ") + option.name +
                            ": old=" + old_value + ", new=" + new_value);
   }
-  if (differ(before.websocket, after.websocket)) {
+  if (websocket_needs_restart(before.websocket, after.websocket)) {
     return base::Error(
         base::ErrorCode::refused,
         "config reload not supported for Websocket: old=" + format_value(before.websocket) +
@@ -288,7 +290,7 @@ base::Result<ReloadPlan> plan_reload(const Options& before, const Options& after
   if (before.tls || after.tls) {
     plan.lines.emplace_back(after.tls ? "Reloaded: tls = enabled" : "Reloaded: tls = disabled");
   }
-  for (const ReloadableOption& option : changeable_options()) {
+  for (const ReloadableOption& option : reloadable_options()) {
     const std::string line = option.line;
     if (line == kUserLine) {
       // Logged on every reload, even without changes.

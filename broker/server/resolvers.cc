@@ -41,6 +41,7 @@ base::Result<std::shared_ptr<AccountResolver>> make_resolver(const TrustOptions&
       resolver = std::make_shared<DirResolver>(TRY(open_jwt_store(settings)), settings);
       break;
   }
+
   if (settings.kind == ResolverSettings::Kind::url && !trust.preload.empty()) {
     return base::Error(base::ErrorCode::invalid,
                        "resolver preloads only available for writeable resolver types "

@@ -74,11 +74,13 @@ Server::Server(Options options, Reread reread)
   clients_.set_callout(callout_);
   set_trace_options(*options_);
   apply_rules(dispatcher_, accounts_, account_rules(*options_));
+
   auto authenticator = std::make_shared<const Authenticator>(options_->auth, accounts_);
   clients_.set_rules(make_rules(*options_, std::move(authenticator)));
   authenticator = std::make_shared<const Authenticator>(websocket_auth(*options_), accounts_);
   clients_.set_rules(make_websocket_rules(*options_, std::move(authenticator)),
                      ConnectionType::websocket);
+
   if (!options_->leaf.enabled()) return;
   const auto hosts = reachable_hosts(options_->leaf.host);
   leafs_ = std::make_unique<LeafNodes>(workers_,
@@ -110,6 +112,7 @@ base::Result<void> Server::announce(const std::vector<std::string>& notices) {
   if (!cluster.empty()) log::info("  Cluster:  {}", cluster);
   log::info("  Name:     {}", name_);
   log::info("  ID:       {}", id_);
+
   if (has_plain_passwords(*options)) {
     log::warn("Plaintext passwords detected, use nkeys or bcrypt");
   }
@@ -129,10 +132,12 @@ base::Result<void> Server::announce(const std::vector<std::string>& notices) {
   for (const std::string& notice : notices)
     log::warn("{}", notice);
   log_preload_issues(*options);
+
   if (!options->pid_file.empty()) {
     auto written = write_pid_file(options->pid_file);
     if (!written) return std::move(written).error().in("Could not write pidfile");
   }
+
   if (options->https_port != 0 && options->http_port != 0) {
     return base::Error(
         base::ErrorCode::invalid,
@@ -184,6 +189,7 @@ base::Result<void> Server::open_client_listener() {
   if (options->port > 65535) {
     return failed("listen tcp: address " + std::to_string(options->port) + ": invalid port");
   }
+
   auto listener = Listener::open(
       control_, options->host, options->port, [this](Socket socket) { accept(std::move(socket)); });
   if (!listener) return failed(listener.error().what);
@@ -191,6 +197,7 @@ base::Result<void> Server::open_client_listener() {
   client_port_ = client_listener_->address().port;
   accepting_ = true;
   push_client_info();  // with the actual port
+
   log::info("Listening for client connections on {}",
             nats::HostPort{options->host, client_port_}.text());
   if (options->proxy_protocol) log::info("PROXY protocol enabled for client connections");
@@ -302,6 +309,7 @@ void Server::do_enter_lame_duck() {
   client_listener_.reset();
   close_websocket_listener();
   if (before_lame_duck_) before_lame_duck_();
+
   const auto counts = workers_.call_all([](Worker& worker) {
     std::size_t count = 0;
     for_each_client(worker, [&](ClientSession&) { ++count; });
@@ -311,9 +319,11 @@ void Server::do_enter_lame_duck() {
   for (const std::size_t count : counts)
     clients += count;
   if (clients == 0) return do_shut_down(0);
+
   if (cluster_) cluster_->enter_lame_duck();
   push_client_info();
   lame_duck_notified_ = true;
+
   const auto options = this->options();
   const LameDuck::Plan plan{options->lame_duck_grace_period,
                             options->lame_duck_duration - options->lame_duck_grace_period};
@@ -340,6 +350,7 @@ void Server::shut_down_workers() {
   accepting_ = false;
   lame_duck_closer_.reset();
   if (before_stopping_) before_stopping_();
+
   if (cluster_ && running_) cluster_->stop();
   if (gateways_ && running_) gateways_->stop();
   if (leafs_ && running_) leafs_->stop();
@@ -348,6 +359,7 @@ void Server::shut_down_workers() {
     log::debug("Client accept loop exiting..");
   }
   close_websocket_listener();
+
   workers_.stop();
   websocket_acceptors_.clear();
   remove_ports_file();
@@ -364,6 +376,7 @@ void Server::remove_ports_file() {
 void Server::write_ports_file() {
   const auto options = this->options();
   if (options->ports_file_dir.empty()) return;
+
   ListenUrls urls;
   for (const std::string& host : reachable_hosts(options->host)) {
     urls.nats.push_back("nats://" + nats::HostPort{host, client_port_}.text());
@@ -379,6 +392,7 @@ void Server::write_ports_file() {
       urls.cluster.push_back("nats://" + nats::HostPort{host, cluster_->address().port}.text());
     }
   }
+
   ports_file_ = ports_file_path(options->ports_file_dir);
   const auto written = broker::write_ports_file(ports_file_, urls);
   if (!written) {
@@ -433,9 +447,10 @@ nats::ServerInfo Server::client_info() const {
   }
   info.headers = options->limits.headers;
   info.max_payload = static_cast<std::int64_t>(options->limits.max_payload);
-  // Sent once; later INFO messages have other causes.
+  // Lame duck mode is announced once; later INFO updates omit the flag.
   info.lame_duck = lame_duck_ && !lame_duck_notified_;
   info.xkey = curve_key_.public_key;
+
   if (const Cluster* others = cluster()) {
     ClusterState state = others->state();
     info.cluster = std::move(state.name);
@@ -463,6 +478,7 @@ std::shared_ptr<const ClientRules> Server::make_rules(
   dispatcher_.set_cluster_name(rules->info.cluster);
   rules->info.auth_required = authenticator->required();
   rules->authenticator = std::move(authenticator);
+
   if (tls_.clients != nullptr && options.tls) {
     rules->tls = std::make_shared<const ClientTls>(ClientTls{
         tls_.clients, options.allow_non_tls, options.tls->handshake_first, handshake_rate_.get()});
@@ -515,6 +531,7 @@ void Server::publish_rules(std::shared_ptr<const ClientRules> rules,
   previous_info.max_payload = rules->info.max_payload;
   const bool info_changed = !(previous_info == rules->info);
   clients_.set_rules(rules, connection_type);
+
   workers_.post_all([rules, connection_type, reloaded, info_changed](Worker& worker) {
     for_each_client(worker, [&](ClientSession& client) {
       if (client.state().connection_type != connection_type) return;
@@ -539,6 +556,7 @@ void Server::push_client_info() {
 base::Result<void> Server::open_gateways() {
   const auto options = this->options();
   if (!options->gateway.enabled()) return {};
+
   GatewayIdentity identity;
   identity.server_id = id_;
   identity.server_name = name_;
@@ -548,6 +566,7 @@ base::Result<void> Server::open_gateways() {
   identity.max_payload = static_cast<std::int64_t>(options->limits.max_payload);
   identity.max_control_line = options->limits.max_control_line;
   identity.max_pending = options->limits.max_pending;
+
   gateways_ = std::make_unique<Gateways>(ServerContext{workers_, dispatcher_, accounts_, ids_},
                                          std::move(identity),
                                          gateway_settings(*options));
@@ -564,6 +583,7 @@ base::Result<void> Server::open_gateways() {
 base::Result<void> Server::open_cluster() {
   const auto options = this->options();
   if (!options->cluster.enabled()) return {};
+
   ClusterIdentity identity;
   identity.server_id = id_;
   identity.server_name = name_;
@@ -575,6 +595,7 @@ base::Result<void> Server::open_cluster() {
   identity.client_urls = own_client_urls();
   identity.websocket_urls = own_websocket_urls();
   if (leafs_) identity.leafnode_urls = leafs_->own_urls();
+
   cluster_ = std::make_unique<Cluster>(ServerContext{workers_, dispatcher_, accounts_, ids_},
                                        std::move(identity),
                                        route_settings(*options),
@@ -586,6 +607,7 @@ base::Result<void> Server::open_cluster() {
                        "Error listening on router port: " + std::to_string(options->cluster.port) +
                            " - " + listening.error().what);
   }
+
   if (gateways_) gateways_->join(*cluster_);
   published_cluster_ = cluster_.get();
   on_cluster_changed();  // with the cluster's name
@@ -654,18 +676,21 @@ base::Result<void> Server::try_reload(base::Result<NextConfig> next) {
   Options& after = read.options;
   keep_bound_ports(*before, after);
   const ReloadPlan plan = TRY(plan_reload(*before, after));
+
   // Looks up the accounts in use with the new resolver.
   auto trusted = this->trusted();
   if (!(before->trust == after.trust)) {
     const auto old = std::exchange(trusted, TRY(make_trusted(after)));
     if (old != nullptr && trusted != nullptr) trusted->inherit_counters(*old);
   }
+
   use_tls(std::move(tls), after);
   for (const std::string& notice : read.notices)
     log::warn("{}", notice);
   if (plan.log_changed) TRY(log::configure(after.log));
   for (const std::string& line : plan.lines)
     log::info("{}", line);
+
   apply_reload(*before, after, trusted);
   if (plan.pid_file_changed && !after.pid_file.empty()) {
     const auto written = write_pid_file(after.pid_file);
@@ -675,6 +700,7 @@ base::Result<void> Server::try_reload(base::Result<NextConfig> next) {
     remove_ports_file();
     write_ports_file();
   }
+
   if (plan.cluster_changed && cluster_) cluster_->reload(route_settings(after));
   if (plan.max_connections_changed) close_excess_clients(workers_, after.limits.max_connections);
   if (leafs_) leafs_->reload(leaf_settings(after));
@@ -682,7 +708,8 @@ base::Result<void> Server::try_reload(base::Result<NextConfig> next) {
   return {};
 }
 
-// Replaces port -1 (any free port) with the port in use, so that neither form counts as a change.
+// Keeps the previous port setting if the new one is -1 (any free port), or the port that was bound
+// for -1, so that neither counts as a change.
 void Server::keep_bound_ports(const Options& before, Options& after) const {
   const auto keep_bound = [](int configured, int& reloaded, int bound) {
     if (reloaded < 0 || (configured < 0 && reloaded == bound)) reloaded = configured;
@@ -705,6 +732,7 @@ void Server::apply_reload(const Options& before,
     options_ = std::make_shared<const Options>(after);
     options_loaded_ = base::wall_now();
   }
+
   const auto update_authenticator = [&](const AuthRules& rules, ConnectionType connection_type) {
     auto authenticator = clients_.rules(connection_type)->authenticator;
     const bool unchanged = authenticator->rules() == rules && authenticator->trusted() == trusted;
@@ -741,6 +769,7 @@ base::Result<void> Server::prepare() {
   if (resolver && resolver->kind == ResolverSettings::Kind::url)
     TRY(trusted->resolver()->fetch(""));
   TRY(find_system_account(accounts_, *options, *trusted));
+
   const auto make_authenticator = [&](const AuthRules& rules) {
     return std::make_shared<const Authenticator>(rules, accounts_, trusted);
   };
@@ -803,6 +832,7 @@ base::Result<void> Server::open_websocket_listener() {
   const auto options = this->options();
   const WebsocketOptions& websocket = options->websocket;
   if (!websocket.enabled()) return {};
+
   for (unsigned index = 0; index < workers_.size(); ++index) {
     Worker& worker = workers_.at(index);
     websocket_acceptors_.push_back(std::make_unique<WebsocketAcceptor>(
@@ -810,6 +840,7 @@ base::Result<void> Server::open_websocket_listener() {
           accept_upgrade(worker, std::move(accepted));
         }));
   }
+
   auto listener = Listener::open(control_, websocket.host, websocket.port, [this](Socket socket) {
     accept_websocket(std::move(socket));
   });
@@ -819,6 +850,7 @@ base::Result<void> Server::open_websocket_listener() {
   }
   websocket_listener_ = *std::move(listener);
   websocket_port_ = websocket_listener_->address().port;
+
   log::info("Listening for websocket clients on {}://{}",
             websocket.tls ? "wss" : "ws",
             nats::HostPort{websocket.host, websocket_port_}.text());

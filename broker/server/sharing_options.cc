@@ -30,6 +30,7 @@ void read_response_type(const ConfigField& field, Export& out, ConfigReport& rep
     return report.error(field.value,
                         "Expected response type to be string, got " + go_type(field.value));
   }
+
   const std::string word = base::lower(field.value.as_text());
   if (word == "single" || word == "singleton") {
     out.read.response = ResponseType::single;
@@ -55,7 +56,7 @@ void read_threshold(const ConfigField& field, Export& out, ConfigReport& report)
   if (*duration != base::nanoseconds(0)) out.read.threshold = *duration;
 }
 
-// 50, "50%" or "headers".
+// Reads the latency sampling rate: 50, "50%" or "headers". Returns false if it is invalid.
 bool read_sampling(const ConfigValue& value, LatencySampling& latency, ConfigReport& report) {
   std::int64_t percent = 0;
   if (value.is(Kind::integer)) {
@@ -80,6 +81,7 @@ bool read_sampling(const ConfigValue& value, LatencySampling& latency, ConfigRep
                  "Expected latency sample to be a string or map/struct, got " + go_type(value));
     return false;
   }
+
   if (percent < 1 || percent > 100) {
     report.error(value, "bad sampling percentage, should be 1-100");
     return false;
@@ -100,9 +102,11 @@ std::optional<LatencySampling> read_latency(const ConfigField& field, ConfigRepo
         "Expected latency entry to be a map/struct or string, got " + go_type(field.value));
     return std::nullopt;
   }
+
   if (const ConfigValue* sampling = field.value.find("sampling")) {
     if (!read_sampling(*sampling, latency, report)) return std::nullopt;
   }
+
   const ConfigValue* subject = field.value.find("subject");
   if (subject == nullptr) {
     report.error(field.value, "Latency subject required, but missing");
@@ -201,7 +205,7 @@ struct Import {
   bool allow_trace = false;
 };
 
-// { account, subject }
+// Reads the { account, subject } map of an import. Returns false if either value is missing.
 bool read_source(const ConfigField& field, Import& out, ConfigReport& report) {
   const bool stream = base::lower(field.key) == "stream";
   if (!field.value.is(Kind::map)) {
@@ -210,6 +214,7 @@ bool read_source(const ConfigField& field, Import& out, ConfigReport& report) {
                      " entry should be an account map, got " + go_type(field.value));
     return false;
   }
+
   for (const ConfigField& inner : field.value.fields()) {
     const std::string key = base::lower(inner.key);
     if (key == "account") {
@@ -220,6 +225,7 @@ bool read_source(const ConfigField& field, Import& out, ConfigReport& report) {
       report.unknown(inner);
     }
   }
+
   if (!out.account.empty() && !out.subject.empty()) return true;
   report.error(field.value, "Expect an account name and a subject");
   return false;
@@ -294,6 +300,7 @@ void read_exports(const ConfigField& field, AccountRules& account, ConfigReport&
       report.error(item, "Export Items should be a map with type entry, got " + go_type(item));
       continue;
     }
+
     Export read;
     for (const ConfigField& inner : item.fields())
       read_export_field(inner, read, report);
@@ -314,6 +321,7 @@ void read_imports(const ConfigField& field, AccountRules& account, ConfigReport&
       report.error(item, "Import Items should be a map with type entry, got " + go_type(item));
       continue;
     }
+
     Import read;
     for (const ConfigField& inner : item.fields())
       read_import_field(inner, read, report);

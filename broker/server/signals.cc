@@ -8,9 +8,10 @@
 namespace broker {
 namespace {
 
+// Returns the signal that wakes the thread in sigwait(), so that it can stop.
 int wakeup_signal() {
   return SIGRTMIN;
-}  // wakes the waiting thread, to stop it
+}
 
 sigset_t handled_signals() {
   sigset_t set;

@@ -41,7 +41,7 @@ ErrorText tls_error(const std::string& what) {
   return "error parsing tls config, " + what;
 }
 
-ApplyTls file_into(std::string TlsSettings::*member) {
+ApplyTls file_option(std::string TlsSettings::*member) {
   return [member](const ConfigField& field, ParsedTls& out, ConfigReport&) -> ErrorText {
     if (!field.value.is(Kind::text)) {
       return tls_error("expected '" + base::lower(field.key) + "' to be filename");
@@ -52,7 +52,7 @@ ApplyTls file_into(std::string TlsSettings::*member) {
 }
 
 template <class Use>
-ApplyTls flag(Use use) {
+ApplyTls bool_option(Use use) {
   return [use](const ConfigField& field, ParsedTls& out, ConfigReport&) -> ErrorText {
     if (!field.value.is(Kind::boolean)) {
       return tls_error("expected '" + base::lower(field.key) + "' to be a boolean");
@@ -71,9 +71,9 @@ ErrorText read_known_urls(bool on, ParsedTls& out) {
 }
 
 // Reads a list of names that must be in a table: ciphers or curves.
-ApplyTls names_into(std::vector<std::string> TlsSettings::*member,
-                    bool (*is_known)(const std::string&),
-                    const char* kind) {
+ApplyTls name_list_option(std::vector<std::string> TlsSettings::*member,
+                          bool (*is_known)(const std::string&),
+                          const char* kind) {
   return [=](const ConfigField& field, ParsedTls& out, ConfigReport& report) -> ErrorText {
     if (!field.value.is(Kind::list)) return wrong_type(field.value, "[]interface {}");
     if (field.value.items().empty()) {
@@ -123,6 +123,7 @@ ErrorText read_pins(const ConfigField& field, ParsedTls& out, ConfigReport& repo
         "expected 'pinned_certs' to be a list of hex-encoded sha256 of DER encoded "
         "SubjectPublicKeyInfo");
   }
+
   constexpr std::size_t kDigits = 64;
   for (const ConfigValue& item : field.value.items()) {
     const std::string pin = base::lower(item.as_text());
@@ -151,6 +152,7 @@ ErrorText read_handshake_first(const ConfigField& field, ParsedTls& out, ConfigR
   if (!value.is(Kind::text)) {
     return "field \"" + field.key + "\" should be a boolean or a string, got " + go_type(value);
   }
+
   const std::string word = base::lower(value.as_text());
   const auto delay = base::parse_duration(word);
   if (word == "true" || word == "on") {
@@ -178,12 +180,13 @@ ErrorText read_min_version(const ConfigField& field, ParsedTls& out, ConfigRepor
   return {};
 }
 
-// Reads an element of `certs`. Errors are reported at its own position.
+// Reads an element of `certs`. Errors point into the element, not at the list.
 void read_certificate(const ConfigValue& entry, ParsedTls& out, ConfigReport& report) {
   const std::string prefix = "error parsing certificates config: ";
   if (!entry.is(Kind::map)) {
     return report.error(entry, prefix + "unsupported type " + go_type(entry));
   }
+
   TlsCertificate pair;
   for (const ConfigField& field : entry.fields()) {
     if (!field.value.is(Kind::text)) {
@@ -198,6 +201,7 @@ void read_certificate(const ConfigValue& entry, ParsedTls& out, ConfigReport& re
                           "error parsing tls certs config, unknown field \"" + field.key + "\"");
     }
   }
+
   if (pair.cert_file.empty() || pair.key_file.empty()) {
     const ConfigValue& location = entry.fields().empty() ? entry : entry.fields().back().value;
     return report.error(location, prefix + "both 'cert_file' and 'cert_key' options are required");
@@ -237,26 +241,27 @@ ErrorText read_ocsp_peer(const ConfigField& field, ParsedTls& out, ConfigReport&
 
 const std::map<std::string, ApplyTls, std::less<>>& tls_table() {
   static const std::map<std::string, ApplyTls, std::less<>> kTable = {
-      {"cert_file", file_into(&TlsSettings::cert_file)},
-      {"key_file", file_into(&TlsSettings::key_file)},
-      {"ca_file", file_into(&TlsSettings::ca_file)},
-      {"insecure", flag([](bool on, ParsedTls& out) -> ErrorText {
+      {"cert_file", file_option(&TlsSettings::cert_file)},
+      {"key_file", file_option(&TlsSettings::key_file)},
+      {"ca_file", file_option(&TlsSettings::ca_file)},
+      {"insecure", bool_option([](bool on, ParsedTls& out) -> ErrorText {
          out.tls.settings.insecure = on;
          return {};
        })},
-      {"verify", flag([](bool on, ParsedTls& out) -> ErrorText {
+      {"verify", bool_option([](bool on, ParsedTls& out) -> ErrorText {
          out.tls.settings.verify = out.tls.settings.verify || on;
          return {};
        })},
-      {"verify_and_map", flag([](bool on, ParsedTls& out) -> ErrorText {
+      {"verify_and_map", bool_option([](bool on, ParsedTls& out) -> ErrorText {
          out.tls.map = on;
          out.tls.settings.verify = out.tls.settings.verify || on;
          return {};
        })},
-      {"verify_cert_and_check_known_urls", flag(read_known_urls)},
-      {"cipher_suites", names_into(&TlsSettings::ciphers, is_cipher_suite, "cipher")},
-      {"allow_insecure_cipher_suites", flag([](bool, ParsedTls&) -> ErrorText { return {}; })},
-      {"curve_preferences", names_into(&TlsSettings::curves, is_curve, "curve preference")},
+      {"verify_cert_and_check_known_urls", bool_option(read_known_urls)},
+      {"cipher_suites", name_list_option(&TlsSettings::ciphers, is_cipher_suite, "cipher")},
+      {"allow_insecure_cipher_suites",
+       bool_option([](bool, ParsedTls&) -> ErrorText { return {}; })},
+      {"curve_preferences", name_list_option(&TlsSettings::curves, is_curve, "curve preference")},
       {"timeout", read_timeout},
       {"connection_rate_limit", read_rate_limit},
       {"pinned_certs", read_pins},
@@ -306,6 +311,7 @@ ClientTlsOptions read_tls_block(const ConfigField& block, ConfigReport& report, 
     }
     if (report.errors.size() > error_count) return read.tls;
   }
+
   if (report.errors.size() > error_count) return read.tls;  // not a map
   if (const ErrorText what = check_combinations(read); !what.empty())
     report.error(block.value, what);
@@ -325,11 +331,13 @@ base::Result<LoadedTls> load_tls(const Options& options) {
     settings.want_staple = needed && *needed;  // load() reports errors of the file
     return settings;
   };
+
   LoadedTls loaded;
   if (options.tls) loaded.clients = TRY(TlsContext::load(with_chain(options.tls->settings)));
   if (options.websocket.tls) {
     loaded.websockets = TRY(TlsContext::load(with_chain(options.websocket.tls->settings)));
   }
+
   if (options.cluster.tls) loaded.routes = TRY(TlsContext::load(with_staple(*options.cluster.tls)));
   if (options.gateway.tls)
     loaded.gateways.own = TRY(TlsContext::load(with_staple(*options.gateway.tls)));
@@ -337,6 +345,7 @@ base::Result<LoadedTls> load_tls(const Options& options) {
     if (remote.tls)
       loaded.gateways.remotes[remote.name] = TRY(TlsContext::load(with_staple(*remote.tls)));
   }
+
   if (options.leaf.tls)
     loaded.leafs.listener = TRY(TlsContext::load(with_chain(*options.leaf.tls)));
   // Loaded even without a tls block, since the hub may require TLS.

@@ -31,6 +31,7 @@ base::Result<void> validate_system_account(const Options& options) {
     }
     return {};
   }
+
   bool named = false;
   bool same = false;
   for (const TrustedOperator& one : operators) {
@@ -55,6 +56,7 @@ base::Result<void> validate_version(const OperatorClaims& claims, const std::str
                          "<major>.<minor>.<update>");
   }
   if (!own) return {};
+
   const std::array<std::tuple<const char*, int, int>, 3> parts = {
       {{"major", required->major, own->major},
        {"minor", required->minor, own->minor},
@@ -97,6 +99,7 @@ base::Result<void> validate_trust(const Options& options) {
   const TrustOptions& trust = options.trust;
   TRY(validate_sentinel(trust));
   if (trust.operators.empty()) return {};
+
   if (!trust.resolver)
     return invalid_trust("operators require an account resolver to be configured");
   if (!options.accounts.empty()) {
@@ -108,9 +111,11 @@ base::Result<void> validate_trust(const Options& options) {
   if (!trust.keys.empty()) {
     return invalid_trust("conflicting options for 'TrustedKeys' and 'TrustedOperators'");
   }
+
   TRY(validate_system_account(options));
   for (const TrustedOperator& one : trust.operators)
     TRY(validate_version(one.claims, options.version));
+
   for (const std::string& key : operator_rules(trust, options.system_account).trusted_keys) {
     if (nats::is_nkey(key, nats::NkeyKind::root)) continue;
     return invalid_trust("trusted Keys \"" + key +

@@ -32,14 +32,14 @@ base::Result<TrustedOperator> read_operator(const std::string& file_or_token) {
                        "open " + file_or_token + ": no such file or directory");
   }
   TrustedOperator result;
-  result.token = token_in(text ? *text : file_or_token);
+  result.token = extract_jwt(text ? *text : file_or_token);
   result.claims = TRY(decode_operator(result.token));
   return result;
 }
 
 // Stops at the first element that is not a string. The error contains nats-server's internal type
 // names.
-std::vector<std::string> operators_in(const ConfigField& field, ConfigReport& report) {
+std::vector<std::string> read_operator_entries(const ConfigField& field, ConfigReport& report) {
   if (field.value.is(Kind::text)) return {field.value.as_text()};
   const std::string unsupported = "error parsing operators: unsupported type ";
   std::vector<std::string> entries;
@@ -83,7 +83,7 @@ struct DirectoryBlock {
   bool has_hard_delete = false;
 };
 
-DirectoryBlock read_block(const ConfigField& field, ConfigReport& report) {
+DirectoryBlock read_resolver_fields(const ConfigField& field, ConfigReport& report) {
   DirectoryBlock block;
   ResolverSettings& settings = block.settings;
   for (const ConfigField& inner : field.value.fields()) {
@@ -95,6 +95,7 @@ DirectoryBlock read_block(const ConfigField& field, ConfigReport& report) {
       duration ? void(duration_out = *duration)
                : report.error(field.value, "time: invalid duration \"" + *text + "\"");
     };
+
     if (key == "dir") {
       settings.directory = report.text(inner).value_or("");
     } else if (key == "type") {
@@ -137,9 +138,10 @@ void check_directory(const ConfigField& field, const std::string& directory, Con
 
 void read_resolver_block(const ConfigField& field, TrustOptions& trust, ConfigReport& report) {
   const std::size_t errors = report.errors.size();
-  DirectoryBlock block = read_block(field, report);
+  DirectoryBlock block = read_resolver_fields(field, report);
   ResolverSettings& settings = block.settings;
   if (report.errors.size() != errors) return;
+
   trust.resolver.reset();
   if (block.type == "cache") {
     check_directory(field, settings.directory, report);
@@ -157,6 +159,7 @@ void read_resolver_block(const ConfigField& field, TrustOptions& trust, ConfigRe
   } else if (block.type != "mem" && block.type != "memory") {
     return report.error(field.value, kExpectedResolver);
   }
+
   if (settings.timeout.count() <= 0) {
     return report.error(
         field.value,
@@ -168,7 +171,7 @@ void read_resolver_block(const ConfigField& field, TrustOptions& trust, ConfigRe
 }  // namespace
 
 void read_operators(const ConfigField& field, TrustOptions& trust, ConfigReport& report) {
-  const auto entries = operators_in(field, report);
+  const auto entries = read_operator_entries(field, report);
   trust.operators.clear();
   for (const std::string& entry : entries) {
     auto read = read_operator(entry);

@@ -20,15 +20,15 @@ using Table = std::map<std::string, Check, std::less<>>;
 
 constexpr char kCoreServerOnly[] = "this is a core server";
 
-void text(const ConfigField& field, ConfigReport& report) {
+void check_string(const ConfigField& field, ConfigReport& report) {
   report.text(field);
 }
 
-void number(const ConfigField& field, ConfigReport& report) {
+void check_integer(const ConfigField& field, ConfigReport& report) {
   report.integer(field);
 }
 
-void flag(const ConfigField& field, ConfigReport& report) {
+void check_bool(const ConfigField& field, ConfigReport& report) {
   report.boolean(field);
 }
 
@@ -65,33 +65,33 @@ std::string size_error(const ConfigValue& value) {
   return has_valid_suffix ? "" : "sizes defined as strings must end in K, M, G, T";
 }
 
-Check size(const std::string& name) {
+Check size_check(const std::string& name) {
   return [name](const ConfigField& field, ConfigReport& report) {
     const std::string what = size_error(field.value);
     if (!what.empty()) report.error(field.value, name + " " + what);
   };
 }
 
-void whole_size(const ConfigField& field, ConfigReport& report) {
+void check_integer_size(const ConfigField& field, ConfigReport& report) {
   if (field.value.is(Kind::integer)) return;
   report.error(
       field.value,
       "Expected a parseable size for \"" + field.key + "\", got " + go_value_text(field.value));
 }
 
-void account_flag(const ConfigField& field, ConfigReport& report) {
+void check_account_bool(const ConfigField& field, ConfigReport& report) {
   if (field.value.is(Kind::boolean)) return;
   report.error(
       field.value,
       "Expected a parseable bool for \"" + field.key + "\", got " + go_value_text(field.value));
 }
 
-void sync_interval(const ConfigField& field, ConfigReport& report) {
+void check_sync_interval(const ConfigField& field, ConfigReport& report) {
   if (field.value.is(Kind::text) && base::lower(field.value.as_text()) == "always") return;
   report.duration(field);
 }
 
-void cipher(const ConfigField& field, ConfigReport& report) {
+void check_cipher(const ConfigField& field, ConfigReport& report) {
   const auto name = report.text(field);
   if (!name) return;
   const std::string word = base::lower(*name);
@@ -99,23 +99,23 @@ void cipher(const ConfigField& field, ConfigReport& report) {
   report.error(field.value, "Unknown cipher type: \"" + *name + "\"");
 }
 
-void batches(const ConfigField& field, ConfigReport& report) {
+void check_batch_limits(const ConfigField& field, ConfigReport& report) {
   static const Table kTable = {
-      {"max_inflight_per_stream", number},
-      {"max_inflight_total", number},
-      {"max_msgs", number},
+      {"max_inflight_per_stream", check_integer},
+      {"max_inflight_total", check_integer},
+      {"max_msgs", check_integer},
       {"timeout",
        [](const ConfigField& time, ConfigReport& nested_report) { nested_report.duration(time); }}};
   report.map(field);
   check_fields(field.value, kTable, report);
 }
 
-void limits(const ConfigField& field, ConfigReport& report) {
-  static const Table kTable = {{"max_ack_pending", number},
-                               {"max_ha_assets", number},
-                               {"max_request_batch", number},
-                               {"duplicate_window", text},
-                               {"batch", batches}};  // since 2.14
+void check_jetstream_limits(const ConfigField& field, ConfigReport& report) {
+  static const Table kTable = {{"max_ack_pending", check_integer},
+                               {"max_ha_assets", check_integer},
+                               {"max_request_batch", check_integer},
+                               {"duplicate_window", check_string},
+                               {"batch", check_batch_limits}};  // since 2.14
   if (!field.value.is(Kind::map)) {
     return report.error(field.value,
                         "Expected a map to define JetStreamLimits, got " + go_type(field.value));
@@ -123,52 +123,52 @@ void limits(const ConfigField& field, ConfigReport& report) {
   check_fields(field.value, kTable, report);
 }
 
-void trusted_platform(const ConfigField& field, ConfigReport& report) {
-  static const Table kTable = {{"keys_file", text},
-                               {"encryption_password", text},
-                               {"srk_password", text},
-                               {"pcr", number},
-                               {"cipher", cipher}};
+void check_tpm(const ConfigField& field, ConfigReport& report) {
+  static const Table kTable = {{"keys_file", check_string},
+                               {"encryption_password", check_string},
+                               {"srk_password", check_string},
+                               {"pcr", check_integer},
+                               {"cipher", check_cipher}};
   check_fields(field.value, kTable, report);
 }
 
 const Table& jetstream_table() {
-  static const Table kTable = {{"store", text},
-                               {"store_dir", text},
-                               {"storedir", text},
-                               {"sync", sync_interval},
-                               {"sync_interval", sync_interval},
-                               {"max_memory_store", size("max_mem_store")},
-                               {"max_mem_store", size("max_mem_store")},
-                               {"max_mem", size("max_mem_store")},
-                               {"max_file_store", size("max_file_store")},
-                               {"max_file", size("max_file_store")},
-                               {"domain", text},
-                               {"enable", flag},
-                               {"enabled", flag},
-                               {"key", text},
-                               {"ek", text},
-                               {"encryption_key", text},
-                               {"prev_key", text},
-                               {"prev_ek", text},
-                               {"prev_encryption_key", text},
-                               {"cipher", cipher},
-                               {"extension_hint", text},
-                               {"limits", limits},
-                               {"unique_tag", text},
-                               {"max_outstanding_catchup", size("max_outstanding_catchup")},
-                               {"request_queue_limit", whole_size},
+  static const Table kTable = {{"store", check_string},
+                               {"store_dir", check_string},
+                               {"storedir", check_string},
+                               {"sync", check_sync_interval},
+                               {"sync_interval", check_sync_interval},
+                               {"max_memory_store", size_check("max_mem_store")},
+                               {"max_mem_store", size_check("max_mem_store")},
+                               {"max_mem", size_check("max_mem_store")},
+                               {"max_file_store", size_check("max_file_store")},
+                               {"max_file", size_check("max_file_store")},
+                               {"domain", check_string},
+                               {"enable", check_bool},
+                               {"enabled", check_bool},
+                               {"key", check_string},
+                               {"ek", check_string},
+                               {"encryption_key", check_string},
+                               {"prev_key", check_string},
+                               {"prev_ek", check_string},
+                               {"prev_encryption_key", check_string},
+                               {"cipher", check_cipher},
+                               {"extension_hint", check_string},
+                               {"limits", check_jetstream_limits},
+                               {"unique_tag", check_string},
+                               {"max_outstanding_catchup", size_check("max_outstanding_catchup")},
+                               {"request_queue_limit", check_integer_size},
                                // Since 2.11 and 2.12.
-                               {"max_buffered_size", size("max_buffered_size")},
-                               {"max_buffered_msgs", whole_size},
-                               {"meta_compact", number},
-                               {"meta_compact_size", size("meta_compact_size")},
-                               {"strict", flag},
+                               {"max_buffered_size", size_check("max_buffered_size")},
+                               {"max_buffered_msgs", check_integer_size},
+                               {"meta_compact", check_integer},
+                               {"meta_compact_size", size_check("meta_compact_size")},
+                               {"strict", check_bool},
                                // Since 2.14 and 2.15.
-                               {"info_queue_limit", whole_size},
-                               {"meta_compact_sync", flag},
-                               {"max_concurrent_io", number},
-                               {"tpm", trusted_platform}};
+                               {"info_queue_limit", check_integer_size},
+                               {"meta_compact_sync", check_bool},
+                               {"max_concurrent_io", check_integer},
+                               {"tpm", check_tpm}};
   return kTable;
 }
 
@@ -193,17 +193,17 @@ const Table& account_table() {
                             "disk_max_stream_bytes",
                             "store_max_stream_bytes",
                             "max_ack_pending"}) {
-      made.emplace(key, whole_size);
+      made.emplace(key, check_integer_size);
     }
     for (const char* key : {"max_bytes_required", "max_stream_bytes", "max_bytes"})
-      made.emplace(key, account_flag);
-    made.emplace("cluster_traffic", text);
+      made.emplace(key, check_account_bool);
+    made.emplace("cluster_traffic", check_string);
     return made;
   }();
   return kTable;
 }
 
-// Accepts a boolean or a map. Returns whether the feature is enabled.
+// Accepts a boolean, a map, "enabled" or "disabled". Returns whether the feature is enabled.
 bool check_switch(const ConfigField& field, const Table& table, ConfigReport& report) {
   const ConfigValue& value = field.value;
   if (value.is(Kind::boolean)) return value.as_boolean();
@@ -215,6 +215,7 @@ bool check_switch(const ConfigField& field, const Table& table, ConfigReport& re
     report.error(value, "Expected map, bool or string to define JetStream, got " + go_type(value));
     return false;
   }
+
   const std::string word = base::lower(value.as_text());
   if (word == "enabled" || word == "enable") return true;
   if (word != "disabled" && word != "disable") {
@@ -224,13 +225,13 @@ bool check_switch(const ConfigField& field, const Table& table, ConfigReport& re
   return false;
 }
 
-void listen(const ConfigField& field, ConfigReport& report) {
+void check_listen(const ConfigField& field, ConfigReport& report) {
   std::string host;
   int port = 0;
   read_listen(field, host, port, report);
 }
 
-void in_flight(const ConfigField& field, ConfigReport& report) {
+void check_max_in_flight(const ConfigField& field, ConfigReport& report) {
   constexpr std::int64_t kMaxInFlight = 0xFFFF;
   const auto value = report.integer(field);
   if (!value || (*value >= 0 && *value <= kMaxInFlight)) return;
@@ -238,8 +239,8 @@ void in_flight(const ConfigField& field, ConfigReport& report) {
                "invalid value " + std::to_string(*value) + ", should in [0..65535] range");
 }
 
-// Errors contain the first name of the key.
-Check duration(const std::string& name) {
+// Returns a check for a duration. Errors use `name`, even if the config uses an alias of the key.
+Check duration_check(const std::string& name) {
   return [name](const ConfigField& field, ConfigReport& report) {
     ConfigField named = field;
     named.key = name;
@@ -247,12 +248,12 @@ Check duration(const std::string& name) {
   };
 }
 
-void mqtt_authorization(const ConfigField& field, ConfigReport& report) {
-  static const Table kTable = {{"user", text},
-                               {"username", text},
-                               {"pass", text},
-                               {"password", text},
-                               {"token", text},
+void check_mqtt_authorization(const ConfigField& field, ConfigReport& report) {
+  static const Table kTable = {{"user", check_string},
+                               {"username", check_string},
+                               {"pass", check_string},
+                               {"password", check_string},
+                               {"token", check_string},
                                {"timeout", [](const ConfigField&, ConfigReport&) {}}};
   report.map(field);
   check_fields(field.value, kTable, report);
@@ -260,37 +261,37 @@ void mqtt_authorization(const ConfigField& field, ConfigReport& report) {
 
 const Table& mqtt_table() {
   static const Table kTable = {
-      {"listen", listen},
-      {"port", number},
-      {"host", text},
-      {"net", text},
+      {"listen", check_listen},
+      {"port", check_integer},
+      {"host", check_string},
+      {"net", check_string},
       {"tls",
        [](const ConfigField& field, ConfigReport& report) {
          read_tls_block(field, report, TlsRole::clients);
        }},
-      {"authorization", mqtt_authorization},
-      {"authentication", mqtt_authorization},
-      {"no_auth_user", text},
-      {"ack_wait", duration("ack_wait")},
-      {"ackwait", duration("ack_wait")},
-      {"max_ack_pending", in_flight},
-      {"max_pending", in_flight},
-      {"max_inflight", in_flight},
-      {"js_domain", text},
-      {"stream_replicas", number},
+      {"authorization", check_mqtt_authorization},
+      {"authentication", check_mqtt_authorization},
+      {"no_auth_user", check_string},
+      {"ack_wait", duration_check("ack_wait")},
+      {"ackwait", duration_check("ack_wait")},
+      {"max_ack_pending", check_max_in_flight},
+      {"max_pending", check_max_in_flight},
+      {"max_inflight", check_max_in_flight},
+      {"js_domain", check_string},
+      {"stream_replicas", check_integer},
       {"consumer_replicas",
        [](const ConfigField& field, ConfigReport& report) {
          report.warn(field.value,
                      "invalid use of field \"" + field.key +
                          "\": consumer replicas setting ignored in this server version");
        }},
-      {"consumer_memory_storage", flag},
-      {"consumer_inactive_threshold", duration("consumer_inactive_threshold")},
-      {"consumer_auto_cleanup", duration("consumer_inactive_threshold")},
-      {"js_api_timeout", duration("js_api_timeout")},  // since 2.12
-      {"api_timeout", duration("js_api_timeout")},
-      {"reject_qos2_publish", flag},
-      {"downgrade_qos2_subscribe", flag}};
+      {"consumer_memory_storage", check_bool},
+      {"consumer_inactive_threshold", duration_check("consumer_inactive_threshold")},
+      {"consumer_auto_cleanup", duration_check("consumer_inactive_threshold")},
+      {"js_api_timeout", duration_check("js_api_timeout")},  // since 2.12
+      {"api_timeout", duration_check("js_api_timeout")},
+      {"reject_qos2_publish", check_bool},
+      {"downgrade_qos2_subscribe", check_bool}};
   return kTable;
 }
 

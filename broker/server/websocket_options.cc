@@ -141,6 +141,7 @@ void apply_websocket(const ConfigField& block, Options& options, ConfigReport& r
     report.error(block.value, "Expected websocket to be a map, got " + go_type(block.value));
     return;
   }
+
   WebsocketOptions& websocket = options.websocket;
   for (const ConfigField& field : block.value.fields()) {
     const std::string key = base::lower(field.key);
@@ -170,6 +171,7 @@ base::Result<void> validate_websocket(const Options& options) {
   if (!websocket.enabled()) return {};
   if (!websocket.tls && !websocket.no_tls) return invalid("websocket requires TLS configuration");
   TRY(validate_origins(websocket));
+
   if (!websocket.no_auth_user.empty()) TRY(validate_no_auth_user(options, websocket.no_auth_user));
   if (!options.auth.users.empty()) {
     const std::string suffix = " not compatible with presence of users/nkeys";
@@ -182,6 +184,7 @@ base::Result<void> validate_websocket(const Options& options) {
         "cookie \"" +
         websocket.jwt_cookie + "\"");
   }
+
   if (!websocket.advertise.empty()) {
     const auto advertised = nats::HostPort::parse(websocket.advertise, websocket.port);
     if (!advertised)
@@ -190,7 +193,7 @@ base::Result<void> validate_websocket(const Options& options) {
   return validate_headers(websocket);
 }
 
-bool differ(const WebsocketOptions& one, const WebsocketOptions& other) {
+bool websocket_needs_restart(const WebsocketOptions& one, const WebsocketOptions& other) {
   const auto without_certificates = [](WebsocketOptions websocket) {
     if (websocket.tls) websocket.tls = ClientTlsOptions{.map = websocket.tls->map};
     return websocket;

@@ -56,7 +56,7 @@ base::Result<void> validate_websocket(const Options& options);
 
 // Returns whether any setting other than the certificates differs. Only certificates can be
 // reloaded.
-bool differ(const WebsocketOptions& one, const WebsocketOptions& other);
+bool websocket_needs_restart(const WebsocketOptions& one, const WebsocketOptions& other);
 
 // Formats the options on one line for error messages, omitting passwords.
 std::string format_value(const WebsocketOptions& websocket);

@@ -65,6 +65,7 @@ std::optional<CalloutRequest> make_callout_request(const Credentials& credential
     if (service == nullptr) return std::nullopt;
     callout.rules = *service;
   }
+
   const nats::ServerInfo& self = rules.info;
   AuthorizationRequest& request = callout.request;
   request.server = {self.server_name, self.host, {}, self.version, self.cluster, rules.tags};
@@ -78,6 +79,7 @@ std::optional<CalloutRequest> make_callout_request(const Credentials& credential
     request.client.tags = identity->grant->tags;
     request.client.name_tag = identity->grant->name;
   }
+
   request.connect = {credentials.jwt,
                      credentials.nkey,
                      credentials.signature,
@@ -116,6 +118,7 @@ void Callout::authenticate(CalloutRequest callout_request, Done done) {
         request.server.id = server_.public_key;
         const std::string key = service_key(callout_request);
         if (!key.empty()) request.server.xkey = curve_.public_key;
+
         const base::WallTime now = base::wall_now();
         const std::string& audience =
             callout_request.rules ? callout_request.rules->issuer : callout_request.account->name();
@@ -125,6 +128,7 @@ void Callout::authenticate(CalloutRequest callout_request, Done done) {
                               server_.seed,
                               to_seconds(now),
                               to_seconds(now + callout_request.timeout));
+
         if (!key.empty()) {
           const auto encrypted = nats::nkey_seal(curve_.seed, key, message.body);
           if (!encrypted) {
@@ -138,6 +142,7 @@ void Callout::authenticate(CalloutRequest callout_request, Done done) {
           message.body = std::move(body.bytes);
           message.header_bytes = body.header_bytes;
         }
+
         const auto pending = std::make_shared<Pending>();
         pending->callout = {callout_request.account,
                             request.user_nkey,
@@ -150,6 +155,7 @@ void Callout::authenticate(CalloutRequest callout_request, Done done) {
         pending->done = done;
         send(pending, std::move(message));
       };
+
   client_.worker().all().background().submit(send_request);
 }
 
@@ -197,6 +203,7 @@ void Callout::finish(const Pending& pending, std::string response) {
     pending.done({std::nullopt, {pending.callout.account, reason}});
     log::warn("{}", reason);
   };
+
   if (response.empty()) {
     return fail("Auth callout violation: \"no reason supplied\" on account \"" + account + "\"");
   }
@@ -209,6 +216,7 @@ void Callout::finish(const Pending& pending, std::string response) {
     }
     response = *std::move(opened);
   }
+
   const auto identity =
       verify_callout_response(pending.callout, response, encrypted, accounts_, base::wall_now());
   if (!identity) return fail(identity.error().what);

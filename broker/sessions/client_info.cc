@@ -38,6 +38,7 @@ base::Json client_info(const SessionState& state,
     set_unless_empty(info, "cluster", names.cluster);
   }
   if (!everything) return info;
+
   if (state.stop) info.set("stop", base::format_time(*state.stop));
   set_unless_empty(info, "jwt", state.jwt);
   set_unless_empty(info, "issuer_key", state.issuer_key);

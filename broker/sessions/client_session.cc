@@ -37,7 +37,7 @@ constexpr std::size_t kMaxCachedPermissions = 1024;
 constexpr std::array<std::string_view, 3> kReservedReplies = {"_R_.", "$JS.ACK.", kRoutedReplies};
 
 // Returns `"v1.30.0:python3:orders"`, without the parts missing in CONNECT.
-std::string client_text(const nats::ClientConnect& connect) {
+std::string client_label_suffix(const nats::ClientConnect& connect) {
   std::vector<std::string> words;
   if (!connect.version.empty()) words.push_back("v" + connect.version);
   if (!connect.lang.empty()) words.push_back(connect.lang);
@@ -59,7 +59,7 @@ bool is_reserved_reply(std::string_view reply) {
   return false;
 }
 
-std::string violation(std::string_view subject, std::string_view queue) {
+std::string subscription_violation(std::string_view subject, std::string_view queue) {
   if (queue.empty())
     return fmt::format("Permissions Violation for Subscription to \"{}\"", subject);
   return fmt::format(
@@ -113,6 +113,7 @@ void ClientSession::start() {
     expect_preamble();
     tls_timer_.start(kPreambleTimeout, [this] { close(CloseReason::protocol_violation); });
   }
+
   const bool exceeds_limit =
       rules_->limits.max_connections > 0 && connections > rules_->limits.max_connections;
   if (tls_ != nullptr && !exceeds_limit) return start_with_tls();
@@ -122,6 +123,7 @@ void ClientSession::start() {
     log::error("{} - maximum connections exceeded", label());
     return close(CloseReason::max_connections_exceeded, "maximum connections exceeded");
   }
+
   await_credentials();
   if (rules_->peer_status && connection().tls_peer())
     check_revocation(clients_.peer_status(), *rules_->peer_status, [] {});
@@ -213,7 +215,7 @@ void ClientSession::await_credentials() {
   if (identity && !set_identity(*identity)) return;
   if (!rules_->authenticator->configured()) return;
   parser().require_connect(!identity);
-  // Clients that need no credentials must send any operation before the timeout.
+  // A client that needs no credentials must still send at least one operation before the timeout.
   auth_timer_.start(rules_->limits.auth_timeout, [this, before = state_.last_activity] {
     if (identity_.account != nullptr && state_.last_activity != before) return;
     log::debug("{} - Authorization timeout", label());
@@ -266,8 +268,8 @@ void ClientSession::on_connect(const Operation& operation) {
   apply_cookies(*connect);
   connect_ = intern(*std::move(connect), TextHash()(operation.text));
   auth_timer_.stop();
-  set_program(client_text(*connect_));
-  // Only for servers that create accounts on demand, which is not supported.
+  set_program(client_label_suffix(*connect_));
+  // These CONNECT fields require on-demand account creation, which is not supported.
   if (!connect_->account.empty() || connect_->new_account) return reject_login();
   authenticate();
 }
@@ -414,6 +416,7 @@ void ClientSession::continue_authentication(AuthTrigger trigger,
         trigger,
         admit_without_callout(identity, authenticator, clients_.accounts(), account_or_global()));
   }
+
   pause_parsing();
   AuthorizationRequest& request = callout->request;
   request.client.id = state_.id;
@@ -425,6 +428,7 @@ void ClientSession::continue_authentication(AuthTrigger trigger,
   request.connect.version = connect_->version;
   request.connect.protocol = connect_->protocol;
   request.tls = describe(connection().tls_peer());
+
   clients_.callout().authenticate(
       *std::move(callout),
       [trigger, to = destination(), &worker = worker()](const Admission& admission) {
@@ -455,6 +459,7 @@ void ClientSession::finish_connect(const Identity& identity) {
   const std::size_t previous_max_payload = max_payload_;
   if (!set_identity(identity)) return;
   info_pending_ = info_pending_ || max_payload_ != previous_max_payload;
+
   parser().require_connect(false);
   state_.connected = true;
   state_.name = connect_->name;
@@ -463,6 +468,7 @@ void ClientSession::finish_connect(const Identity& identity) {
   destination()->headers = supports_headers();
   // Other threads may read the name once there are subscriptions.
   if (subscriptions_.empty()) destination()->name = {connect_, &connect_->name};
+
   if (connect_->protocol < 0 || connect_->protocol > nats::kClientProtocol) {
     return close(CloseReason::bad_client_protocol_version, "invalid client protocol");
   }
@@ -470,6 +476,7 @@ void ClientSession::finish_connect(const Identity& identity) {
     return close(CloseReason::no_responders_requires_headers,
                  "no responders requires headers support");
   }
+
   if (keepalive().rtt().count() == 0) {
     keepalive().assume_rtt(std::chrono::system_clock::now() - state_.start);
   }
@@ -504,7 +511,7 @@ void ClientSession::start_login(AuthTrigger trigger, OperatorAccounts::Fetch fet
                 fetch,
                 to = destination(),
                 &worker = worker()] {
-    worker.post([to, trigger, login = log_in(*trusted, given, fetch)](Worker&) {
+    worker.post([to, trigger, login = authenticate_jwt(*trusted, given, fetch)](Worker&) {
       if (to->endpoint == nullptr) return;  // closed in the meantime
       static_cast<ClientSession&>(*to->endpoint).finish_login(trigger, login);
     });
@@ -539,10 +546,12 @@ bool ClientSession::set_identity(const Identity& identity) {
     }
     if (previous != nullptr) --previous->clients();
   }
+
   identity_ = identity;
   mappings_ = identity.account->settings()->mappings;
   update_limits();
   publish_permissions_.reset();
+
   state_.user = identity.user.empty() ? redacted_user() : identity.user;
   state_.account = identity.account->name();
   if (identity.grant != nullptr) {
@@ -552,6 +561,7 @@ bool ClientSession::set_identity(const Identity& identity) {
     state_.name_tag = identity.grant->name;
     state_.tags = identity.grant->tags;
   }
+
   destination()->set_reply_rules(
       identity.permissions != nullptr ? identity.permissions->allow_responses() : std::nullopt);
   if (previous != nullptr && !subscriptions_.empty()) update_subscriptions(*previous);
@@ -577,6 +587,7 @@ void ClientSession::update_limits() {
     payload = min_limit(payload, max_payload);
     max_subscriptions_ = min_limit(max_subscriptions_, max_subscriptions);
   };
+
   if (identity_.account != nullptr) {
     const AccountLimits& account = identity_.account->settings()->rules.limits;
     apply(account.max_payload, account.max_subscriptions);
@@ -584,6 +595,7 @@ void ClientSession::update_limits() {
   if (const UserClaimsGrant* grant = identity_.grant.get()) {
     apply(grant->max_payload, grant->max_subscriptions);
   }
+
   limits.max_payload = max_payload_ = static_cast<std::size_t>(payload);
   set_limits(session_limits(limits));
 }
@@ -604,6 +616,7 @@ void ClientSession::close_at_subscription_limit() {
 void ClientSession::start_expiry_timer() {
   expiry_.stop();
   if (identity_.grant == nullptr) return;
+
   base::WallTime until = identity_.grant->until;
   std::string_view message = "User Authentication Expired";
   const auto claims = identity_.account->claims();
@@ -613,6 +626,7 @@ void ClientSession::start_expiry_timer() {
     until = std::min(until, account_until);
   }
   if (until == base::WallTime::max()) return;
+
   const auto& trusted = rules_->authenticator->trusted();
   const base::WallTime now = trusted ? trusted->now() : std::chrono::system_clock::now();
   const base::nanoseconds remaining = until - now;
@@ -628,6 +642,7 @@ void ClientSession::on_account_changed(const Account& account) {
   close_at_subscription_limit();
   const auto claims = account.claims();
   if (is_closed() || claims == nullptr || identity_.grant == nullptr) return;
+
   start_expiry_timer();
   switch (claim_status(identity_, *claims)) {
     case ClaimStatus::valid:
@@ -649,9 +664,11 @@ void ClientSession::reload(std::shared_ptr<const ClientRules> rules) {
   destination()->headers = supports_headers();
   update_account();
   if (identity_.account == nullptr) update_limits();
+
   const auto& proxies = rules_->authenticator->rules().trusted_proxies;
   if (!state_.proxy.empty() && !base::contains(proxies, state_.proxy.text()))
     return reject_login(proxy_auth_failure(account_or_global(), CloseReason::proxy_not_trusted));
+
   const bool is_operator_mode = rules_->authenticator->trusted() != nullptr;
   if (!is_operator_mode && rules_->authenticator->rules() == previous->authenticator->rules())
     return;
@@ -660,6 +677,7 @@ void ClientSession::reload(std::shared_ptr<const ClientRules> rules) {
     pause_parsing();
     return start_login(AuthTrigger::reload, OperatorAccounts::Fetch::cached_only);
   }
+
   if (auto identity = rules_->authenticator->revalidate(credentials(), *previous->authenticator))
     return continue_authentication(AuthTrigger::reload, identity);
   check_password(AuthTrigger::reload);
@@ -687,10 +705,12 @@ void ClientSession::on_publish(const Operation& operation) {
     log::error("{} - message headers not supported", label());
     return close(CloseReason::msg_header_violation);
   }
+
   const auto mapped = map_subject(operation.subject);
   const std::string_view subject = mapped ? *mapped : operation.subject;
   if (!check_publish(operation, subject)) return;
   if (connect_->verbose) send_ok();
+
   skips_subject_checks_ = mappings_ == nullptr && !connect_->pedantic && !connect_->verbose &&
                           destination()->reply_permits == nullptr;
   no_interest_generation_ = skips_subject_checks_ ? no_interest_generation(subject) : 0;
@@ -719,6 +739,7 @@ bool ClientSession::publish_traced(const Operation& operation) {
                                            account.settings()->rules.trace,
                                            worker().random()() % 100);
   if (!options) return false;
+
   MessageBody body;
   if (!options->to.empty() && !is_literal_subject(options->to)) {
     log::error("{} - Destination \"{}\" is not valid, won't be able to trace events",
@@ -732,6 +753,7 @@ bool ClientSession::publish_traced(const Operation& operation) {
     write_err(fmt::format("Permissions Violation for Publish to \"{}\"", options->to));
     return true;
   }
+
   MessageTrace trace(*options, *destination(), account.name(), message);
   const auto mapped = map_subject(message.subject);
   if (mapped) trace.mapped(message.subject = *mapped);
@@ -832,9 +854,10 @@ bool ClientSession::check_subscribe(const Operation& operation,
                                     Permissions::SubscribeAccess& permission) {
   const std::int64_t max_tokens = rules_->limits.max_sub_tokens;
   if (max_tokens > 0 && count_tokens(operation.subject) > max_tokens) {
-    write_err(violation(operation.subject, {}) + ", too many tokens");
+    write_err(subscription_violation(operation.subject, {}) + ", too many tokens");
     return false;
   }
+
   permission = subscribe_permission(identity_, operation.subject, operation.queue);
   if (permission == Permissions::SubscribeAccess::denied) {
     log::error(
@@ -843,9 +866,10 @@ bool ClientSession::check_subscribe(const Operation& operation,
         identity_.user.empty() ? std::string() : fmt::format("User \"{}\", ", identity_.user),
         operation.subject,
         operation.sid);
-    write_err(violation(operation.subject, operation.queue));
+    write_err(subscription_violation(operation.subject, operation.queue));
     return false;
   }
+
   if (at_subscription_limit()) {
     log::error("{} - maximum subscriptions exceeded", label());
     write_err("maximum subscriptions exceeded");
@@ -893,7 +917,8 @@ void ClientSession::on_max_delivered(const SubscriptionPtr& subscription) {
 
 void ClientSession::update_subscriptions(Account& previous) {
   for (const SubscriptionPtr& denied : subscriptions_.authorize(identity_, previous))
-    write_err(fmt::format("{} (sid \"{}\")", violation(denied->subject, {}), denied->sid));
+    write_err(
+        fmt::format("{} (sid \"{}\")", subscription_violation(denied->subject, {}), denied->sid));
 }
 
 void ClientSession::update_account() {

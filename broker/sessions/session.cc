@@ -16,8 +16,8 @@ namespace broker {
 
 namespace {
 
-// With this much pending data, the socket is written to before the end of the iteration: a batch of
-// small messages can multiply for a client with many subscriptions.
+// Above this many pending bytes, the connection is flushed before the iteration ends: a batch of
+// small messages can fan out to a large output for a client with many subscriptions.
 constexpr std::size_t kFlushThreshold = 1024 * 1024;
 
 // Min and max stall of a fast producer. Source: nats-server server/client.go
@@ -67,7 +67,7 @@ Dialect dialect_of(ConnectionHandle::Kind kind) {
   }
 }
 
-// Returns "127.0.0.1:5222 - cid:9", with a PROXY header "10.0.0.7/127.0.0.1:5222 - wid:9".
+// Returns "127.0.0.1:5222 - cid:9", or with X-Forwarded-For "10.0.0.7/127.0.0.1:5222 - wid:9".
 std::string make_label(const PendingConnection& link,
                        ConnectionHandle::Kind kind,
                        std::string_view id_prefix,
@@ -238,6 +238,7 @@ std::size_t Session::on_bytes(std::string_view bytes) {
   is_changing_transport_ = false;
   keepalive_.on_traffic();
   state_.last_activity = std::chrono::system_clock::now();
+
   std::string_view input = bytes;
   if (expects_preamble_) [[unlikely]] {
     const auto consumed = on_preamble(bytes);
@@ -250,6 +251,7 @@ std::size_t Session::on_bytes(std::string_view bytes) {
     on_first_bytes(input);
     if (closed_ || is_changing_transport_) return bytes.size() - input.size();
   }
+
   Operation operation;
   bool has_time = true;
   while (has_time && !closed_ && !parsing_paused_ && !is_changing_transport_) {
@@ -264,6 +266,7 @@ std::size_t Session::on_bytes(std::string_view bytes) {
     if (worker_.needs_time_check()) [[unlikely]]
       has_time = std::chrono::system_clock::now() - state_.last_activity < kTimeSlice;
   }
+
   if (!closed_ && !is_changing_transport_) on_batch_end();
   if (!has_time && !closed_ && !is_changing_transport_) pause_reading({});
   return bytes.size() - input.size();

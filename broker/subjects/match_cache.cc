@@ -14,6 +14,7 @@ const Match& MatchCache::look_up(std::string_view subject) {
     effort_ = 0;
     generation_ = generation;
   }
+
   ++lookups_;
   auto found = matches_.find(subject);
   if (found == matches_.end()) {

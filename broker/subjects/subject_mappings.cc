@@ -53,11 +53,13 @@ base::Result<void> SubjectMappings::add(const Mapping& mapping) {
     auto& shares = to.cluster.empty() ? rule.shares : rule.by_cluster[to.cluster];
     shares.push_back({std::move(transform), to.weight});
   }
+
   const bool names_source = seen.contains(mapping.source);
   TRY(add_remainder(rule.shares, mapping.source, names_source));
   for (auto& [cluster, shares] : rule.by_cluster)
     TRY(add_remainder(shares, mapping.source, names_source));
   scoped_ = scoped_ || !rule.by_cluster.empty();
+
   const auto existing = std::find_if(rules_.begin(), rules_.end(), [&](const Rule& each) {
     return each.source == mapping.source;
   });
@@ -76,11 +78,13 @@ std::optional<std::string> SubjectMappings::map(std::string_view subject,
     return matches(each.source, subject);
   });
   if (rule == rules_.end()) return std::nullopt;
+
   const auto own = rule->by_cluster.find(cluster);
   const Shares& shares = own == rule->by_cluster.end() ? rule->shares : own->second;
   const auto is_total = [](const Share& share) { return share.up_to == kTotalWeight; };
   if (shares.size() == 1 && is_total(shares.front()))
     return shares.front().transform.apply(subject);
+
   const int random_percent = std::uniform_int_distribution<int>(0, kTotalWeight - 1)(random);
   for (const Share& share : shares) {
     if (random_percent < share.up_to) return share.transform.apply(subject);

@@ -39,7 +39,7 @@ std::optional<Call> parse_call(std::string_view token) {
 
 // Compares function names. Each word may start with an upper or lower case letter: "SplitFromLeft"
 // and "splitfromleft" are equal.
-bool has_name(std::string_view text, std::string_view name) {
+bool is_function_name(std::string_view text, std::string_view name) {
   if (!base::equals_ignoring_case(text, name)) return false;
   const std::array<std::string_view, 3> kSecondWords = {"From", "Left", "Right"};
   for (std::size_t i = 1; i < text.size(); ++i) {
@@ -111,6 +111,7 @@ base::Result<SubjectTransform::Token> SubjectTransform::read_token(const std::st
     if (!index) return read;  // a literal token that starts with "$"
     return Token{Function::wildcard, token, {static_cast<std::size_t>(*index)}, *index};
   }
+
   if (!is_braced(token)) return read;
   const auto call = parse_call(token);
   if (!call) return invalid_destination("unknown function", token);
@@ -121,7 +122,8 @@ base::Result<SubjectTransform::Token> SubjectTransform::read_token(const std::st
       return invalid_destination("function argument is invalid or in the wrong format", token);
     return static_cast<std::size_t>(*number);
   };
-  if (has_name(call->name, "wildcard")) {
+
+  if (is_function_name(call->name, "wildcard")) {
     if (arguments.size() == 1 && arguments[0].empty())
       return invalid_destination("not enough arguments passed to the function", token);
     if (arguments.size() > 1)
@@ -129,8 +131,9 @@ base::Result<SubjectTransform::Token> SubjectTransform::read_token(const std::st
     const std::size_t index = TRY(index_at(0));
     return Token{Function::wildcard, token, {index}, static_cast<std::int64_t>(index)};
   }
-  if (has_name(call->name, "partition") || has_name(call->name, "random")) {
-    const bool drawn = has_name(call->name, "random");
+
+  if (is_function_name(call->name, "partition") || is_function_name(call->name, "random")) {
+    const bool drawn = is_function_name(call->name, "random");
     read.function = drawn ? Function::random : Function::partition;
     read.number = static_cast<std::int64_t>(TRY(index_at(0)));
     if (drawn && arguments.size() != 1)
@@ -139,6 +142,7 @@ base::Result<SubjectTransform::Token> SubjectTransform::read_token(const std::st
       read.of.push_back(TRY(index_at(i)));
     return read;
   }
+
   static const std::array<std::pair<std::string_view, Function>, 7> kTwoArguments = {
       {{"splitfromleft", Function::split_from_left},
        {"splitfromright", Function::split_from_right},
@@ -148,7 +152,7 @@ base::Result<SubjectTransform::Token> SubjectTransform::read_token(const std::st
        {"left", Function::left},
        {"right", Function::right}}};
   for (const auto& [name, function] : kTwoArguments) {
-    if (!has_name(call->name, name)) continue;
+    if (!is_function_name(call->name, name)) continue;
     if (arguments.size() < 2)
       return invalid_destination("not enough arguments passed to the function", token);
     if (arguments.size() > 2)
@@ -194,6 +198,7 @@ base::Result<void> SubjectTransform::read_destination(Kind kind) {
   if (!from.valid || !to.valid || !to.wildcards.empty() || !ends_alike) {
     return base::Error(base::ErrorCode::invalid, "invalid subject");
   }
+
   std::size_t used = 0;
   for (const std::string_view text : split_subject(destination_)) {
     Token token = TRY(read_token(std::string(text)));
@@ -207,6 +212,7 @@ base::Result<void> SubjectTransform::read_destination(Kind kind) {
     TRY(resolve_wildcards(token, from.wildcards, std::string(text)));
     tokens_.push_back(std::move(token));
   }
+
   if (kind == Kind::reversible && used < from.wildcards.size())
     return invalid_destination("not using all of the token wildcard(s)", destination_);
   return {};
@@ -235,12 +241,13 @@ void SubjectTransform::append(std::string& to,
   }
   if (token.function == Function::partition) {
     std::vector<std::string_view> keys;
-    for (const std::size_t resolve_wildcards : token.of)
-      keys.push_back(subject.at(resolve_wildcards));
+    for (const std::size_t position : token.of)
+      keys.push_back(subject.at(position));
     to += token.of.empty() ? hash_partition(subject, ".", token.number)
                            : hash_partition(keys, "", token.number);
     return;
   }
+
   const std::string_view whole = subject.at(token.of.at(0));
   if (token.function == Function::split) return append_split(to, whole, token.text);
   const auto size = static_cast<std::size_t>(token.number);
@@ -249,6 +256,7 @@ void SubjectTransform::append(std::string& to,
     to += whole;
     return;
   }
+
   const std::size_t rest = whole.size() - size;
   switch (token.function) {
     case Function::split_from_left:
@@ -290,6 +298,7 @@ SubjectTransform SubjectTransform::reversed() const {
   for (const Token& token : tokens_) {
     if (token.function == Function::wildcard) numbers.push_back(token.number);
   }
+
   std::string destination;
   std::int64_t wildcard = 0;
   for (const std::string_view token : split_subject(source_)) {
@@ -298,9 +307,10 @@ SubjectTransform SubjectTransform::reversed() const {
       destination += token;
       continue;
     }
-    const auto resolve_wildcards = std::find(numbers.begin(), numbers.end(), ++wildcard);
-    destination += "$" + std::to_string(resolve_wildcards - numbers.begin() + 1);
+    const auto position = std::find(numbers.begin(), numbers.end(), ++wildcard);
+    destination += "$" + std::to_string(position - numbers.begin() + 1);
   }
+
   auto reversed_transform = make(source, destination, Kind::any);
   return reversed_transform ? *std::move(reversed_transform) : *this;
 }
@@ -325,7 +335,8 @@ std::string without_placeholders(std::string_view destination) {
     if (!result.empty()) result += '.';
     const auto call = parse_call(token);
     const bool dollar = token.size() > 1 && token[0] == '$' && token[1] >= '1' && token[1] <= '9';
-    const bool function = call && has_name(call->name, "wildcard") && !call->arguments.empty() &&
+    const bool function = call && is_function_name(call->name, "wildcard") &&
+                          !call->arguments.empty() &&
                           call->arguments.find(',') == std::string_view::npos;
     result += dollar || function ? std::string_view("*") : token;
   }
@@ -343,6 +354,7 @@ base::Result<void> check_mapping_destination(std::string_view destination) {
                                                                   "left",
                                                                   "right",
                                                                   "random"};
+
   if (destination.empty()) return {};
   bool ended = false;
   for (const std::string_view token : split_subject(destination)) {
@@ -353,7 +365,7 @@ base::Result<void> check_mapping_destination(std::string_view destination) {
     if (is_braced(token)) {
       const auto call = parse_call(token);
       const bool known = call && std::any_of(kFunctions.begin(), kFunctions.end(), [&](auto name) {
-                           return has_name(call->name, name);
+                           return is_function_name(call->name, name);
                          });
       if (!known) return invalid_destination("unknown function", std::string(token));
     } else if (token == ">") {

@@ -24,8 +24,8 @@ void add_route(Match& match, const std::shared_ptr<ConnectionHandle>& to) {
   if (!base::contains(match.routes, to)) match.routes.push_back(to);
 }
 
-// Selects the list of a group that `member` belongs to. Interest of other servers on behalf of
-// their leaf nodes ranks like local leaf nodes.
+// Returns the list in `group` that `member` belongs to. Routed interest on behalf of a leaf node
+// has the same priority as a directly connected leaf node.
 std::vector<SubscriptionPtr>& member_list(MatchedGroup& group, const Subscription& member) {
   switch (member.kind) {
     case Subscription::Kind::routed:

@@ -26,7 +26,7 @@ DirResolver& resolver_in(const OperatorAccounts& trusted) {
   return *AccountClaimsService::dir_resolver_of(&trusted);
 }
 
-// Response texts for a full directory and for a cache.
+// Response texts, which differ between the full resolver and the cache resolver.
 struct ResponseTexts {
   const char* done;
   const char* failed;
@@ -68,6 +68,7 @@ Reply update_claims(const ServiceContext& context, const ServiceRequest& request
   if (claims->claims.subject != key) {
     return claims_rejected(context, key, update_error, "subject does not match jwt content");
   }
+
   Account* account = context.server.accounts().find(key);
   const auto trusted = context.server.trusted();
   if (account == nullptr || trusted == nullptr)
@@ -138,8 +139,7 @@ void AccountClaimsService::schedule_cleanup() {
   cleanup_timer_.start(kCleanupInterval, [this] { schedule_cleanup(); });
 }
 
-// If the directory lacks the system account's JWT, starts without it and requests it from other
-// servers.
+// Starts polling other servers for the system account's JWT if it is missing from the directory.
 void AccountClaimsService::find_system_account() {
   Account& system = context_.server.accounts().system();
   const auto known = system.claims();
@@ -178,10 +178,12 @@ base::Result<std::string> AccountClaimsService::request_jwt(const std::string& a
   PendingLookup& lookup = pending_lookups_[inbox];
   lookup.missing = context_.others.size();
   publish("$SYS.REQ.ACCOUNT." + account + ".CLAIMS.LOOKUP", inbox, "");
+
   response_received_.wait_for(
       lock, resolver_.settings().timeout, [&] { return lookup.ended || stopped_; });
   const PendingLookup end = std::move(lookup);
   pending_lookups_.erase(inbox);
+
   if (stopped_) return Error(ErrorCode::canceled, "fetching jwt failed due to shutdown");
   if (end.answered) return end.token;
   if (!end.ended) return Error(ErrorCode::io, "fetching jwt timed out");
@@ -259,6 +261,7 @@ Reply AccountClaimsService::store_claims(const AccountClaims& claims, const std:
     return claims_rejected(
         context_, key, texts.invalid, "validation errors: " + issues.errors_text());
   }
+
   if (const auto saved = resolver_.save(key, token); !saved) {
     return claims_rejected(context_, key, texts.failed, saved.error().what);
   }
@@ -288,8 +291,8 @@ Reply AccountClaimsService::look_up(const ServiceRequest& request) {
   return std::nullopt;
 }
 
-// Sends one message per JWT, then an empty one; only the empty one if the requester's digest
-// matches.
+// Sends one message per JWT, unless the requester's digest matches. An empty message ends the
+// response.
 Reply AccountClaimsService::pack(const ServiceRequest& request) {
   if (request.reply.empty()) return std::nullopt;
   if (request.payload != resolver_.jwt_store().digest()) {
@@ -338,6 +341,7 @@ Reply AccountClaimsService::remove(const ServiceRequest& request) {
         "delete accounts request by " + (claims ? claims->subject : std::string()) + " failed",
         reason);
   }
+
   std::vector<std::string> errors;
   const auto accounts = claims->body["nats"]["accounts"].texts();
   for (const std::string& key : accounts) {
@@ -346,6 +350,7 @@ Reply AccountClaimsService::remove(const ServiceRequest& request) {
     Account* account = context_.server.accounts().find(key);
     if (removed && *removed && account != nullptr) trusted_->retire(*account);
   }
+
   const std::string done =
       "deleted " + std::to_string(accounts.size() - errors.size()) + " accounts";
   if (errors.empty()) return claims_accepted(context_, "", done);

@@ -16,14 +16,14 @@ using base::Json;
 
 constexpr std::size_t kEventIdLength = 22;
 
-Json typed(const ServiceContext& context, std::string_view type) {
+Json make_advisory(const ServiceContext& context, std::string_view type) {
   return Json::object({{"type", "io.nats.server.advisory.v1." + std::string(type)},
                        {"id", random_token(kEventIdLength)},
                        {"timestamp", base::format_time(base::wall_now())},
                        {"server", context.stamp.next()}});
 }
 
-Json traffic(std::uint64_t messages, std::uint64_t bytes) {
+Json traffic_json(std::uint64_t messages, std::uint64_t bytes) {
   return Json::object({{"msgs", messages}, {"bytes", bytes}});
 }
 
@@ -34,11 +34,12 @@ Json client_json(const SessionState& client) {
 
 Json route_json(const RouteState& route) {
   const SessionState& state = route.session;
-  return Json::object({{"rid", state.id},
-                       {"name", route.remote_name},
-                       {"sent", traffic(state.traffic.out_messages, state.traffic.out_bytes)},
-                       {"received", traffic(state.traffic.in_messages, state.traffic.in_bytes)},
-                       {"pending", static_cast<std::int64_t>(state.pending_bytes)}});
+  return Json::object(
+      {{"rid", state.id},
+       {"name", route.remote_name},
+       {"sent", traffic_json(state.traffic.out_messages, state.traffic.out_bytes)},
+       {"received", traffic_json(state.traffic.in_messages, state.traffic.in_bytes)},
+       {"pending", static_cast<std::int64_t>(state.pending_bytes)}});
 }
 
 // Returns one object per outbound gateway, including the totals of the inbound connections from
@@ -57,8 +58,8 @@ Json gateways_json(const std::vector<GatewayState>& gateways) {
     const Traffic& sent = out.session.traffic;
     list.push(Json::object({{"gwid", out.session.id},
                             {"name", out.cluster},
-                            {"sent", traffic(sent.out_messages, sent.out_bytes)},
-                            {"received", traffic(received.in_messages, received.in_bytes)},
+                            {"sent", traffic_json(sent.out_messages, sent.out_bytes)},
+                            {"received", traffic_json(received.in_messages, received.in_bytes)},
                             {"inbound_connections", inbound}}));
   }
   return list;
@@ -69,7 +70,7 @@ Json gateways_json(const std::vector<GatewayState>& gateways) {
 Json connect_event(const ServiceContext& context, const SessionState& client) {
   SessionState connected = client;
   connected.rtt = {};  // not measured yet
-  Json event = typed(context, "client_connect");
+  Json event = make_advisory(context, "client_connect");
   event.set("client", client_json(connected));
   return event;
 }
@@ -80,10 +81,10 @@ Json disconnect_event(const ServiceContext& context,
                       std::string_view reason) {
   SessionState disconnected = client;
   if (!disconnected.stop) disconnected.stop = base::wall_now();
-  Json event = typed(context, "client_disconnect");
+  Json event = make_advisory(context, "client_disconnect");
   event.set("client", client_json(disconnected));
-  event.set("sent", traffic(client.traffic.in_messages, client.traffic.in_bytes));
-  event.set("received", traffic(client.traffic.out_messages, client.traffic.out_bytes));
+  event.set("sent", traffic_json(client.traffic.in_messages, client.traffic.in_bytes));
+  event.set("received", traffic_json(client.traffic.out_messages, client.traffic.out_bytes));
   event.set("reason", reason);
   return event;
 }
@@ -91,14 +92,14 @@ Json disconnect_event(const ServiceContext& context,
 Json connections_event(const ServiceContext& context,
                        Account& account,
                        const AccountActivity& activity) {
-  Json event = typed(context, "account_connections");
+  Json event = make_advisory(context, "account_connections");
   event.set("acc", account.name());
   event.set("conns", account.clients().load());
   event.set("leafnodes", account.leafs().load());
   event.set("total_conns", account.clients().load() + account.leafs().load());
   event.set("num_subscriptions", static_cast<std::int64_t>(account.subscriptions().size()));
-  event.set("sent", traffic(activity.traffic.out_messages, activity.traffic.out_bytes));
-  event.set("received", traffic(activity.traffic.in_messages, activity.traffic.in_bytes));
+  event.set("sent", traffic_json(activity.traffic.out_messages, activity.traffic.out_bytes));
+  event.set("received", traffic_json(activity.traffic.in_messages, activity.traffic.in_bytes));
   event.set("slow_consumers", activity.slow_consumers);
   return event;
 }
@@ -113,6 +114,7 @@ base::Result<Json> statistics_event(const ServiceContext& context) {
     active += account->clients() > 0 ? 1 : 0;
     subscriptions += static_cast<std::int64_t>(account->subscriptions().size());
   }
+
   Json statistics =
       Json::object({{"start", base::format_time(server.started())},
                     {"mem", context.monitor_state.usage.resident_bytes()},
@@ -122,11 +124,12 @@ base::Result<Json> statistics_event(const ServiceContext& context) {
                     {"total_connections", server.clients().total().load()},
                     {"active_accounts", active},
                     {"subscriptions", subscriptions},
-                    {"sent", traffic(counters.total.out_messages, counters.total.out_bytes)},
-                    {"received", traffic(counters.total.in_messages, counters.total.in_bytes)},
+                    {"sent", traffic_json(counters.total.out_messages, counters.total.out_bytes)},
+                    {"received", traffic_json(counters.total.in_messages, counters.total.in_bytes)},
                     {"slow_consumers",
                      counters.slow_clients + counters.slow_routes + counters.slow_leafs +
                          counters.slow_gateways}});
+
   if (!routes.empty()) {
     Json list = Json::array();
     for (const RouteState& route : routes)

@@ -14,7 +14,7 @@ constexpr base::nanoseconds kMaxSilence = std::chrono::seconds(150);
 
 }  // namespace
 
-// Returns null if the event is from this server.
+// Records contact with a server and returns its entry, or null if `id` is empty or this server's.
 OtherServers::ServerEntry* OtherServers::on_gossip(const std::string& id) {
   if (id.empty() || id == server_.id()) return nullptr;
   ServerEntry& other = others_[id];
@@ -23,7 +23,8 @@ OtherServers::ServerEntry* OtherServers::on_gossip(const std::string& id) {
   return &other;
 }
 
-// Takes the ID from the subject: the payload lists every route, and every server receives it.
+// Takes the server ID from the subject to avoid parsing the payload, which lists every route and is
+// sent to every server.
 void OtherServers::on_statistics(const ServiceRequest& event) {
   const auto tokens = base::split(event.subject, '.');
   if (tokens.size() > 2) on_gossip(tokens[2]);

@@ -14,7 +14,7 @@ namespace {
 using base::Json;
 using Kind = RequestOption::Kind;
 
-base::Error wrong_kind(std::string_view name) {
+base::Error type_mismatch_error(std::string_view name) {
   return {base::ErrorCode::invalid,
           "json: cannot unmarshal: the value of \"" + std::string(name) + "\" is of another kind"};
 }
@@ -65,7 +65,7 @@ base::Result<bool> matches_filter(const Json& payload,
                                   const std::string& value) {
   const Json* request = payload.find(name);
   if (request == nullptr || request->is_null()) return true;
-  if (!request->is_text()) return wrong_kind(name);
+  if (!request->is_text()) return type_mismatch_error(name);
   if (payload["exact_match"].boolean()) return request->text().empty() || value == request->text();
   return value.find(request->text()) != std::string::npos;
 }
@@ -102,7 +102,7 @@ base::Result<std::map<std::string, std::string>> read_options(
   for (const RequestOption& option : options) {
     const Json* value = payload.find(option.name);
     if (value == nullptr || value->is_null()) continue;
-    if (!is_of_kind(*value, option.kind)) return wrong_kind(option.name);
+    if (!is_of_kind(*value, option.kind)) return type_mismatch_error(option.name);
     const std::string text = as_parameter(*value, option.kind);
     if (!text.empty()) query[std::string(option.parameter)] = text;
   }

@@ -166,14 +166,16 @@ Reply serve_page(const ServiceContext& context,
                  const std::string& account) {
   const ParsedRequest parsed = parse_request(context, request);
   if (parsed.error_reply || !parsed.is_addressed) return parsed.error_reply;
+
   auto parameters = read_options(parsed.payload, service.options);
   if (!parameters) return error_response(context, 400, parameters.error().what);
   if (!account.empty()) {
     (*parameters)["acc"] = account;
     if (service.page == subsz_page) (*parameters)["subs"] = "1";
   }
-  // Only the JetStream meta leader responds; this server never is.
+  // Only the JetStream meta leader responds, and this server has no JetStream.
   if (service.page == jsz_page && parameters->contains("leader-only")) return std::nullopt;
+
   auto answer =
       service.page({context.server, context.monitor_state}, Query(*std::move(parameters)));
   if (!answer) return error_response(context, 500, answer.error().what);
@@ -218,6 +220,7 @@ Reply notify_lame_duck(const ServiceContext& context, const ServiceRequest& requ
       context, parsed.payload["cid"].unsigned_integer(), [is_notified](ClientSession& client) {
         *is_notified = client.send_lame_duck_info();
       });
+
   if (!found) return error_response(context, 500, found.error().what);
   if (!*found) return error_response(context, 500, "no such client id");
   if (!*is_notified) {

@@ -25,7 +25,9 @@ bool is_counted(const Subscription& subscription) {
   return to->kind == ConnectionHandle::Kind::client || (to->leaf != nullptr && !to->leaf->hub);
 }
 
-std::int64_t count_in(Account& account, const std::string& subject, const std::string& queue) {
+std::int64_t count_subscribers(Account& account,
+                               const std::string& subject,
+                               const std::string& queue) {
   const bool literal = is_literal_subject(subject);
   std::int64_t count = 0;
   account.subscriptions().for_each([&](const Subscription& subscription) {
@@ -38,7 +40,7 @@ std::int64_t count_in(Account& account, const std::string& subject, const std::s
 }
 
 // Returns the account of a request: the requester's, or the system account.
-Account* account_of(Server& server, const ServiceRequest& request) {
+Account* find_requester_account(Server& server, const ServiceRequest& request) {
   const auto requester = Json::parse(find_header(request.headers, "Nats-Request-Info"));
   if (!requester || (*requester)["acc"].text().empty()) return &server.accounts().system();
   return server.accounts().find((*requester)["acc"].text());
@@ -52,17 +54,19 @@ SubscriberCount::SubscriberCount(Server& server)
       inbox_(prefix_ + "*") {}
 
 void SubscriberCount::begin(const ServiceRequest& request) {
-  Account* account = account_of(server_, request);
+  Account* account = find_requester_account(server_, request);
   if (account == nullptr || request.reply.empty()) return;
   std::string_view rest = request.payload;
   const std::string subject(take_token(rest));
   const std::string queue(take_token(rest));
+
   auto count = std::make_unique<PendingCount>(
-      server_.control(), request.reply, count_in(*account, subject, queue));
+      server_.control(), request.reply, count_subscribers(*account, subject, queue));
   count->missing = static_cast<std::size_t>(std::max<std::int64_t>(account->remote_servers(), 0));
   const std::string token = prefix_ + random_token(kInboxLength);
   PendingCount& pending = *(pending_[token] = std::move(count));
   if (pending.missing == 0) return finish(token);
+
   pending.timeout.start(kResponseTimeout, [this, token] { finish(token); });
   Json request_json = Json::object({{"acc", account->name()}, {"subject", subject}});
   // nats-server's queue is a byte slice, which Go encodes as base64 in JSON.
@@ -93,8 +97,8 @@ std::string SubscriberCount::answer_remote_count(const ServiceRequest& request) 
   Account* account = server_.accounts().find((*request_json)["acc"].text());
   if (account == nullptr || account->clients() + account->leafs() == 0) return {};
   const auto queue = base::from_base64((*request_json)["queue"].text());
-  return std::to_string(
-      count_in(*account, (*request_json)["subject"].text(), queue ? *queue : std::string{}));
+  return std::to_string(count_subscribers(
+      *account, (*request_json)["subject"].text(), queue ? *queue : std::string{}));
 }
 
 }  // namespace broker

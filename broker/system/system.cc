@@ -22,12 +22,12 @@ constexpr base::nanoseconds kOrphansInterval = std::chrono::seconds(90);
 constexpr base::nanoseconds kConnectionsInterval = std::chrono::seconds(30);
 
 // Returns the account in "$SYS.REQ.ACCOUNT.<account>.NAME".
-std::string account_in(const std::string& subject) {
+std::string account_from_subject(const std::string& subject) {
   const auto tokens = base::split(subject, '.');
   return tokens.size() == 5 ? tokens[3] : std::string{};
 }
 
-ServiceRequest copy_of(const Received& message) {
+ServiceRequest to_service_request(const Received& message) {
   return {std::string(message.subject),
           std::string(message.reply),
           std::string(message.headers),
@@ -56,6 +56,7 @@ System::System(Server& server, std::shared_ptr<MonitorState> monitor_state)
   watch_clients();
   watch_leafs();
   subscribe_to_server_events();
+
   Account& system = server_.accounts().system();
   server_.accounts().on_account_added([this, &system](Account& account) {
     import_system_services(server_.dispatcher(), account, system);
@@ -70,7 +71,7 @@ void System::serve(const std::string& subject, Serve serve, Reach reach, std::st
       subject,
       reach,
       [this, serve = std::move(serve)](const Received& message) {
-        post_work([this, serve, request = copy_of(message)] {
+        post_work([this, serve, request = to_service_request(message)] {
           const Reply reply = serve(request);
           if (reply && !request.reply.empty()) publish(request.reply, *reply);
         });
@@ -98,6 +99,7 @@ void System::serve_pages() {
     serve(own + std::string(service.name), page);
     serve(all + std::string(service.name), page);
   }
+
   const Serve identity = [this](const ServiceRequest&) -> Reply {
     return Json::object(
         {{"name", server_.name()}, {"host", server_.client_info().host}, {"id", server_.id()}});
@@ -106,6 +108,7 @@ void System::serve_pages() {
     answer_statistics(request);
     return std::nullopt;
   };
+
   for (const std::string& prefix : {own, all}) {
     serve(prefix + "IDZ", identity);
     serve(prefix + "STATSZ", statistics);
@@ -117,34 +120,36 @@ void System::serve_accounts() {
   for (const PageService& service : account_services()) {
     serve("$SYS.REQ.ACCOUNT.*." + std::string(service.name),
           [this, service](const ServiceRequest& request) {
-            return serve_page(context_, service, request, account_in(request.subject));
+            return serve_page(context_, service, request, account_from_subject(request.subject));
           });
   }
+
   serve("$SYS.REQ.ACCOUNT.*.STATZ", [this](const ServiceRequest& request) -> Reply {
-    const std::string account = account_in(request.subject);
+    const std::string account = account_from_subject(request.subject);
     if (account == "PING") return std::nullopt;  // handled as a separate service
     return serve_account_statistics(context_, request, account);
   });
   serve("$SYS.REQ.ACCOUNT.PING.STATZ", [this](const ServiceRequest& request) {
     return serve_account_statistics(context_, request);
   });
+
   serve("$SYS.REQ.ACCOUNT.*.CONNS", [this](const ServiceRequest& request) -> Reply {
-    Account* account = server_.accounts().find(account_in(request.subject));
+    Account* account = server_.accounts().find(account_from_subject(request.subject));
     if (account != nullptr && !is_unused(*account) && !request.reply.empty())
       publish_connections(*account, {request.reply});
     return std::nullopt;
   });
-  server_.internal().subscribe(
-      server_.accounts().system(),
-      "$SYS.REQ.USER.*.INFO",
-      Reach::this_server,
-      [this](const Received& message) {
-        if (stopped_ || message.reply.empty()) return;
-        send_user_info(
-            context_, copy_of(message), [this, to = std::string(message.reply)](const Json& info) {
-              publish(to, info);
-            });
-      });
+
+  server_.internal().subscribe(server_.accounts().system(),
+                               "$SYS.REQ.USER.*.INFO",
+                               Reach::this_server,
+                               [this](const Received& message) {
+                                 if (stopped_ || message.reply.empty()) return;
+                                 send_user_info(context_,
+                                                to_service_request(message),
+                                                [this, to = std::string(message.reply)](
+                                                    const Json& info) { publish(to, info); });
+                               });
 }
 
 void System::serve_claims() {
@@ -157,6 +162,7 @@ void System::serve_claims() {
     return serve_updates(
         [this](const ServiceRequest& request) { return update_claims(context_, request); });
   }
+
   claims_ = std::make_unique<AccountClaimsService>(context_, trusted);
   const auto make_handler =
       [this](Reply (AccountClaimsService::*answer)(const ServiceRequest&)) -> Serve {
@@ -204,11 +210,12 @@ void System::reload(const ServiceRequest& request) {
 void System::serve_subscribers() {
   const auto at_control = [this](void (SubscriberCount::*on_response)(const ServiceRequest&)) {
     return [this, on_response](const Received& message) {
-      server_.control().post([this, on_response, request = copy_of(message)] {
+      server_.control().post([this, on_response, request = to_service_request(message)] {
         (subscriber_count_.*on_response)(request);
       });
     };
   };
+
   InternalClient& client = server_.internal();
   Account& system = server_.accounts().system();
   client.subscribe(
@@ -219,7 +226,7 @@ void System::serve_subscribers() {
                    at_control(&SubscriberCount::on_response));
   client.subscribe(
       system, "$SYS.REQ.ACCOUNT.NSUBS", Reach::everywhere, [this](const Received& message) {
-        server_.control().post([this, request = copy_of(message)] {
+        server_.control().post([this, request = to_service_request(message)] {
           std::string count = subscriber_count_.answer_remote_count(request);
           if (count.empty()) return;
           server_.internal().publish(server_.accounts().system(),
@@ -233,6 +240,7 @@ void System::serve_latencies() {
   Account& system = server_.accounts().system();
   const std::string hash = latency_hash(server_.name());
   server_.dispatcher().requests().set_latency_identity(hash, system);
+
   server_.dispatcher().set_trace_publisher(
       [this](Account& account, const std::string& subject, Json events) {
         post_work([this, &account, subject, events = std::move(events)] {
@@ -242,6 +250,7 @@ void System::serve_latencies() {
           server_.internal().publish(account, {subject, {}, event.dump()});
         });
       });
+
   InternalClient& client = server_.internal();
   client.subscribe(
       system, "$SYS.LATENCY.M2." + hash, Reach::everywhere, [this](const Received& message) {
@@ -285,7 +294,7 @@ void System::request_connection_counts(const Account& account) {
       {"$SYS.REQ.ACCOUNT." + name + ".CONNS", "$SYS._INBOX_." + server_.id(), request_json.dump()});
 }
 
-// Without a reply subject, publishes the statistics to all, like the periodic event.
+// Responds to a STATSZ request. Without a reply subject, uses the subject of the periodic event.
 void System::answer_statistics(const ServiceRequest& request) {
   const auto payload = read_payload(request.payload);
   const auto is_addressed =
@@ -334,11 +343,13 @@ void import_system_services(Dispatcher& dispatcher, Account& account, Account& s
                                               .disclosure = disclosure,
                                               .response = response}));
   };
+
   import("$SYS.REQ.USER.INFO",
          "$SYS.REQ.USER." + account.name() + ".INFO",
          ResponseType::single,
          RequestorDetail::everything);
   if (&account == &system) return;
+
   const std::string own = "$SYS.REQ.ACCOUNT." + account.name();
   for (const char* subject : {"$SYS.REQ.ACCOUNT.PING.CONNZ", "$SYS.REQ.SERVER.PING.CONNZ"}) {
     import(subject, own + ".CONNZ", ResponseType::stream, RequestorDetail::account_and_server);
@@ -417,8 +428,8 @@ void System::on_auth_failure(const SessionState& client, const AuthFailure& fail
           disconnect_event(context_, client, to_string(failure.reason)));
 }
 
-// Queued after all pending work, so that a burst of changes causes one count. Each count queries
-// every worker.
+// Schedules the account's CONNS event after all pending work, so that a burst of changes causes one
+// event. Each event queries every worker.
 void System::count_connections(Account& account) {
   if (!pending_connection_counts_.insert(&account).second) return;
   post_work([this, &account] {
@@ -439,6 +450,7 @@ void System::publish_connections(Account& account, const std::vector<std::string
   const Json event = connections_event(context_, account, (*activity)[account.name()]);
   for (const std::string& subject : subjects)
     publish(subject, event);
+
   // Repeated while there are clients, in case an event was lost.
   server_.control().post([this] {
     if (connections_.is_running() || stopped_) return;

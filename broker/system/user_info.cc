@@ -33,8 +33,8 @@ Json permissions_json(const PermissionRules& rules) {
   return json;
 }
 
-// Returns the nanoseconds until the user's JWT expires, rounded to seconds; 0 if it does not expire
-// or there is none. Source: nats-server server/client.go (claimExpiration)
+// Returns the nanoseconds until the user's JWT expires, rounded down to seconds; 0 if there is no
+// JWT or no expiry. Source: nats-server server/client.go (claimExpiration)
 std::int64_t remaining_time(const Identity& identity) {
   if (identity.grant == nullptr || identity.grant->until == base::WallTime::max()) return 0;
   const auto remaining = identity.grant->until - std::chrono::system_clock::now();
@@ -80,6 +80,7 @@ void send_user_info(const ServiceContext& context,
   const std::uint64_t cid = (*requester)["id"].unsigned_integer();
   const Json user = Json::object(
       {{"user", (*requester)["user"].text()}, {"account", (*requester)["acc"].text()}});
+
   const auto search = std::make_shared<Search>(context.server.workers().size());
   const auto search_worker = [&context, respond, cid, user, search](Worker& worker) {
     const auto permissions = find_permissions(worker, cid);
@@ -93,6 +94,7 @@ void send_user_info(const ServiceContext& context,
     }
     respond(data_response(context, std::move(data)));
   };
+
   Workers& workers = context.server.workers();
   Worker& own_worker = context.server.internal().worker();
   search_worker(own_worker);

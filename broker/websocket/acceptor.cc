@@ -83,6 +83,7 @@ class WebsocketAcceptor::PendingUpgrade final
         return close();
       }
       if (end == std::string::npos) return transport_->start_read();
+
       const std::string head = head_.substr(0, end);
       head_.erase(0, end);
       auto result = handle_upgrade(head, settings_->upgrade);
@@ -110,6 +111,7 @@ class WebsocketAcceptor::PendingUpgrade final
     }
     if (!send_response(upgrade.answer)) return close();
     handshake_timeout_.stop();
+
     const WebsocketMode mode{.masked = upgrade.masked,
                              .compression = upgrade.compression,
                              .small_frames = upgrade.small_frames,
@@ -120,6 +122,7 @@ class WebsocketAcceptor::PendingUpgrade final
         websocket_transport(acceptor_.loop_, std::move(transport_), null_handler(), mode));
     link.tls_peer = std::move(tls_peer_);
     link.forwarded_for = upgrade.forwarded_for;
+
     const auto self = shared_from_this();
     acceptor_.remove(*this);
     acceptor_.on_accepted_({std::move(link), std::move(upgrade)});
@@ -167,7 +170,7 @@ void WebsocketAcceptor::clear() {
   pending_.clear();
 }
 
-// Destroyed in a later iteration, since its transport may be on the call stack.
+// The upgrade is destroyed in a later iteration, since its transport may be on the call stack.
 void WebsocketAcceptor::remove(PendingUpgrade& pending_upgrade) {
   const auto found = pending_.find(&pending_upgrade);
   if (found == pending_.end()) return;

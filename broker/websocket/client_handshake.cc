@@ -45,6 +45,7 @@ base::Result<WebsocketResponse> parse_websocket_response(std::string_view head,
       response.header("sec-websocket-accept") != accept_key(key)) {
     return base::Error(base::ErrorCode::invalid, "invalid websocket connection");
   }
+
   WebsocketResponse options;
   if (request.compression) {
     const auto offer = compression_offer(response);

@@ -26,12 +26,12 @@ constexpr std::string_view kFlushed("\x00\x00\xff\xff", 4);
 // Max idle inflate states per thread. A message received in pieces uses one until it is complete.
 constexpr std::size_t kMaxPooledStates = 8;
 
-Bytef* bytes_of(char* bytes) {
+Bytef* as_zlib_bytes(char* bytes) {
   return reinterpret_cast<Bytef*>(bytes);
 }
 
 // zlib does not write to its input.
-Bytef* bytes_of(const char* bytes) {
+Bytef* as_zlib_bytes(const char* bytes) {
   return reinterpret_cast<Bytef*>(const_cast<char*>(bytes));
 }
 
@@ -39,7 +39,7 @@ uInt as_uint(std::size_t bytes) {
   return static_cast<uInt>(std::min<std::size_t>(bytes, std::numeric_limits<uInt>::max()));
 }
 
-// Takes 256 KiB, so one is created per thread.
+// The deflate state takes 256 KiB, so all connections of a thread share one instance.
 class Deflater {
  public:
   Deflater() {
@@ -70,7 +70,7 @@ class Deflater {
 
  private:
   std::size_t step(Chunk& out, int flush) {
-    stream_.next_out = bytes_of(out.reserve(kStep));
+    stream_.next_out = as_zlib_bytes(out.reserve(kStep));
     stream_.avail_out = kStep;
     deflate(&stream_, flush);
     const std::size_t written = kStep - stream_.avail_out;
@@ -104,12 +104,13 @@ struct Inflater::State {
     ends = has_passed_tail = over = filled = false;
   }
 
-  // Provides the current piece, then the omitted end of the message.
+  // Returns whether zlib has input left. After the last piece of a message, supplies the kFlushed
+  // trailer that the sender omitted.
   bool has_input() {
     if (over) return false;
     if (stream.avail_in == 0 && ends && !has_passed_tail) {
       has_passed_tail = true;
-      stream.next_in = bytes_of(kFlushed.data());
+      stream.next_in = as_zlib_bytes(kFlushed.data());
       stream.avail_in = static_cast<uInt>(kFlushed.size());
     }
     return stream.avail_in > 0;
@@ -117,7 +118,7 @@ struct Inflater::State {
 
   z_stream stream{};
   bool ends = false;             // the last piece of the message was passed
-  bool has_passed_tail = false;  // the omitted end was passed too
+  bool has_passed_tail = false;  // the kFlushed trailer was passed too
   bool over = false;             // the deflate stream has ended; further input is ignored
   bool filled = false;           // the last take() filled its buffer: more output may be pending
 };
@@ -148,7 +149,7 @@ Inflater::~Inflater() {
 }
 
 void Inflater::give(std::string_view piece, bool ends_message) {
-  state_->stream.next_in = bytes_of(piece.data());
+  state_->stream.next_in = as_zlib_bytes(piece.data());
   state_->stream.avail_in = as_uint(piece.size());
   state_->ends = ends_message;
 }
@@ -157,7 +158,7 @@ base::Result<std::size_t> Inflater::take(std::span<char> room) {
   State& state = *state_;
   std::size_t written = 0;
   while (written < room.size() && (state.has_input() || state.filled)) {
-    state.stream.next_out = bytes_of(&room[written]);
+    state.stream.next_out = as_zlib_bytes(&room[written]);
     state.stream.avail_out = as_uint(room.size() - written);
     const int status = inflate(&state.stream, Z_SYNC_FLUSH);
     written = room.size() - state.stream.avail_out;

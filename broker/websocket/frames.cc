@@ -31,7 +31,7 @@ Frame violation(std::string reason) {
 }
 
 // Source: RFC 6455 section 7.4; nats-server server/websocket.go (wsIsValidCloseStatus)
-bool may_be_sent(unsigned status) {
+bool is_valid_close_status(unsigned status) {
   const bool defined = status >= 1000 && status <= 1014;
   const bool not_sent = status == 1004 || status == 1005 || status == 1006;
   return (defined && !not_sent) || (status >= 3000 && status <= 4999);
@@ -87,11 +87,13 @@ std::optional<std::string> FrameReader::open_frame() {
     return "compressed frame received without negotiated permessage-deflate";
   }
   if (masked_ && (octet(head_[1]) & kMask) == 0) return "mask bit missing";
+
   payload_left_ = length;
   if (length == kTwoByteLength) payload_left_ = big_endian(&head_[2], 2);
   if (length == kEightByteLength) payload_left_ = big_endian(&head_[2], 8);
   if (auto reason = is_control() ? check_control() : check_message()) return reason;
   if (payload_left_ >> 63U != 0) return "invalid 64-bit payload length";
+
   mask_at_ = 0;
   control_size_ = 0;
   in_frame_ = true;
@@ -134,11 +136,13 @@ Frame FrameReader::message_piece(std::span<char>& input, std::size_t max_bytes) 
   const auto fits = static_cast<std::size_t>(
       std::min<std::uint64_t>(payload_left_, std::min<std::size_t>(input.size(), max_bytes)));
   if (fits == 0 && payload_left_ > 0) return {};
+
   Frame frame;
   frame.kind = Frame::Kind::data;
   frame.payload = input.first(fits);
   frame.compressed = compressed_;
   unmask(frame.payload);
+
   input = input.subspan(fits);
   payload_left_ -= fits;
   if (payload_left_ == 0) {
@@ -156,6 +160,7 @@ Frame FrameReader::control_piece(std::span<char>& input) {
   control_size_ += taken;
   payload_left_ -= taken;
   if (payload_left_ > 0) return {};
+
   Frame frame;
   frame.payload = std::span(control_).first(control_size_);
   unmask(frame.payload);
@@ -183,6 +188,7 @@ void mask_payload(std::span<char> payload, const FrameMask& key, std::size_t at)
     rotated_key[i] = key[(at + i) % key.size()];
   std::uint64_t mask = 0;
   std::memcpy(&mask, rotated_key.data(), sizeof mask);
+
   std::size_t i = 0;
   for (; i + sizeof mask <= payload.size(); i += sizeof mask) {
     std::uint64_t word = 0;
@@ -201,6 +207,7 @@ FrameHeader make_frame_header(FrameOptions options, std::size_t bytes) {
   };
   put(static_cast<unsigned>(options.opcode) | (options.final ? kFinal : 0U) |
       (options.compressed ? kCompressed : 0U));
+
   const std::uint64_t masked = options.mask ? kMask : 0U;
   if (bytes < kTwoByteLength) {
     put(masked | bytes);
@@ -213,6 +220,7 @@ FrameHeader make_frame_header(FrameOptions options, std::size_t bytes) {
     for (unsigned shift = 64; shift > 0; shift -= 8)
       put(static_cast<std::uint64_t>(bytes) >> (shift - 8));
   }
+
   if (!options.mask) return head;
   for (const char key : *options.mask)
     head.bytes[head.size++] = key;
@@ -241,7 +249,7 @@ CloseResponse close_response(std::string_view payload) {
   if (payload.empty()) return {};
   if (payload.size() == 1) return {.violation = "close frame payload cannot be 1 byte"};
   const auto status = static_cast<std::uint16_t>(big_endian(payload.data(), 2));
-  if (!may_be_sent(status)) {
+  if (!is_valid_close_status(status)) {
     return {.violation = fmt::format("invalid close status code {}", status)};
   }
   const std::string_view reason = payload.substr(2);

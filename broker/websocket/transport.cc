@@ -72,6 +72,7 @@ class WebsocketTransport final : public LayeredTransport {
 
   void encode(std::span<const iovec> message, std::size_t bytes, Chunk& out) override {
     if (mode_.compression && bytes >= kMinCompressedBytes) return encode_compressed(message, out);
+
     const std::size_t max_frame_bytes = mode_.small_frames ? kSmallFrameBytes : bytes;
     std::size_t frame_left = 0;
     std::size_t frame_at = 0;
@@ -86,6 +87,7 @@ class WebsocketTransport final : public LayeredTransport {
           key = new_mask();
           out.append(make_frame_header({.mask = key}, frame_left).view());
         }
+
         const std::size_t fits = std::min(frame_left, text.size());
         append(text.substr(0, fits), key, frame_at, out);
         text.remove_prefix(fits);
@@ -135,6 +137,7 @@ class WebsocketTransport final : public LayeredTransport {
     if (!is_complete && head.size() > kMaxResponseBytes)
       end_with_error("invalid websocket connection");
     if (!is_complete || is_ended()) return;
+
     const auto response =
         parse_websocket_response({head.data(), end}, handshake_->request, handshake_->key);
     if (!response) return end_with_error(response.error().what);
@@ -146,6 +149,7 @@ class WebsocketTransport final : public LayeredTransport {
   std::size_t decode(std::span<char>& input, std::span<char> room) override {
     if (handshake_ != nullptr) read_response(input);
     if (handshake_ != nullptr) return 0;
+
     std::size_t written = 0;
     while (written < room.size() && !is_ended()) {
       if (inflater_ != nullptr && inflate_into(room, written)) continue;

@@ -55,7 +55,7 @@ base::Result<std::pair<std::string, std::string>> host_and_port(bool secure,
   return std::pair(base::lower(host), port);
 }
 
-bool is_address(const std::string& text) {
+bool is_ip_address(const std::string& text) {
   in6_addr address{};
   return ::inet_pton(AF_INET, text.c_str(), &address) == 1 ||
          ::inet_pton(AF_INET6, text.c_str(), &address) == 1;
@@ -93,12 +93,14 @@ std::optional<std::string> check_origin(const HttpRequest& request,
   if (origin_header.empty()) return std::nullopt;  // not sent by a browser
   const auto origin = Origin::parse(origin_header);
   if (!origin) return origin.error().what;
+
   if (settings.same_origin) {
     const auto own = host_and_port(settings.tls, request.header("host"));
     if (!own) return own.error().what;
     const std::string scheme = settings.tls ? "https" : "http";
     if (!(*origin == Origin{scheme, own->first, own->second})) return "not same origin";
   }
+
   const auto& allowed = settings.allowed_origins;
   if (allowed.empty() || base::contains(allowed, *origin)) {
     return std::nullopt;
@@ -116,7 +118,8 @@ bool offers_compression(const HttpRequest& request) {
   });
 }
 
-std::optional<UpgradeError> check(const HttpRequest& request, const UpgradeSettings& settings) {
+std::optional<UpgradeError> check_upgrade_request(const HttpRequest& request,
+                                                  const UpgradeSettings& settings) {
   if (request.path.ends_with(kMqttPath)) {
     return reject(kNotFound, "mqtt websocket endpoint not enabled");
   }
@@ -128,10 +131,12 @@ std::optional<UpgradeError> check(const HttpRequest& request, const UpgradeSetti
   if (!request.lists("connection", "Upgrade")) {
     return reject(kBadRequest, "invalid value for header 'Connection'");
   }
+
   const std::string key = request.header("sec-websocket-key");
   if (key.empty()) return reject(kBadRequest, "key missing");
   const auto decoded = base::from_base64(key);
   if (!decoded || decoded->size() != kKeyBytes) return reject(kBadRequest, "invalid websocket key");
+
   if (!request.lists("sec-websocket-version", "13")) return reject(kBadRequest, "invalid version");
   if (const auto reason = check_origin(request, settings)) {
     return reject(kForbidden, "origin not allowed: " + *reason);
@@ -188,27 +193,30 @@ std::variant<Upgrade, UpgradeError> handle_upgrade(std::string_view head,
   if (!request->is_1_0 && request->header("host").empty()) {
     return reject_early("400 Bad Request: missing required Host header");
   }
-  if (auto refusal = check(*request, settings)) {
+  if (auto refusal = check_upgrade_request(*request, settings)) {
     refusal->closes =
         request->has_body() || request->is_1_0 || request->lists("connection", "close");
     return *std::move(refusal);
   }
+
   Upgrade upgrade;
   if (request->path.ends_with(kLeafnodePath)) upgrade.kind = Upgrade::Kind::leafnode;
   upgrade.compression = settings.compression && offers_compression(*request);
   upgrade.masked = request->header("nats-no-masking") != "true";
-  if (const std::string from = request->header("x-forwarded-for"); is_address(from)) {
+  if (const std::string from = request->header("x-forwarded-for"); is_ip_address(from)) {
     upgrade.forwarded_for = from;
   }
+
   if (upgrade.kind == Upgrade::Kind::client) {
     const std::string agent = request->header("user-agent");
     upgrade.small_frames = agent.starts_with("Mozilla/");
-    // Only Safari has both; other browsers contain just "Safari/".
+    // Only Safari sends both "Version/" and "Safari/"; other browsers send just "Safari/".
     upgrade.whole_messages = upgrade.small_frames && upgrade.compression &&
                              agent.find("Version/") != std::string::npos &&
                              agent.find("Safari/") != std::string::npos;
     upgrade.cookies = request->cookies();
   }
+
   upgrade.answer = accept_response(*request, upgrade, settings);
   return upgrade;
 }

@@ -9,8 +9,8 @@ namespace actions {
 
 namespace {
 
-base::Result<ActionStatus> is_active(Context& context, const std::string& version) {
-  const auto* node = TRY(node_of(context));
+base::Result<ActionStatus> probe_active_release(Context& context, const std::string& version) {
+  const auto* node = TRY(require_step_node(context));
   context.facts.reset();  // a probe needs current data
   const auto facts = TRY(facts_of(context, *node));
   return facts.active_release == version ? ActionStatus::yes : ActionStatus::no;
@@ -19,8 +19,8 @@ base::Result<ActionStatus> is_active(Context& context, const std::string& versio
 // If an operator has already upgraded the server with their own binary, there is nothing to
 // activate.
 base::Result<ActionStatus> probe_activation(Context& context) {
-  const auto* node = TRY(node_of(context));
-  if (TRY(is_active(context, context.plan.release.version)) == ActionStatus::yes)
+  const auto* node = TRY(require_step_node(context));
+  if (TRY(probe_active_release(context, context.plan.release.version)) == ActionStatus::yes)
     return ActionStatus::yes;
   const bool is_foreign = context.facts->running && context.facts->running->release.empty();
   return is_foreign && TRY(observe_server(context, *node)) == ServerState::target
@@ -28,8 +28,8 @@ base::Result<ActionStatus> probe_activation(Context& context) {
              : ActionStatus::no;
 }
 
-base::Result<void> install(Context& context) {
-  const auto* node = TRY(node_of(context));
+base::Result<void> stage_and_activate(Context& context) {
+  const auto* node = TRY(require_step_node(context));
   auto* executor = TRY(executor_of(context, node->name));
   TRY(adopt(context, *node));
   TRY(release::stage(*executor, context.plan.release_of(*node), *node));
@@ -41,8 +41,8 @@ std::string version_before(const Context& context) {
   return before == context.before.end() ? "" : before->second.version;
 }
 
-base::Result<void> revert(Context& context) {
-  const auto* node = TRY(node_of(context));
+base::Result<void> activate_previous_release(Context& context) {
+  const auto* node = TRY(require_step_node(context));
   auto* executor = TRY(executor_of(context, node->name));
   const auto version = version_before(context);
   if (version.empty())
@@ -66,7 +66,7 @@ std::vector<std::string> revert_commands(const Manual& manual, const playbook::S
 Action activate_release_action() {
   return {.name = "activate-release",
           .probe = probe_activation,
-          .apply = install,
+          .apply = stage_and_activate,
           .manual_commands = activation_commands};
 }
 
@@ -76,9 +76,9 @@ Action revert_release() {
               [](Context& context) {
                 const auto version = version_before(context);
                 return version.empty() ? base::Result<ActionStatus>(ActionStatus::no)
-                                       : is_active(context, version);
+                                       : probe_active_release(context, version);
               },
-          .apply = revert,
+          .apply = activate_previous_release,
           .manual_commands = revert_commands};
 }
 

@@ -145,8 +145,10 @@ class CanaryStep {
                                                moves.size() < kMaxEarlyMoves;
       if (is_due && !canary.empty()) moves[key] = can_choose ? canary : "";
     }
+
     const auto requested = request_step_downs(context_, groups, moves);
     if (!requested || *requested == 0) return base::check_canceled();
+
     const auto started = context_.clock.now();
     context_.poller.fetch();
     TRY(wait_while(
@@ -173,6 +175,7 @@ class CanaryStep {
         leafs.push_back({.cid = leaf.id});
     }
     if (leafs.empty()) return {};
+
     TRY(expect_reconnects(context_, node));
     const auto started = context_.clock.now();
     if (!disconnect(context_, node, leafs)) return base::check_canceled();
@@ -191,6 +194,7 @@ class CanaryStep {
     const auto all = list_connections(context_.poller, cluster::Poller::Subjects::list);
     if (!all || !context_.plan.policy.drain.adaptive || are_auth_failures_expected(context_))
       return {};
+
     auto untested = analysis_.untested_clients();
     std::vector<nats::ConnInfo> candidates;
     for (const auto& [server, client] : *all) {
@@ -199,6 +203,7 @@ class CanaryStep {
         candidates.push_back(client);
     }
     if (candidates.empty()) return {};
+
     TRY(expect_reconnects(context_, node.name));
     const auto started = context_.clock.now();
     static_cast<void>(BatchMover(context_).move(
@@ -239,6 +244,7 @@ class CanaryStep {
                      timeout,
                      [&] { return open_suspicions().empty(); }));
     }
+
     const auto budget = is_last_chance ? kMaxLastWait : kMaxEarlyWait - observer_.time_waited;
     const auto started = context_.clock.now();
     // A stream that passed earlier may now reject publishes. Detecting that takes two samples.
@@ -251,12 +257,14 @@ class CanaryStep {
              (is_last_chance && (is_election_pending() || needs_second_count()));
     }));
     observer_.time_waited += context_.clock.now() - started;
+
     const bool has_waited = context_.clock.now() - started >= canary::Observer::kCountInterval;
     if ((is_last_chance || has_waited) && analysis_.has_publishes_in_flight()) {
       TRY(context_.pause(canary::kMaxStoreDelay));
       context_.poller.fetch();
       update();
     }
+
     return wait_while("waiting to see whether an error on an updated server repeats",
                       kMaxWaitForRetry,
                       [&] { return any_in(SuspicionState::suspected, open_suspicions()); });
@@ -308,6 +316,7 @@ class CanaryStep {
         TRY(move_meta_leader_to(context_, analysis_.servers_on(side)));
       return failures;
     };
+
     // Send notes about elections to the log, so that they do not obscure the result.
     const auto add_note = std::exchange(
         context_.add_note, [](const std::string& note) { base::log::info("canary: {}", note); });
@@ -322,6 +331,7 @@ class CanaryStep {
   Result<void> investigate(bool is_last_chance) {
     const auto first = open_suspicions();
     if (is_last_chance ? first.empty() : !any_in(SuspicionState::failing, first)) return {};
+
     const bool has_old_server = !analysis_.servers_on(Side::old_server).empty();
     base::Wait wait{.timeout = has_old_server ? kMaxInvestigation : kMaxWaitWithoutOldServer};
     std::string last_move;
@@ -330,6 +340,7 @@ class CanaryStep {
       update();
       auto suspicions = open_suspicions();
       if (suspicions.empty() || any_in(SuspicionState::regression, suspicions)) return true;
+
       const auto side =
           any_in(SuspicionState::failing, suspicions) ? Side::old_server : Side::canary;
       std::erase_if(suspicions, [&](const auto& one) {
@@ -342,6 +353,7 @@ class CanaryStep {
           has_old_server ? "compare an error with an old server" : "see whether an error clears",
           finding.subject,
           finding.what);
+
       std::string move =
           side == Side::canary ? "testing on a canary:" : "testing on an old server:";
       for (const auto& suspicion : suspicions)
@@ -375,10 +387,12 @@ class CanaryStep {
       auto& latest = observer_.investigated[finding.subject];
       latest = std::max(latest, suspicion.last_error);
     }
+
     for (const auto& finding : found)
       base::log::info("canary: verdict: {}", base::redacted_output(findings::to_line(finding)));
     context_.record_findings(found);
     if (analysis_.servers_on(Side::old_server).empty()) return {};
+
     // If the run continues, test the traffic on canaries again. Otherwise, move it to old servers.
     auto refusal = findings::refusal(found, context_.plan.policy.accept);
     TRY(refusal ? move_traffic(investigated_, Side::canary)

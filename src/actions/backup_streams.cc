@@ -119,6 +119,7 @@ Result<void> back_up_all_streams(Context& context) {
       omitted.push_back(key);
     }
   }
+
   std::atomic<std::size_t> streams = 0;
   const auto back_up = [&](const cluster::RaftGroupView& stream) -> Result<void> {
     auto done = back_up_stream(context, stream, directory);
@@ -127,6 +128,7 @@ Result<void> back_up_all_streams(Context& context) {
     return std::move(done).error().in("cannot back up " + stream.name());
   };
   TRY(for_each_group(context, "backing up streams", selected, Concurrency::transfers, back_up));
+
   context.add_note(
       fmt::format("backed up and verified {}; to restore a stream, authenticate as a user of its "
                   "account, run nats stream rm STREAM if it still exists, then nats stream restore "
@@ -149,11 +151,13 @@ Result<base::fs::path> back_up_stream(Context& context,
   const auto data = directory / "stream.tar.s2";
   const auto metadata = directory / "backup.json";  // written last
   if (base::read_file(metadata) && verify_backup(data)) return directory;
+
   cluster::StreamAccess access(context.plan, context.poller);
   TRY(access.check(stream));
   TRY(base::create_directory(directory));
   TRY(base::write_file(data, "", base::FileMode::secret));
   auto file = TRY(base::AppendFile::open(data));
+
   std::uint64_t written = 0;
   const auto write = [&](std::string_view chunk) -> Result<void> {
     if (context.stop.stop_requested()) return Error(ErrorCode::canceled, "stopped on request");
@@ -163,6 +167,7 @@ Result<base::fs::path> back_up_stream(Context& context,
   };
   auto* api = TRY(access.api(stream));
   const auto description = TRY(api->snapshot(stream, write, context.plan.policy.gates.timeout));
+
   TRY(verify_backup(data));
   TRY(base::write_file(metadata, description.dump_pretty(), base::FileMode::secret));
   return directory;

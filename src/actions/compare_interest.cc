@@ -55,11 +55,12 @@ Result<std::set<std::string>> change_leaders(const Context& context, const Group
     changed.insert(stream.name());
     return {};
   };
+
   TRY(for_each_group(context, "moving leaders", streams, Concurrency::requests, change));
   return changed;
 }
 
-std::string name_streams(const std::set<std::string>& names) {
+std::string format_stream_names(const std::set<std::string>& names) {
   constexpr std::size_t kMaxNames = 5;
   return base::first_few({names.begin(), names.end()}, kMaxNames);
 }
@@ -104,9 +105,10 @@ Result<std::pair<Missing, Subscriptions>> compare_all_members(
   return found;
 }
 
-Result<void> apply(Context& context) {
+Result<void> compare_and_repair_interest(Context& context) {
   const auto members = cluster::comparable_servers(context.plan);
   if (members.size() < 2) return {};
+
   const auto started = context.clock.now();
   std::set<std::string> moved;
   for (int round = 0;; ++round) {
@@ -116,6 +118,7 @@ Result<void> apply(Context& context) {
       if (round == 0 && is_relevant) context.add_note(fmt::format("{}: {}", node, what));
     }
     if (missing.empty()) break;
+
     const auto leaders = cluster::find_leaders(context.poller);
     const auto causes = cluster::find_causes(context.poller, missing, subscriptions, leaders);
     const bool has_time = context.clock.now() - started < context.plan.policy.gates.timeout;
@@ -129,22 +132,24 @@ Result<void> apply(Context& context) {
       return Error(ErrorCode::refused,
                    base::first_few(sentences, sentences.size(), missing.size()));
     }
-    base::report_progress(name_streams(now) + ": leadership transferred");
+
+    base::report_progress(format_stream_names(now) + ": leadership transferred");
     moved.insert(now.begin(), now.end());
     TRY(wait_for_leaders(context, members, missing));
   }
+
   if (moved.empty()) return {};
   context.add_note(
       fmt::format("{} missed messages because some servers were unaware of the stream's "
                   "subscriptions; a leadership transfer restored the subscriptions",
-                  name_streams(moved)));
+                  format_stream_names(moved)));
   return {};
 }
 
 }  // namespace
 
 Action compare_interest() {
-  return {.name = "compare-interest", .apply = apply};
+  return {.name = "compare-interest", .apply = compare_and_repair_interest};
 }
 
 }  // namespace actions

@@ -98,6 +98,7 @@ Result<Failures> record_candidates(Context& context,
       failures[key] = obstacle ? *obstacle : obstacle.error().what;
     }
   }
+
   TRY(base::check_canceled());
   note_failures(context, kNotOnline, known);
   TRY(context.record_scaled(context.scaled));
@@ -126,17 +127,20 @@ Result<Failures> scale_up(Context& context) {
     context.add_note("no replicas were added: " + obstacle);
     return Failures();
   }
+
   const auto candidates = cluster::replication_candidates(context.plan, now, context.before);
   auto failures = TRY(record_candidates(context, candidates));
   GroupKeys streams;
   GroupKeys consumers;
   for (const auto& [key, original] : context.scaled)
     (original.group.consumer.empty() ? streams : consumers).insert(key);
+
   const auto timeout = copy_timeout(context, cluster::total_of(candidates));
   failures.merge(TRY(scale_groups(context, streams, timeout)));
-  failures.merge(TRY(ensure_flow(context, without_failed(context, streams, failures))));
+  failures.merge(TRY(restart_stalled_sources(context, without_failed(context, streams, failures))));
   failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
   failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
+
   const auto kept = without_failed(context, keys_of(context.scaled), failures);
   note_failures(
       context, "messages may be redelivered", TRY(replicate_acknowledgments(context, kept)));
@@ -151,8 +155,10 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
     if (failed.contains(key) || failed.contains(original.group.stream_key())) keys.insert(key);
   }
   if (keys.empty()) return {};
+
   const auto now = TRY(poll_all_streams(context));
   TRY(return_leaders(context, keys, now));
+
   Failures failures;
   const auto later = TRY(poll_all_streams(context));
   for (const auto& [key, group] : cluster::raft_groups(later)) {
@@ -161,7 +167,7 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
         (!group.leader() || group.leader()->node != context.scaled.at(scaled).leader))
       failures.emplace(scaled, "the leader is no longer on its original server");
   }
-  note_failures(context, kNotRestored, TRY(return_counts(context, keys, now, failures)));
+  note_failures(context, kNotRestored, TRY(restore_replica_counts(context, keys, now, failures)));
   return {};
 }
 
@@ -236,6 +242,7 @@ Lines commands_that_restore_replicas(const Manual& manual, const playbook::Step&
           .push_back(await_group(function, group, std::to_string(original.replicas)));
     }
   }
+
   for (const auto& more : {first, streams, last})
     leaders.insert(leaders.end(), more.begin(), more.end());
   return leaders;

@@ -30,9 +30,9 @@ bool is_upgraded(const cluster::Snapshot& now, const std::string& node) {
 
 // Returns the step's node or, if that was rolled back, another upgraded replica of the stream,
 // preferably its leader. Empty if there is none.
-std::string next_leader(const Context& context,
-                        const cluster::Snapshot& now,
-                        const cluster::RaftGroupView& stream) {
+std::string choose_upgraded_leader(const Context& context,
+                                   const cluster::Snapshot& now,
+                                   const cluster::RaftGroupView& stream) {
   if (is_upgraded(now, context.step.node)) return context.step.node;
   if (stream.leader() && is_upgraded(now, stream.leader()->node)) return stream.leader()->node;
   const auto found = std::ranges::find_if(
@@ -48,9 +48,10 @@ base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
   GroupKeys keys;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (cluster::needs_upgraded_leader(context.plan, group, now) &&
-        !next_leader(context, now, group).empty())
+        !choose_upgraded_leader(context, now, group).empty())
       keys.insert(key);
   }
+
   const auto is_possible = [&](const Round& round,
                                const cluster::RaftGroupView& group) -> base::Result<void> {
     if (cluster::has_old_majority(context.plan, group, now))
@@ -71,9 +72,11 @@ base::Result<Failures> lead_queues(Context& context) {
         return is_upgraded(now, node.first);
       }))
     return failures;
+
   const auto queues = TRY(find_queues(context, failures));
   if (queues.empty()) return failures;
   failures.merge(TRY(wait_for_replicas(context, queues, context.plan.policy.gates.timeout)));
+
   const auto leaders = cluster::find_leaders(context.poller);
   std::map<std::string, std::vector<std::string>> moved;  // by the new leader
   for (const bool of_streams : {true, false}) {
@@ -83,10 +86,12 @@ base::Result<Failures> lead_queues(Context& context) {
       if (group.consumer.empty() != of_streams || !queues.contains(stream) ||
           failures.contains(stream) || !leaders.groups.contains(stream))
         continue;
-      const auto node = next_leader(context, leaders.snapshot, leaders.groups.at(stream));
+      const auto node =
+          choose_upgraded_leader(context, leaders.snapshot, leaders.groups.at(stream));
       if (group.replica_on(node) && !is_upgraded(leaders.snapshot, group.leader()->node))
         moves[key] = node;
     }
+
     for (const auto& [key, reason] : TRY(transfer_leaders(context, moves))) {
       failures.emplace(leaders.groups.at(key).stream_key(), reason);
       moves.erase(key);
@@ -94,6 +99,7 @@ base::Result<Failures> lead_queues(Context& context) {
     for (const auto& [key, leader] : moves)
       moved[leader].push_back(key);
   }
+
   for (const auto& [node, keys] : moved) {
     context.add_note(fmt::format("{} now leads {}, so that all replicas remove acked messages",
                                  node,

@@ -39,7 +39,7 @@ using base::Result;
 constexpr base::nanoseconds kMaintenanceTimeout = std::chrono::hours(1);
 
 // Substitutes {host} and {node}. Names are shell-quoted, since they may come from Kubernetes.
-std::string with_names(std::string command, const playbook::Step& step) {
+std::string expand_placeholders(std::string command, const playbook::Step& step) {
   for (const auto& [variable, name] :
        {std::pair("{host}", step.argument(playbook::kHost)), std::pair("{node}", step.node)}) {
     const auto word = base::shell_word(name);
@@ -50,9 +50,9 @@ std::string with_names(std::string command, const playbook::Step& step) {
   return command;
 }
 
-Result<void> check_status(const std::string& command,
-                          const std::string& host,
-                          const Result<base::CommandResult>& result) {
+Result<void> check_exit_status(const std::string& command,
+                               const std::string& host,
+                               const Result<base::CommandResult>& result) {
   constexpr std::size_t kMaxOutput = 1500;
   if (!result) return Error(result.error()).in(fmt::format("`{}` on {}", command, host));
   if (result->ok()) return {};
@@ -93,21 +93,24 @@ Result<void> check_release(Context& context, const plan::Node& node) {
 }
 
 Result<void> run_commands(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   const auto& step = context.step;
   const auto host = step.argument(playbook::kHost);
   TRY(context.wait_until_safe_to_stop());  // a command may stop the server
-  if (const auto command = with_names(step.argument(playbook::kRunLocal), step); !command.empty()) {
+  if (const auto command = expand_placeholders(step.argument(playbook::kRunLocal), step);
+      !command.empty()) {
     TRY(clear_machine_of_temp_node(context));
     const auto result = base::run_command(
         {.argv = {"/bin/sh", "-c", command},
          .timeout = kMaintenanceTimeout,
          .environment = {{"NATSCTL_NODE", node->name}, {"NATSCTL_RUN", context.run_id}},
          .progress = "waiting for `" + command + "`"});
-    TRY(check_status(command, "this host", result));
+    TRY(check_exit_status(command, "this host", result));
   }
-  if (const auto command = with_names(step.argument(playbook::kRun), step); !command.empty())
-    TRY(check_status(command, host, platform::run_on_machine(*node, command, kMaintenanceTimeout)));
+  if (const auto command = expand_placeholders(step.argument(playbook::kRun), step);
+      !command.empty())
+    TRY(check_exit_status(
+        command, host, platform::run_on_machine(*node, command, kMaintenanceTimeout)));
   return check_release(context, *node);
 }
 
@@ -137,6 +140,7 @@ Result<platform::Boot> wait_for_host(Context& context,
                    host + " failed to reboot; run `systemctl reboot` on the host to see why");
     return false;
   };
+
   if (TRY(context.wait_until(
           {"waiting for " + host + " to reboot", timeout, std::chrono::milliseconds(500)},
           has_booted)))
@@ -150,7 +154,7 @@ Result<platform::Boot> wait_for_host(Context& context,
 }
 
 // Drains the host's other members, which may have regained leaders and clients since their steps.
-Result<void> relieve_neighbors(Context& context, const plan::Node& node) {
+Result<void> drain_colocated_members(Context& context, const plan::Node& node) {
   for (const auto& other : context.plan.nodes) {
     if (other.name == node.name || other.executor.host_name() != node.executor.host_name())
       continue;
@@ -164,14 +168,16 @@ Result<void> relieve_neighbors(Context& context, const plan::Node& node) {
 }
 
 Result<void> request_reboot(Context& context, const plan::Node& node, const std::string& boot) {
-  TRY(relieve_neighbors(context, node));
+  TRY(drain_colocated_members(context, node));
   TRY(adopt(context, node));
   const auto server = verified_server(context, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
   if (!server) TRY(context.wait_until_safe_to_stop());
+
   TRY(base::write_file(boot_file(context), boot));
   auto& executor = *context.executors.at(node.name);
   if (!server) return executor.restart({.server = {}, .reboots_host = true});
+
   bool is_confirmed = false;
   context.wait_until_safe_to_stop = [&, confirm = context.wait_until_safe_to_stop] {
     auto confirmed = confirm();
@@ -186,7 +192,7 @@ Result<void> request_reboot(Context& context, const plan::Node& node, const std:
 }
 
 Result<void> reboot_member(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   auto former = base::read_or_empty(boot_file(context));
   const auto boot =
       former.empty() ? TRY(platform::read_boot(*node)) : TRY(wait_for_host(context, *node, {}));
@@ -199,6 +205,7 @@ Result<void> reboot_member(Context& context) {
     return TRY(restart.probe(node_context)) == ActionStatus::yes ? Result<void>()
                                                                  : restart.apply(node_context);
   }
+
   if (former.empty()) former = boot.id;
   if (boot.id == former && !TRY(facts_of(context, *node)).is_restarting)
     TRY(request_reboot(context, *node, former));

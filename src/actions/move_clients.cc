@@ -62,6 +62,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
   cluster::StreamAccess access(context.plan, context.poller);
   auto now = context.poller.latest();
   if (!ordered_consumers(cluster::raft_groups(now)).empty()) now = context.poller.fetch();
+
   GroupKeys tried;
   GroupKeys tried_readers;
   for (int round = 0; round < kMaxRounds; ++round) {
@@ -77,6 +78,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
         moved.push_back(group);
     }
     if (moved.empty()) break;
+
     for (const auto* group : moved)
       tried_readers.insert(cluster::stable_consumer_key(*group));
     TRY(for_each_group(context,
@@ -94,7 +96,7 @@ Result<Failures> move_ordered_consumers(Context& context) {
 }
 
 Result<void> move_before_restart(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   TRY(adopt(context, *node));
   const auto server = verified_server(context, *node);
   if (!server && server.error().code != base::ErrorCode::not_found) return server.error();

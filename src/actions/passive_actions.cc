@@ -31,7 +31,8 @@ Result<void> keep_scaled_streams_flowing(Context& context) {
   const auto& gate = context.step.gate;
   if (!gate || !base::contains(gate->conditions, "sources-followed")) return {};
   return run_best_effort(context, {.failure = "mirror or source may be stalled", .attempt = [&] {
-                                     return ensure_flow(context, keys_of(context.scaled));
+                                     return restart_stalled_sources(context,
+                                                                    keys_of(context.scaled));
                                    }});
 }
 
@@ -86,6 +87,7 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context,
                            "streams-caught-up",
                            "sources-followed"},
                           context.step);
+
   static const playbook::Steps kNoSteps;
   const auto& steps = context.steps ? *context.steps : kNoSteps;
   const auto& operation = playbook::operation_of(steps);
@@ -96,6 +98,7 @@ std::vector<gates::ConditionResult> evaluate_final_conditions(Context& context,
   }
   for (auto& result : evaluate(comparisons, context.step))
     results.push_back(std::move(result));
+
   if (!operation.is_rolling) return results;
   for (auto& result : evaluate({"on-target-version"}, context.step))
     results.push_back(std::move(result));
@@ -124,6 +127,7 @@ Result<void> wait_until_verified(Context& context) {
     return gates::all_met(results) ||
            std::ranges::any_of(results, &gates::ConditionResult::is_damage);
   };
+
   const auto code =
       TRY(context.wait_until(wait, is_over)) ? ErrorCode::protocol : ErrorCode::timeout;
   if (!gates::all_met(results))

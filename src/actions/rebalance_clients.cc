@@ -120,6 +120,7 @@ class Rebalance {
     while (disconnected < count) {
       if (context_.clock.now() >= mover_.deadline())
         return Error(ErrorCode::timeout, "clients are moving too slowly");
+
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::list));
       // Keep the initial list when moving by rate. Otherwise, clients that are still reconnecting
       // would make the rest of their application look unsafe to move.
@@ -130,6 +131,7 @@ class Rebalance {
           clients::find_safe_to_disconnect(node, all, closed, *expected_, context_.clock.wall());
       if (has_arrivals) std::ranges::reverse(candidates);
       if (mover_.moves_by_rate()) prefer_known_clients(candidates, count - disconnected);
+
       const auto batch =
           mover_.choose(clients::quietest_first(std::move(candidates)), all, count - disconnected);
       if (batch.empty()) break;
@@ -155,6 +157,7 @@ class Rebalance {
     for (const auto& connection : all)
       clients.push_back(connection.client);
     TRY(expect_reconnects(context_, batch, clients, Demand::every_instance));
+
     const auto arrivals = mover_.move(node, batch, all);
     if (!arrivals) return Error(arrivals.error()).in(node);
     if (!arrivals->missing.empty()) {
@@ -163,6 +166,7 @@ class Rebalance {
                        clients::describe_applications(arrivals->missing));
     }
     if (!mover_.moves_by_rate()) TRY(confirm_reconnects(context_, batch));
+
     futile_moves_ += arrivals->returned - arrivals->moved;
     if (futile_moves_ <= kMaxFutileMoves) return {};
     return Error(ErrorCode::refused,
@@ -210,7 +214,7 @@ Result<ActionStatus> probe_empty(Context& context) {
 }
 
 Result<void> drain_node(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   const auto drained = drain_server(context, *node, IfNotMoved::retry);
   if (drained.obstacle) return *drained.obstacle;
   if (drained.clients > 0) context.add_note(drained.text());

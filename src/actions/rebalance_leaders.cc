@@ -21,7 +21,8 @@ constexpr base::nanoseconds kElectionDuration = std::chrono::seconds(1);
 constexpr int kMaxRounds = 12;
 
 // Returns the groups that are balanced together, by their description.
-std::map<std::string, Groups> by_kind(const plan::Plan& plan, const cluster::RaftGroups& groups) {
+std::map<std::string, Groups> partition_by_kind(const plan::Plan& plan,
+                                                const cluster::RaftGroups& groups) {
   const bool has_several_clusters = plan.clusters().size() > 1;
   std::map<std::string, Groups> kinds;
   for (const auto& [key, group] : groups) {
@@ -33,28 +34,28 @@ std::map<std::string, Groups> by_kind(const plan::Plan& plan, const cluster::Raf
 }
 
 // Returns whether any leader has stepped down.
-Result<bool> move_surplus(const Context& context,
-                          const cluster::Snapshot& now,
-                          const cluster::RaftGroups& all) {
+Result<bool> move_surplus_leaders(const Context& context,
+                                  const cluster::Snapshot& now,
+                                  const cluster::RaftGroups& all) {
   cluster::LeaderMoves moves;
-  for (const auto& [kind, groups] : by_kind(context.plan, all))
+  for (const auto& [kind, groups] : partition_by_kind(context.plan, all))
     moves.merge(cluster::moves_to_balance(now, groups));
   const auto accepted = request_step_downs(context, all, moves);
   if (!accepted && accepted.error().code == base::ErrorCode::canceled) return accepted.error();
   return !accepted || *accepted > 0;
 }
 
-Result<Failures> balance(const Context& context) {
+Result<Failures> balance_leaders(const Context& context) {
   cluster::Snapshot now;
   cluster::RaftGroups all;  // points into `now`
   for (int round = 0;; ++round) {
     now = context.poller.fetch();
     all = cluster::raft_groups(now);
-    if (round == kMaxRounds || !TRY(move_surplus(context, now, all))) break;
+    if (round == kMaxRounds || !TRY(move_surplus_leaders(context, now, all))) break;
     base::report_progress(fmt::format("round {}: waiting for leader elections", round + 1));
     TRY(context.pause(kElectionDuration));
   }
-  for (const auto& [kind, groups] : by_kind(context.plan, all)) {
+  for (const auto& [kind, groups] : partition_by_kind(context.plan, all)) {
     std::vector<std::string> counts;
     for (const auto& [node, count] : cluster::count_leaders(groups))
       counts.push_back(fmt::format("{} {}", node, count));
@@ -63,15 +64,16 @@ Result<Failures> balance(const Context& context) {
   return Failures();
 }
 
-Result<void> apply(Context& context) {
-  return run_best_effort(
-      context, {.failure = "leaders not balanced", .attempt = [&] { return balance(context); }});
+Result<void> try_balance_leaders(Context& context) {
+  return run_best_effort(context, {.failure = "leaders not balanced", .attempt = [&] {
+                                     return balance_leaders(context);
+                                   }});
 }
 
 }  // namespace
 
 Action rebalance_leaders() {
-  return {.name = "rebalance-leaders", .apply = apply};
+  return {.name = "rebalance-leaders", .apply = try_balance_leaders};
 }
 
 }  // namespace actions

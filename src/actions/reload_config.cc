@@ -116,6 +116,7 @@ Result<void> verify_certificate(Context& context,
   const auto& file = tls->certificates.front();
   // Avoid an unnecessary handshake: a server that verifies client certificates logs it as an error.
   if (tls->verifies && !may_have_new_certificate) return {};
+
   auto expected = net::certificate_in(TRY(context.executors.at(node.name)->read_file(file)));
   if (!expected) return std::move(expected).error().in(file);
   const auto handshake = tls->handshake_first ? net::Handshake::first : net::Handshake::after_info;
@@ -129,6 +130,7 @@ Result<void> verify_certificate(Context& context,
                     file,
                     expected->expires_at));
   }
+
   if (!context.step.node.empty()) context.add_note("certificate expires on " + actual.expires_at);
   return {};
 }
@@ -174,6 +176,7 @@ Result<void> signal_together(Context& context, const std::vector<ReloadObserver>
     members.push_back(&observer.node());
     servers[observer.node().name] = observer.process();
   }
+
   const auto follow = [&](const std::set<int>& ports) {
     return on_each_host(context, members, [&](const auto& node, auto& executor) {
       return executor.reload_when_routes_close(servers.at(node.name), ports);
@@ -222,8 +225,10 @@ Result<void> load_new_config(Context& context) {
         tls != current.tls(config::Listener::clients) ||
         has_pending_tls_file({*node, varz, *context.executors.at(node->name)}, next);
   }
+
   TRY(install_files(context));
   TRY(reload_servers(context, observers));
+
   TRY(verify_loaded(context, has_new_certificates));
   if (context.step.node.empty()) TRY(wait_for_mesh(context));
   for (const auto& observer : observers)
@@ -261,16 +266,18 @@ Result<void> refuse_if_store_is_converted(const Context& context, const plan::No
 }
 
 Result<void> restore_previous_config(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   if (TRY(observe_server(context, *node)) != ServerState::original)
     TRY(refuse_if_store_is_converted(context, *node));
   TRY(install_files(context));
+
   // A supervisor may have started the server with the new files a moment ago.
   platform::invalidate_cached_facts();
   const auto state = TRY(observe_server(context, *node));
   if (state == ServerState::original || state == ServerState::down ||
       state == ServerState::restarting)
     return {};  // the next steps reload or start it
+
   const auto config = TRY(config::read_server_config(*node));
   const auto now = context.poller.latest();
   if (const auto* sample = now.find(node->name); sample && sample->varz) {

@@ -67,6 +67,7 @@ Result<void> scale_consumers_up(Context& context, const Predicate& is_affected) 
     keys.insert(key);
   }
   if (keys.empty()) return {};
+
   TRY(context.record_scaled(context.scaled));
   // Ignore per-group failures, because the replica on the lost peer never becomes current.
   TRY(scale_groups(context, keys, kTimeToCopyConsumers));

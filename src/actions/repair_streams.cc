@@ -59,7 +59,7 @@ class StreamRebuilder {
     const auto readings = TRY(read_replicas(context_, groups.at(stream_.key()), good_));
     if (auto equal = check_equal(readings); !equal)
       return Error(ErrorCode::protocol, "the replicas still differ: " + equal.error().what);
-    return require_success(ensure_flow(context_, keys));
+    return require_success(restart_stalled_sources(context_, keys));
   }
 
  private:
@@ -108,11 +108,12 @@ class StreamRebuilder {
       moved.insert(consumer->key());
     }
     if (moved.empty()) return {};
+
     TRY(context_.record_scaled(context_.scaled));
     TRY(require_success(scale_groups(context_, moved, context_.plan.policy.gates.timeout)));
     TRY(lead(moved));
     const auto later = TRY(poll_all_streams(context_));
-    return require_success(return_counts(context_, moved, later, {}));
+    return require_success(restore_replica_counts(context_, moved, later, {}));
   }
 
   Result<void> delete_ephemeral(cluster::StreamAccess& access,
@@ -140,12 +141,15 @@ class StreamRebuilder {
       if (!consumer->is_ephemeral() && consumer->replicas.front().consumer->config.num_replicas > 1)
         scaled.insert(consumer->key());
     }
+
     for (const auto& key : scaled) {
       if (groups.contains(key)) context_.scaled[key] = intent_for(groups.at(key), 1);
     }
     TRY(context_.record_scaled(context_.scaled));
+
     TRY(lead(all));
     TRY(require_success(scale_groups(context_, scaled, context_.plan.policy.gates.timeout)));
+
     const auto later = TRY(poll_all_streams(context_));
     const auto remaining = cluster::raft_groups(later);
     const auto stream = remaining.find(stream_.key());
@@ -201,6 +205,7 @@ Result<std::map<std::string, std::string>> choose_good_replicas(
   const auto damages = cluster::compare_streams(context.poller).damages;
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);
+
   std::map<std::string, std::string> good_by_key;
   for (const auto& [key, stream] : groups) {
     if (!stream.consumer.empty() || !is_selected(stream) ||

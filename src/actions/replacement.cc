@@ -92,6 +92,7 @@ class Evacuation {
     const auto groups = cluster::raft_groups(now);
     const auto streams = cluster::streams_on(groups, server_);
     if (streams.empty()) return true;
+
     std::uint64_t left = 0;
     std::vector<std::string> names;
     for (const auto* stream : streams) {
@@ -99,6 +100,7 @@ class Evacuation {
       names.push_back(stream->path());
       left += bytes_left(*stream);
     }
+
     const auto done = total_bytes() - std::min(left, total_bytes());
     progress = fmt::format("moving {} away from {}: {} of {}",
                            base::first_few(names, 2),
@@ -185,6 +187,7 @@ Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
   const auto* sample = now.find(name);
   if (sample == nullptr || !sample->varz || cluster::has_left_meta_group(now, name)) return {};
   TRY(Evacuation(context, name).run());
+
   auto part = context.step;
   part.node = name;
   auto node_context = context_for(context, part);
@@ -290,10 +293,12 @@ Result<void> wait_for_removal(Context& context,
     if (!emptied && !TRY(has_begun())) return emptied.error();
     return false;
   };
+
   const auto servers = playbook::replacement_of(context.step);
   const auto progress = fmt::format(
       "{} {} empty; now {}", servers.names(), servers.ahead.empty() ? "is" : "are", request);
   TRY(context.wait_until({.progress = progress, .interval = std::chrono::seconds(1)}, keep_empty));
+
   for (const auto& name : servers.all()) {
     const auto* pod = context.plan.find(name);
     const auto server = pod != nullptr ? TRY(facts_of(context, *pod)).running : std::nullopt;
@@ -308,6 +313,7 @@ Result<void> stop_permanently(Context& context, const plan::Node& node) {
   auto node_context = context_for(context, part);
   if (const auto removal = TRY(removal_by_owner(context, node)))
     return wait_for_removal(context, node_context, node, removal->request);
+
   const auto server = verified_server(node_context, node);
   if (!server && server.error().code != ErrorCode::not_found) return server.error();
   if (server && !is_in_lame_duck_mode(*server, node)) {
@@ -316,6 +322,7 @@ Result<void> stop_permanently(Context& context, const plan::Node& node) {
     TRY(refuse_if_clients_missing(node_context));
   }
   if (!server) return platform::retire_unit(node);
+
   TRY(adopt(node_context, node));  // so that it can be started again
   node_context.wait_until_safe_to_stop = [&]() -> Result<void> {
     TRY(move_all_streams(context));
@@ -327,7 +334,7 @@ Result<void> stop_permanently(Context& context, const plan::Node& node) {
   return refuse_if_clients_missing(node_context);
 }
 
-Result<void> check_holds_nothing(Context& context, const cluster::MetaPeer& peer) {
+Result<void> check_hosts_no_streams(Context& context, const cluster::MetaPeer& peer) {
   const auto now = TRY(poll_all_streams(context));
   auto names = cluster::find_orphaned_streams(context.plan, context.poller, now, peer.domain).names;
   const auto groups = cluster::raft_groups(now);
@@ -348,7 +355,7 @@ Result<void> retire(Context& context) {
   for (const auto& server : playbook::replacement_of(context.step).all()) {
     const auto peer = find_stopped_peer(context, server);
     if (!peer) continue;
-    TRY(check_holds_nothing(context, *peer));
+    TRY(check_hosts_no_streams(context, *peer));
     TRY(remove_meta_peer(context, *peer));
   }
   return {};

@@ -27,7 +27,7 @@ bool is_restarted(const Context& context, ServerState state) {
 }
 
 Result<ActionStatus> probe_restart(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   const auto state = TRY(observe_server(context, *node));
   if (state == ServerState::restarting) return ActionStatus::partly;
   return is_restarted(context, state) ? ActionStatus::yes : ActionStatus::no;
@@ -61,7 +61,7 @@ Result<void> replace_server(Context& context, const plan::Node& node) {
 }
 
 Result<void> restart_member(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   TRY(replace_server(context, *node));
   TRY(check_started_release(context, *node));
   return restart_if_raft_responses_lost(context, *node);
@@ -70,13 +70,15 @@ Result<void> restart_member(Context& context) {
 // If natsctl deleted the Pod, `kubectl drain` would then evict its replacement.
 // Source: kubernetes PR 138555.
 Result<void> wait_for_eviction(Context& context) {
-  const auto* node = TRY(node_of(context));
+  const auto* node = TRY(require_step_node(context));
   const auto is_evicted = [&]() -> Result<bool> {
     return TRY(observe_server(context, *node)) != ServerState::original;
   };
   if (TRY(is_evicted())) return {};
+
   const auto server = TRY(verified_server(context, *node));
   TRY(DrainRecorder(context, *node).confirm_stop());
+
   // No timeout is needed: the controller stops the run if the Pod is never evicted.
   std::optional<bool> was_safe;
   TRY(context.wait_until({"waiting for the eviction"}, [&]() -> Result<bool> {
@@ -99,6 +101,7 @@ Result<void> wait_for_eviction(Context& context) {
               (is_safe ? " is safe to evict" : " is no longer safe to evict: " + obstacle.text)));
     return false;
   }));
+
   const auto facts = TRY(facts_of(context, *node));
   const bool is_draining = facts.is_restarting && facts.running && facts.running->id == server.id;
   return is_draining ? stop_by_lame_duck_mode(context, *node, server) : Result<void>();

@@ -20,7 +20,7 @@ namespace actions {
 
 namespace {
 
-std::vector<const plan::Node*> nodes_of(const plan::Plan& plan, const playbook::Step& step) {
+std::vector<const plan::Node*> nodes_to_stage(const plan::Plan& plan, const playbook::Step& step) {
   if (const auto* node = plan.find(step.node)) return {node};
   std::vector<const plan::Node*> nodes;
   for (const auto& node : plan.nodes)
@@ -39,8 +39,8 @@ base::Result<bool> is_staged(Context& context, const plan::Node& node) {
          release::find_staged(*executor, release, node).has_value();
 }
 
-base::Result<ActionStatus> probe(Context& context) {
-  const auto nodes = nodes_of(context.plan, context.step);
+base::Result<ActionStatus> probe_staged(Context& context) {
+  const auto nodes = nodes_to_stage(context.plan, context.step);
   std::mutex mutex;
   std::size_t done = 0;
   base::Result<void> status;
@@ -76,16 +76,18 @@ const plan::Node* temp_node_to_stage(const Context& context) {
 }
 
 // Errors are ignored, because add-temp-node stages the release again and reports them.
-void stage_ahead(const Context& context, const plan::Node& temp) {
+void prestage_temp_node(const Context& context, const plan::Node& temp) {
   const auto release = release::release_of_temp(context.plan);
   if (release && release::is_complete(*release, temp))
     static_cast<void>(context.executors.at(temp.name)->stage(*release));
 }
 
-base::Result<void> apply(Context& context) {
-  const auto nodes = nodes_of(context.plan, context.step);
+base::Result<void> stage_on_nodes(Context& context) {
+  const auto nodes = nodes_to_stage(context.plan, context.step);
   const auto* temp = temp_node_to_stage(context);
-  const base::Workers beside(temp ? 1 : 0, 1, [&](std::size_t) { stage_ahead(context, *temp); });
+  const base::Workers beside(
+      temp ? 1 : 0, 1, [&](std::size_t) { prestage_temp_node(context, *temp); });
+
   std::mutex mutex;
   std::vector<std::string> errors;
   findings::Findings risks;
@@ -101,6 +103,7 @@ base::Result<void> apply(Context& context) {
       errors.push_back(staged.error().what);
     }
   });
+
   if (!risks.empty()) context.record_findings(risks);
   if (errors.empty()) return findings::refusal(risks, context.plan.policy.accept);
   return base::Error(
@@ -116,8 +119,10 @@ std::vector<std::string> manual_commands(const Manual& manual, const playbook::S
 }  // namespace
 
 Action stage_release() {
-  return {
-      .name = "stage-release", .probe = probe, .apply = apply, .manual_commands = manual_commands};
+  return {.name = "stage-release",
+          .probe = probe_staged,
+          .apply = stage_on_nodes,
+          .manual_commands = manual_commands};
 }
 
 }  // namespace actions

@@ -85,8 +85,8 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
   if (!notes.empty()) context.record_findings(notes);
 }
 
-Result<void> apply(Context& context) {
-  const auto* node = TRY(node_of(context));
+Result<void> transfer_node_leaders(Context& context) {
+  const auto* node = TRY(require_step_node(context));
   context.poller.fetch(
       cluster::Freshness::health());  // the steps since the gate may have taken long
   note_unprotected_streams(context, node->name);
@@ -104,7 +104,7 @@ Result<void> apply(Context& context) {
 }  // namespace
 
 Action step_down() {
-  return {.name = "step-down", .apply = apply};
+  return {.name = "step-down", .apply = transfer_node_leaders};
 }
 
 }  // namespace actions

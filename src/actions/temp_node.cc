@@ -45,20 +45,20 @@ const findings::Kind kTempNodeUnreachable(
                     "its client port. A firewall may be blocking the port. If natsctl needs this "
                     "connection to manage a stream, the run stops before the first restart."});
 
-Result<const plan::TempNode*> temp_of(const Context& context) {
+Result<const plan::TempNode*> require_temp_node(const Context& context) {
   if (!context.plan.temp_node) return Error(ErrorCode::invalid, "the plan has no temporary node");
   return &*context.plan.temp_node;
 }
 
 // Returns the node with the config that was created for it.
-plan::Node as_started(const plan::TempNode& temp) {
+plan::Node with_generated_config(const plan::TempNode& temp) {
   auto node = temp.node;
   node.config = temp.config_file();
   return node;
 }
 
 Result<ActionStatus> probe_added(Context& context) {
-  const auto* temp = TRY(temp_of(context));
+  const auto* temp = TRY(require_temp_node(context));
   auto* executor = TRY(executor_of(context, temp->node.name));
   const auto facts = TRY(executor->facts());
   if (!facts.running) return ActionStatus::no;
@@ -101,7 +101,7 @@ Result<std::string> stage_temp_release(Context& context, const plan::Node& node)
 
 // Returns the context of the cluster member whose user and privileges the temporary node inherits.
 // That user can read the key files in the config.
-Result<platform::ServerContext> model_context(const Context& context) {
+Result<platform::ServerContext> inherited_server_context(const Context& context) {
   const auto* model = platform::neighbor_of_temp_node(context.plan);
   if (!model) return platform::ServerContext();
   auto* executor = TRY(executor_of(context, model->name));
@@ -136,10 +136,12 @@ Result<void> verify_access(Context& context) {
     return system ? system->verify() : Error(ErrorCode::timeout, "no response");
   });
   if (access || access.error().code == ErrorCode::canceled) return access;
+
   context.record_findings({kTempNodeUnreachable.at(
       context.step.node,
       "natsctl has no access to the system account: " + access.error().what + ".",
       "Open the temporary node's client port, or add `system_auth` to the plan.")});
+
   findings::Findings found;
   const auto now = context.poller.latest();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
@@ -157,7 +159,7 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
   const auto facts = TRY(TRY(executor_of(context, node.name))->facts());
   const auto address = node.monitor ? node.monitor : node.client;
   if (!facts.running || !base::contains(facts.running->listens, address.port) ||
-      !net::is_out_of_reach(net::qualified(address, node.executor)))
+      !net::is_out_of_reach(net::with_host_zone(address, node.executor)))
     return {};
   return Error(
       ErrorCode::refused,
@@ -167,25 +169,28 @@ Result<void> verify_ports(Context& context, const plan::Node& node) {
                   address.text()));
 }
 
-Result<void> add(Context& context) {
-  const auto* temp = TRY(temp_of(context));
-  const auto node = as_started(*temp);
+Result<void> start_temp_node(Context& context) {
+  const auto* temp = TRY(require_temp_node(context));
+  const auto node = with_generated_config(*temp);
   if (TRY(probe_added(context)) == ActionStatus::yes) {
     context.poller.add(node);
     return {};
   }
+
   auto* executor = TRY(executor_of(context, node.name));
   const auto configs = config::read_server_configs(context.plan);
   const bool is_access_only = playbook::is_access_only(context.step);
   const auto config = TRY(is_access_only ? config::write_access_config(context.plan, configs)
                                          : config::write_temp_config(context.plan, configs));
+
   TRY(executor->activate(TRY(stage_temp_release(context, node))));
   // Removes leftovers. A mounted directory also holds the active release, and is only overwritten.
   if (!platform::traits_of(node.executor).has_read_only_directory)
     TRY(config::remove_temp_config(*executor, *temp));
-  const auto model = TRY(model_context(context));
+  const auto model = TRY(inherited_server_context(context));
   TRY(executor->prepare_new_server(config::accounts_directory(node), model));
   TRY(write_files(*executor, *temp, context.step, config));
+
   TRY(start_and_wait(context, node));
   TRY(verify_ports(context, node));
   const bool gives_access = is_access_only || config::can_share_temp_node(context.plan, configs);
@@ -193,7 +198,7 @@ Result<void> add(Context& context) {
 }
 
 Result<ActionStatus> probe_removed(Context& context) {
-  const auto* temp = TRY(temp_of(context));
+  const auto* temp = TRY(require_temp_node(context));
   auto* executor = TRY(executor_of(context, temp->node.name));
   const auto facts = TRY(executor->facts());
   if (facts.running) return ActionStatus::no;
@@ -214,7 +219,7 @@ bool serves_only_natsctl(const Context& context, const plan::Node& node) {
          });
 }
 
-Result<void> drain(Context& context, const plan::Node& node) {
+Result<void> drain_and_stop(Context& context, const plan::Node& node) {
   const auto server = verified_server(context, node);
   if (!server && server.error().code == ErrorCode::not_found) return {};
   if (!server) return server.error();
@@ -228,10 +233,10 @@ Result<void> drain(Context& context, const plan::Node& node) {
   return wait_for_reconnects(context);
 }
 
-Result<void> remove(Context& context) {
-  const auto* temp = TRY(temp_of(context));
-  const auto node = as_started(*temp);
-  TRY(drain(context, node));
+Result<void> tear_down_temp_node(Context& context) {
+  const auto* temp = TRY(require_temp_node(context));
+  const auto node = with_generated_config(*temp);
+  TRY(drain_and_stop(context, node));
   auto* executor = TRY(executor_of(context, node.name));
   return config::remove_temp_config(*executor, *temp);
 }
@@ -250,7 +255,7 @@ Lines remove_commands(const Manual& manual, const playbook::Step&) {
 Action add_temp_node() {
   return {.name = "add-temp-node",
           .probe = probe_added,
-          .apply = add,
+          .apply = start_temp_node,
           .manual_commands = add_commands,
           .diagnose = check_temp_node_not_rejected};
 }
@@ -258,7 +263,7 @@ Action add_temp_node() {
 Action remove_temp_node() {
   return {.name = "remove-temp-node",
           .probe = probe_removed,
-          .apply = remove,
+          .apply = tear_down_temp_node,
           .manual_commands = remove_commands};
 }
 

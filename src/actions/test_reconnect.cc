@@ -49,6 +49,7 @@ class ReconnectTest {
                                             client,
                                             base::format_duration(timeout_))};
       }
+
       connection = reconnect->connection;
       if (connection.node == from && has_alternative(from)) continue;
       const auto way = fmt::format("from {} to {}", from, connection.node);
@@ -125,6 +126,7 @@ class ReconnectTest {
     if (!contains(before, connection))
       return Error(ErrorCode::not_found, "the connection closed before the test");
     TRY(disconnect(context_, connection.node, {connection.client}));
+
     const auto start = context_.clock.now();
     base::nanoseconds absent_for{};
     std::optional<Reconnect> reconnect;
@@ -137,10 +139,12 @@ class ReconnectTest {
       absent_for = polled - start;
       return reconnect || absent_for >= timeout_;
     };
+
     // The timeout is checked against the start of each poll, so a slow poll cannot fail the test.
     TRY(context_.wait_until({.progress = "waiting for " + argument("application") + " to reconnect",
                              .interval = kReconnectPollInterval},
                             is_decided));
+
     if (reconnect) return reconnect;
     if (context_.plan.has_unmonitored_servers())
       return Error(ErrorCode::not_found, "the client may be on a server that the plan excludes");

@@ -48,9 +48,9 @@ Result<ReplicaContent> load_content(const base::fs::path& file) {
 }
 
 // Returns how many of the earlier messages the stream's limits can have removed.
-std::size_t removable(const nats::StreamSettings& stream,
-                      const ReplicaContent& earlier,
-                      const ReplicaContent& later) {
+std::size_t count_removable_messages(const nats::StreamSettings& stream,
+                                     const ReplicaContent& earlier,
+                                     const ReplicaContent& later) {
   if (nats::has_no_limits(stream)) return 0;
   const auto& messages = earlier.messages;
   if (!nats::removes_oldest_only(stream) || later.messages.empty()) return messages.size();
@@ -81,6 +81,7 @@ class ContentVerifier {
       comparisons_.try_emplace(stream);
     }
     TRY(require_success(wait_for_replicas(context_, keys, timeout)));
+
     for (std::size_t round = 0; !streams.empty(); ++round) {
       TRY(for_each_group(context_,
                          fmt::format("comparing streams, round {}", round + 1),
@@ -162,16 +163,19 @@ class ContentVerifier {
     if (start != context_.before.end() && start->second.jetstream &&
         stream.created() > start->second.jetstream->taken)
       return {};
+
     const auto file = context_.run_directory / "content" / base::sha256(stream.stream_key());
     if (std::error_code failure; !base::fs::exists(file, failure)) {
       TRY(base::create_directory(file.parent_path()));
       return base::write_file(file, format_content(content), base::FileMode::secret);
     }
+
     const auto before = TRY(load_content(file));
     const auto removed = TRY(compare_content(before, content));
     const auto lost =
         removed -
-        std::min(removed, removable(stream.replicas.front().stream->config, before, content));
+        std::min(removed,
+                 count_removable_messages(stream.replicas.front().stream->config, before, content));
     if (lost > 0) {
       const auto what = fmt::format("The stream is missing {} that it had before the upgrade.",
                                     base::count_of(lost, "message"));
@@ -203,6 +207,7 @@ class ContentVerifier {
       TRY(read_from_leader(stream, content));
       return check_leader(stream, node);
     };
+
     // A deleted stream must not be retried until the timeout.
     if (auto first = attempt(); !first) {
       if (is_deleted(context_, stream)) return std::move(first).error();
@@ -219,16 +224,19 @@ class ContentVerifier {
           api->request(stream, "MSG.GET", Json::object({{"seq", sequence}, {"next_by_subj", ">"}}));
       if (!response && response.error().what.ends_with("no message found")) break;
       if (!response) return response.error();
+
       const auto& message = (*response)["message"];
       if (message["seq"].unsigned_integer() < sequence)
         return Error(ErrorCode::protocol, "the server returned a different message than requested");
       sequence = message["seq"].unsigned_integer();
       if (sequence > content.last_sequence) break;
+
       std::string text;
       for (const auto* field : {"subject", "time", "hdrs", "data"})
         text += message[field].text() + "\n";
       content.messages.push_back(
           {sequence, std::stoull(base::sha256(text).substr(0, 16), nullptr, 16)});
+
       base::report_progress(fmt::format("{} {}: sequence {} of {}",
                                         stream.name(),
                                         content.where,

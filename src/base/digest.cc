@@ -42,11 +42,13 @@ Result<std::string> sha256_of_file(const std::filesystem::path& file) {
                        status.st_ctim.tv_sec,
                        status.st_ctim.tv_nsec);
   };
+
   static std::mutex mutex;
   static std::map<std::string, std::string> digests;  // by stamp
   const std::lock_guard lock(mutex);
   const auto stamp = stamp_of_file();
   if (const auto known = digests.find(stamp); known != digests.end()) return known->second;
+
   auto digest = sha256(TRY(read_file(file)));
   if (!stamp.empty() && stamp == stamp_of_file()) digests[stamp] = digest;
   return digest;

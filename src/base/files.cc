@@ -31,7 +31,7 @@ Error file_error(const fs::path& file, std::string_view operation) {
 
 // Rejects files that are neither regular nor devices, such as pipes. `descriptor` was opened with
 // O_NONBLOCK, because opening a pipe without a writer would block.
-Result<void> check_kind(int descriptor, const fs::path& file) {
+Result<void> check_file_type(int descriptor, const fs::path& file) {
   struct stat file_status {};
 
   if (::fstat(descriptor, &file_status) != 0) return file_error(file, "get file status");
@@ -92,7 +92,7 @@ Result<void> write_temp_file(const fs::path& temp_file, std::string_view text, F
 Result<std::string> read_file(const fs::path& file) {
   const Descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!in) return file_error(file, "open file");
-  TRY(check_kind(*in, file));
+  TRY(check_file_type(*in, file));
   std::string text;
   if (struct stat status{}; ::fstat(*in, &status) == 0)
     text.reserve(static_cast<std::size_t>(status.st_size));
@@ -163,7 +163,7 @@ Result<AppendFile> AppendFile::open(const fs::path& file) {
       ::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
   if (descriptor < 0) return file_error(file, "open file for appending");
   AppendFile result(descriptor, file);
-  TRY(check_kind(descriptor, file));
+  TRY(check_file_type(descriptor, file));
   TRY(sync_directory(file.parent_path()));
   return result;
 }

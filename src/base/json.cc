@@ -43,7 +43,7 @@ Json from_boost(const boost::json::value& value) {
   return {};
 }
 
-void write_text(std::string& out, std::string_view text) {
+void write_quoted_string(std::string& out, std::string_view text) {
   const auto escape = std::find_if(
       text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == '"' || c == '\\'; });
   out += '"';
@@ -104,14 +104,14 @@ class JsonWriter {
         out_ += number_text(json.real());
         break;
       case Json::Kind::text:
-        write_text(out_, json.text());
+        write_quoted_string(out_, json.text());
         break;
       case Json::Kind::array:
-        block('[', ']', json.items(), [&](const Json& item) { write(item); });
+        write_container('[', ']', json.items(), [&](const Json& item) { write(item); });
         break;
       case Json::Kind::object:
-        block('{', '}', json.fields(), [&](const Json::Field& field) {
-          write_text(out_, field.first);
+        write_container('{', '}', json.fields(), [&](const Json::Field& field) {
+          write_quoted_string(out_, field.first);
           out_ += pretty_ ? ": " : ":";
           write(field.second);
         });
@@ -121,22 +121,22 @@ class JsonWriter {
 
  private:
   template <class Items, class WriteItem>
-  void block(char open, char close, const Items& items, WriteItem write_item) {
+  void write_container(char open, char close, const Items& items, WriteItem write_item) {
     out_ += open;
     ++depth_;
     bool first = true;
     for (const auto& item : items) {
       if (!first) out_ += ',';
       first = false;
-      line();
+      write_newline();
       write_item(item);
     }
     --depth_;
-    if (!first) line();
+    if (!first) write_newline();
     out_ += close;
   }
 
-  void line() {
+  void write_newline() {
     if (!pretty_) return;
     out_ += '\n';
     out_.append(depth_ * 2, ' ');

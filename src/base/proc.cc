@@ -10,7 +10,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path proc(int pid, const char* name) {
+fs::path proc_path(int pid, const char* name) {
   return fs::path("/proc") / std::to_string(pid) / name;
 }
 
@@ -26,7 +26,7 @@ std::vector<std::string> read_nul_separated(const fs::path& file) {
 
 std::optional<ProcessId> identify(int pid) {
   if (pid <= 0) return std::nullopt;
-  const auto stat = read_or_empty(proc(pid, "stat"));
+  const auto stat = read_or_empty(proc_path(pid, "stat"));
   // The process name is in parentheses and may itself contain spaces and parentheses, so the other
   // fields start after the last one.
   const auto name_end = stat.rfind(')');
@@ -47,23 +47,23 @@ bool is_alive(const ProcessId& id) {
 
 fs::path read_binary_path(int pid) {
   std::error_code failed;
-  auto target = fs::read_symlink(proc(pid, "exe"), failed).string();
+  auto target = fs::read_symlink(proc_path(pid, "exe"), failed).string();
   constexpr std::string_view kDeleted = " (deleted)";
   if (target.ends_with(kDeleted)) target.resize(target.size() - kDeleted.size());
   return target;
 }
 
 Result<void> copy_binary(int pid, const fs::path& to) {
-  return copy_file(proc(pid, "exe"), to, FileMode::executable);
+  return copy_file(proc_path(pid, "exe"), to, FileMode::executable);
 }
 
 std::vector<std::string> read_command_line(int pid) {
-  return read_nul_separated(proc(pid, "cmdline"));
+  return read_nul_separated(proc_path(pid, "cmdline"));
 }
 
 fs::path read_working_directory(int pid) {
   std::error_code failed;
-  return fs::read_symlink(proc(pid, "cwd"), failed);
+  return fs::read_symlink(proc_path(pid, "cwd"), failed);
 }
 
 }  // namespace base

@@ -61,7 +61,7 @@ Strings environment_with(const std::vector<std::pair<std::string, std::string>>&
 }
 
 // The exec functions take mutable strings, but do not modify them.
-std::vector<char*> pointers(const Strings& texts) {
+std::vector<char*> c_string_array(const Strings& texts) {
   std::vector<char*> result;
   for (const auto& text : texts)
     result.push_back(const_cast<char*>(text.c_str()));
@@ -118,8 +118,8 @@ Result<int> spawn(const Launch& child) {
                             program.c_str(),
                             &files,
                             &attributes,
-                            pointers(child.argv).data(),
-                            pointers(child.environment).data());
+                            c_string_array(child.argv).data(),
+                            c_string_array(child.environment).data());
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&files);
   if (failure == 0) return pid;
@@ -335,6 +335,7 @@ Result<std::unique_ptr<ScopedProcess>> ScopedProcess::start(const std::vector<st
   auto piped = TRY(start_piped(argv, *errors));
   std::unique_ptr<ScopedProcess> process(
       new ScopedProcess(piped.pid, piped.input.release(), piped.output.release()));
+
   asio::io_context io;
   PipeReader output(io, Descriptor(::fcntl(process->output_, F_DUPFD_CLOEXEC, 0)));
   std::optional<std::string> answer;
@@ -345,6 +346,7 @@ Result<std::unique_ptr<ScopedProcess>> ScopedProcess::start(const std::vector<st
       answer = trim(text.substr(at + marker.size(), end - at - marker.size()));
     return answer || output.has_ended();
   };
+
   if (!TRY(run_until(io, "", timeout, has_answered_or_ended)))
     return Error(ErrorCode::timeout, "no response within " + format_duration(timeout));
   if (!answer) {

@@ -35,7 +35,7 @@ std::uint32_t load4(const char* at) {
   return value;
 }
 
-void put(std::vector<char>& out, std::size_t byte) {
+void put_byte(std::vector<char>& out, std::size_t byte) {
   out.push_back(static_cast<char>(byte & 0xFFU));
 }
 
@@ -43,22 +43,22 @@ void put_literal(std::vector<char>& out, std::string_view text) {
   if (text.empty()) return;
   const std::size_t n = text.size() - 1;
   if (n < 60) {
-    put(out, n << 2U | kLiteral);
+    put_byte(out, n << 2U | kLiteral);
   } else if (n < 256) {
-    put(out, 60U << 2U | kLiteral);
-    put(out, n);
+    put_byte(out, 60U << 2U | kLiteral);
+    put_byte(out, n);
   } else {
-    put(out, 61U << 2U | kLiteral);
-    put(out, n);
-    put(out, n >> 8U);
+    put_byte(out, 61U << 2U | kLiteral);
+    put_byte(out, n);
+    put_byte(out, n >> 8U);
   }
   out.insert(out.end(), text.begin(), text.end());
 }
 
 void put_copy2(std::vector<char>& out, std::size_t distance, std::size_t length) {
-  put(out, (length - 1) << 2U | kCopy2);
-  put(out, distance);
-  put(out, distance >> 8U);
+  put_byte(out, (length - 1) << 2U | kCopy2);
+  put_byte(out, distance);
+  put_byte(out, distance >> 8U);
 }
 
 void put_copy(std::vector<char>& out, std::size_t distance, std::size_t length) {
@@ -69,8 +69,8 @@ void put_copy(std::vector<char>& out, std::size_t distance, std::size_t length) 
     length -= 60;
   }
   if (length >= 12 || distance >= 2048) return put_copy2(out, distance, length);
-  put(out, (distance >> 8U) << 5U | (length - 4) << 2U | kCopy1);
-  put(out, distance);
+  put_byte(out, (distance >> 8U) << 5U | (length - 4) << 2U | kCopy1);
+  put_byte(out, distance);
 }
 
 // Hash table from four bytes to their last position in a block. Its size depends on the size of the
@@ -221,9 +221,10 @@ class BlockReader {
 // Greedy matching; the step size grows while no match is found.
 void compress_block(std::string_view bytes, std::vector<char>& out) {
   for (std::size_t size = bytes.size();; size >>= 7U) {
-    put(out, size < 0x80 ? size : (size & 0x7FU) | 0x80U);
+    put_byte(out, size < 0x80 ? size : (size & 0x7FU) | 0x80U);
     if (size < 0x80) break;
   }
+
   std::size_t literal_start = 0;
   if (bytes.size() > kTail) {
     HashTable table(bytes.size());
@@ -234,6 +235,7 @@ void compress_block(std::string_view bytes, std::vector<char>& out) {
         at += 1 + ((at - literal_start) >> 5U);
         continue;
       }
+
       const std::size_t length =
           kMinMatchBytes + match_length(bytes, from + kMinMatchBytes, at + kMinMatchBytes);
       put_literal(out, bytes.substr(literal_start, at - literal_start));

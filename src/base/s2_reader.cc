@@ -19,7 +19,7 @@ constexpr std::string_view kSnappyName = "sNaPpY";
 constexpr std::size_t kMaxPlainBytes = 4 * 1024 * 1024;  // max uncompressed size of an S2 block
 constexpr std::size_t kMaxChunkBytes = kMaxPlainBytes + kMaxPlainBytes / 6 + 64;
 
-std::size_t number(const char* at, std::size_t bytes) {
+std::size_t read_little_endian(const char* at, std::size_t bytes) {
   std::size_t value = 0;
   for (std::size_t i = 0; i < bytes; ++i)
     value |= static_cast<std::size_t>(static_cast<unsigned char>(at[i])) << (8 * i);
@@ -47,12 +47,14 @@ Result<std::size_t> S2Reader::read(std::span<char>& input, std::span<char> room)
     written += fits;
     returned_ += fits;
     if (written == room.size() || input.empty()) return written;
+
     if (skip_ > 0) {
       const std::size_t skipped = std::min(skip_, input.size());
       input = input.subspan(skipped);
       skip_ -= skipped;
       continue;
     }
+
     const std::size_t expected = chunk_.size() < kHeadBytes ? kHeadBytes : chunk_bytes();
     const std::size_t taken = std::min(expected - chunk_.size(), input.size());
     chunk_.insert(chunk_.end(), input.begin(), input.begin() + static_cast<std::ptrdiff_t>(taken));
@@ -64,14 +66,14 @@ Result<std::size_t> S2Reader::read(std::span<char>& input, std::span<char> room)
 }
 
 std::size_t S2Reader::chunk_bytes() const {
-  return kHeadBytes + number(&chunk_[1], 3);
+  return kHeadBytes + read_little_endian(&chunk_[1], 3);
 }
 
 // Handles a complete chunk header: fails if the chunk is too long or of an unknown type, skips it
 // if it is skippable.
 Result<void> S2Reader::open_chunk() {
   const auto kind = static_cast<unsigned char>(chunk_[0]);
-  const std::size_t bytes = number(&chunk_[1], 3);
+  const std::size_t bytes = read_little_endian(&chunk_[1], 3);
   if (!has_identifier_ && kind != kIdentifier) return corrupt_stream();
   if (kind == kIdentifier) {
     if (bytes != kName.size()) return corrupt_stream();
@@ -95,7 +97,8 @@ Result<void> S2Reader::read_chunk() {
     chunk_.clear();
     return {};
   }
-  const auto crc = static_cast<std::uint32_t>(number(body.data(), kS2ChecksumBytes));
+
+  const auto crc = static_cast<std::uint32_t>(read_little_endian(body.data(), kS2ChecksumBytes));
   body.remove_prefix(kS2ChecksumBytes);
   if (kind == kS2CompressedChunk) {
     TRY(decompress_block(body, kMaxPlainBytes, plain_));
@@ -103,6 +106,7 @@ Result<void> S2Reader::read_chunk() {
     if (body.size() > kMaxPlainBytes) return corrupt_stream();
     plain_.assign(body.begin(), body.end());
   }
+
   returned_ = 0;
   chunk_.clear();
   if (s2_checksum({plain_.data(), plain_.size()}) != crc) return corrupt_stream();

@@ -28,14 +28,14 @@ constexpr Field kType{156, 1};
 constexpr Field kLink{157, 100};
 constexpr char kIsLink = '2';
 
-std::string text_in(std::string_view block, const Field& field) {
+std::string read_text_field(std::string_view block, const Field& field) {
   const auto text = block.substr(field.at, field.size);
   return std::string(text.substr(0, text.find('\0')));
 }
 
 // Parses an octal number. The binary format for huge sizes is not needed, so it is not supported.
-std::uint64_t number_in(std::string_view block, const Field& field) {
-  return std::strtoull(text_in(block, field).c_str(), nullptr, 8);
+std::uint64_t read_octal_field(std::string_view block, const Field& field) {
+  return std::strtoull(read_text_field(block, field).c_str(), nullptr, 8);
 }
 
 std::size_t padded(std::size_t size) {
@@ -47,18 +47,19 @@ std::size_t padded(std::size_t size) {
 Result<TarFile> read_tar(const std::string& archive, const std::string& name) {
   for (std::size_t at = 0; at + kBlock <= archive.size();) {
     const auto header = std::string_view(archive).substr(at, kBlock);
-    const auto size = static_cast<std::size_t>(number_in(header, kSize));
+    const auto size = static_cast<std::size_t>(read_octal_field(header, kSize));
     const char type = header[kType.at];
     at += kBlock;
     if (size > archive.size() - at) break;
+
     // These types are extended headers for the next entry.
     const bool is_extension = type == 'x' || type == 'g' || type == 'L';
     if (!is_extension && header.front() == '\0') break;  // end of the archive
-    if (!is_extension && (name.empty() || text_in(header, kName) == name)) {
+    if (!is_extension && (name.empty() || read_text_field(header, kName) == name)) {
       if (type != '0' && type != '\0' && type != kIsLink) break;
-      return TarFile{.name = text_in(header, kName),
+      return TarFile{.name = read_text_field(header, kName),
                      .text = archive.substr(at, size),
-                     .link = type == kIsLink ? text_in(header, kLink) : std::string()};
+                     .link = type == kIsLink ? read_text_field(header, kLink) : std::string()};
     }
     at += padded(size);
   }

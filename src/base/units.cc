@@ -46,6 +46,7 @@ Result<nanoseconds> parse_duration(std::string_view text) {
   if (negative) rest.remove_prefix(1);
   if (rest == "0") return nanoseconds(0);
   if (rest.empty()) return invalid_value();
+
   double total = 0;
   while (!rest.empty()) {
     std::size_t digits = 0;
@@ -54,6 +55,7 @@ Result<nanoseconds> parse_duration(std::string_view text) {
     const auto number = parse_float(rest.substr(0, digits));
     if (!number) return invalid_value();
     rest.remove_prefix(digits);
+
     std::size_t letters = 0;
     while (letters < rest.size() && !is_number_char(rest[letters]))
       ++letters;
@@ -64,6 +66,7 @@ Result<nanoseconds> parse_duration(std::string_view text) {
     total += *number * unit->nanoseconds;
     rest.remove_prefix(letters);
   }
+
   if (total > 9e18) return invalid_value();
   return nanoseconds(std::llround(negative ? -total : total));
 }
@@ -140,6 +143,7 @@ std::string format_time(WallTime time) {
                           parts.tm_hour,
                           parts.tm_min,
                           parts.tm_sec);
+
   const auto fraction = (time - seconds).count();
   if (fraction > 0) {
     auto digits = fmt::format(".{:09}", fraction);
@@ -157,12 +161,14 @@ Result<WallTime> parse_time(std::string_view text) {
     return Error(ErrorCode::invalid, fmt::format("'{}' is not an RFC 3339 time", text));
   };
   if (rest == nullptr) return invalid_value();
+
   WallTime time = std::chrono::system_clock::from_time_t(timegm(&parts));
   if (*rest == '.') {
     std::int64_t scale = 100'000'000;
     for (++rest; *rest >= '0' && *rest <= '9'; ++rest, scale /= 10)
       time += nanoseconds((*rest - '0') * scale);
   }
+
   if (*rest == 'Z') return time;
   int hours = 0;
   int minutes = 0;

@@ -190,6 +190,7 @@ std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
     add_problem(fmt::format("expected a map, got {}", kind_name(kind())));
     return result;
   }
+
   for (const auto& entry : node_->node) {
     Yaml field;
     auto key = entry.first.IsScalar() ? entry.first.Scalar() : std::string("?");
@@ -197,6 +198,7 @@ std::vector<std::pair<std::string, Yaml>> Yaml::fields() const {
         YamlNode{node_->file, node_->problems, entry.second, entry.first.Mark()});
     field.path_ = path_.empty() ? key : path_ + "." + key;
     key = require_single_line(std::move(key), field);
+
     // yaml-cpp silently keeps the first of several equal keys, so duplicates are detected here.
     const auto duplicate =
         std::find_if(result.begin(), result.end(), [&](const auto& f) { return f.first == key; });
@@ -240,6 +242,7 @@ void YamlMap::finish() {
                      fmt::format("move it under `{}:`, as `{}`", first, name.substr(dot + 1)));
       continue;
     }
+
     const auto suggestion = nearest(name, known_);
     Yaml at = field;
     at.path_ = yaml_.path_;

@@ -28,13 +28,13 @@ bool needs_quotes(const std::string& text) {
   return false;
 }
 
-std::string scalar(const Json& value) {
+std::string format_scalar(const Json& value) {
   if (!value.is_text()) return value.dump();
   const auto text = value.text();
   return needs_quotes(text) ? value.dump() : text;
 }
 
-bool is_plain(const Json& value) {
+bool is_scalar(const Json& value) {
   return !value.is_object() && !value.is_array();
 }
 
@@ -50,17 +50,17 @@ class YamlWriter {
     for (const auto& [key, field] : value.fields()) {
       const auto inner = path.empty() ? key : path + "." + key;
       if (!first_in_item) {
-        comment(inner, indent);
+        write_comment(inner, indent);
         text_.append(indent, ' ');
       }
       first_in_item = false;
-      text_ += scalar(key) + ":";
-      after_key(field, inner, indent);
+      text_ += format_scalar(key) + ":";
+      write_field_value(field, inner, indent);
     }
   }
 
  private:
-  void comment(const std::string& path, std::size_t indent) {
+  void write_comment(const std::string& path, std::size_t indent) {
     const auto at = comments_.find(path);
     if (at == comments_.end()) return;
     for (const auto& line : split(at->second, '\n')) {
@@ -68,9 +68,9 @@ class YamlWriter {
     }
   }
 
-  void after_key(const Json& field, const std::string& path, std::size_t indent) {
-    if (is_plain(field)) {
-      text_ += " " + scalar(field) + "\n";
+  void write_field_value(const Json& field, const std::string& path, std::size_t indent) {
+    if (is_scalar(field)) {
+      text_ += " " + format_scalar(field) + "\n";
     } else if (field.is_object()) {
       if (field.fields().empty()) {
         text_ += " {}\n";
@@ -85,23 +85,24 @@ class YamlWriter {
 
   void list(const Json& value, const std::string& path, std::size_t indent) {
     const auto& items = value.items();
-    if (std::all_of(items.begin(), items.end(), is_plain)) {
+    if (std::all_of(items.begin(), items.end(), is_scalar)) {
       std::vector<std::string> texts;
       for (const auto& item : items)
-        texts.push_back(scalar(item));
+        texts.push_back(format_scalar(item));
       text_ += " [" + join(texts, ", ") + "]\n";
       return;
     }
+
     text_ += "\n";
     for (std::size_t i = 0; i < items.size(); ++i) {
       const auto inner = fmt::format("{}[{}]", path, i);
-      comment(inner, indent);
+      write_comment(inner, indent);
       text_ += std::string(indent, ' ') + "- ";
       if (items[i].is_object() && !items[i].fields().empty()) {
         in_item_ = true;
         map(items[i], inner, indent + 2);
       } else {
-        text_ += (is_plain(items[i]) ? scalar(items[i]) : items[i].dump()) + "\n";
+        text_ += (is_scalar(items[i]) ? format_scalar(items[i]) : items[i].dump()) + "\n";
       }
     }
   }
@@ -116,12 +117,12 @@ class YamlWriter {
 std::string yaml_list(const std::vector<std::string>& items) {
   std::vector<std::string> texts;
   for (const auto& item : items)
-    texts.push_back(scalar(Json(item)));
+    texts.push_back(format_scalar(Json(item)));
   return "[" + join(texts, ", ") + "]";
 }
 
 std::string to_yaml(const Json& value, const std::map<std::string, std::string>& comments) {
-  if (!value.is_object()) return scalar(value) + "\n";
+  if (!value.is_object()) return format_scalar(value) + "\n";
   YamlWriter writer(comments);
   writer.map(value, "", 0);
   return printable(writer.take());

@@ -80,13 +80,13 @@ std::string stream_path(const RequestKind& kind) {
   return kind.account + "/" + kind.stream;
 }
 
-std::string subject_of(const RequestKind& kind) {
+std::string finding_subject(const RequestKind& kind) {
   return kind.account + "/" + kind.application;
 }
 
 findings::Finding request_rejected(const ApiCall& call) {
   const auto& kind = call.kind;
-  return kRegression.at(subject_of(kind),
+  return kRegression.at(finding_subject(kind),
                         fmt::format("{} rejected this application's {}{} request: {} (error {}).",
                                     call.server,
                                     kind.operation,
@@ -167,6 +167,7 @@ void Analysis::observe(const cluster::Snapshot& now,
       old_servers_.insert(node);
       changed_at_.erase(node);
     }
+
     time_ = varz.now;
     // On a large cluster, /varz is much more recent than /jsz.
     if (varz.jetstream["meta"]["leader"].text() == node && meta_leader_ != node) {
@@ -174,6 +175,7 @@ void Analysis::observe(const cluster::Snapshot& now,
       meta_leader_since_ = varz.now;
     }
   }
+
   groups_ = cluster::shared_raft_groups(now);
   count_calls(now);
   observe_logins(now, before);
@@ -214,7 +216,7 @@ void Analysis::count(const ApiCall& call) {
   if (requests_.size() >= kMaxRequestKinds && !requests_.contains(call.kind)) return;
   auto& requests = requests_[call.kind];
   auto& comparison = requests.comparison;
-  if (worked_before_.contains(subject_of(call.kind))) comparison.assume_worked();
+  if (worked_before_.contains(finding_subject(call.kind))) comparison.assume_worked();
   requests.interval = call.time - std::exchange(requests.last_seen, call.time);
 
   const auto side_at_call = [&](const std::string& node) {
@@ -260,6 +262,7 @@ void Analysis::observe_logins(const cluster::Snapshot& now, const cluster::Basel
     for (const auto& leaf : sample->leafz->leafs)
       leafs_on_old_servers.insert(leaf.name);
   }
+
   rejected_logins_.clear();
   for (const auto& [node, time] : changed_at_) {
     auto locked_out = find_locked_out(before, now, node);
@@ -333,6 +336,7 @@ void Analysis::observe_streams(const cluster::Baseline& before) {
         ++watchers[group.stream_key()];
       continue;
     }
+
     const auto [at, is_new] = streams_.try_emplace(key);
     auto& stream = at->second;
     if (is_new) {
@@ -342,6 +346,7 @@ void Analysis::observe_streams(const cluster::Baseline& before) {
     if (worked_before_.contains(stream.path)) stream.comparison.assume_worked();
     observe_publishes(stream, *leader);
   }
+
   for (auto& [key, stream] : streams_) {
     stream.watchers = watchers[key];
     if (!has_canary()) stream.watchers_before = std::max(stream.watchers_before, stream.watchers);
@@ -359,6 +364,7 @@ void Analysis::observe_publishes(Stream& stream, const cluster::GroupReplica& le
       side == Side::canary && !std::exchange(stream.was_led_by_canary, true);
   const bool is_same_leader =
       std::exchange(stream.leader, leader.node) == leader.node && !is_first_canary;
+
   const auto last_seq = leader.stream->state.last_seq;
   const auto stored = last_seq - std::min(last_seq, std::exchange(stream.last_seq, last_seq));
   if (stored > 0) {
@@ -374,6 +380,7 @@ void Analysis::observe_publishes(Stream& stream, const cluster::GroupReplica& le
     stream.comparison.excuse(kNotStored);
   for (std::uint64_t i = 0; stream.is_growing && i < std::min(stored, kMaxSuccessesPerSample); ++i)
     stream.comparison.add_success(side);
+
   for (auto& arrivals = stream.arrivals;
        arrivals.size() > 1 && arrivals[1].taken + kMaxStoreDelay <= requested;
        arrivals.pop_front()) {
@@ -450,6 +457,7 @@ bool Analysis::expects_traffic() const {
         return verdict == Verdict::not_covered && comparison.has_worked() &&
                !comparison.has_new_error() && time_ - last_seen <= kMaxRequestPause;
       };
+
   std::set<std::string> led_by_canary;
   for (const auto& [key, stream] : streams_) {
     if (!is_canary(stream.leader)) continue;
@@ -457,6 +465,7 @@ bool Analysis::expects_traffic() const {
     if (is_awaited(stream.comparison, stream.comparison.verdict(time_), stream.last_growth))
       return true;
   }
+
   return std::ranges::any_of(requests_, [&](const auto& entry) {
     const auto& [kind, requests] = entry;
     return is_awaited(requests.comparison, verdict_of(kind, requests), requests.last_seen) &&
@@ -475,6 +484,7 @@ std::vector<Suspicion> Analysis::suspicions() const {
       all.push_back({rejected.finding, State::failing, Verdict::inconclusive});
     }
   }
+
   for (const auto& [kind, requests] : requests_) {
     const auto& comparison = requests.comparison;
     if (comparison.state() == State::working) continue;
@@ -486,6 +496,7 @@ std::vector<Suspicion> Analysis::suspicions() const {
                    goes_to_meta_leader(kind),
                    kind.operation.starts_with("CONSUMER.")});
   }
+
   for (const auto& [key, stream] : streams_) {
     const auto& comparison = stream.comparison;
     if (comparison.state() == State::working) continue;
@@ -518,6 +529,7 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
   std::vector<std::string> uncovered;
   std::ranges::set_difference(applications_, tested_clients_, std::back_inserter(uncovered));
   const auto passed_applications = applications_.size() - uncovered.size();
+
   std::size_t passed_streams = 0;
   std::size_t idle_streams = 0;
   for (const auto& [key, stream] : streams_) {
@@ -529,6 +541,7 @@ std::string Analysis::describe_coverage(std::vector<std::string> unobserved) con
       uncovered.push_back("stream " + stream.path);
     }
   }
+
   std::map<std::string, bool> has_passed;  // for any stream
   for (const auto& [kind, requests] : requests_) {
     if (!requests.comparison.has_new_error())

@@ -65,6 +65,7 @@ std::optional<ApiCall> parse_api_advisory(const std::string& account, std::strin
       .server = json["server"].text(),
       .time = *time};
   parse_subject(call.kind, subject.substr(kApiPrefix.size()));
+
   const auto& text = json["response"].text();
   if (text.find(R"("err_code")") == std::string::npos)
     return call;  // a successful response can be large

@@ -13,7 +13,7 @@ namespace {
 // Tolerate 10% of clients being rejected for unrelated reasons, such as expired credentials.
 constexpr int kToleratedDivisor = 10;
 
-bool serves(const cluster::Sample& sample, const std::string& application) {
+bool serves_application(const cluster::Sample& sample, const std::string& application) {
   if (sample.clients && sample.clients->applications.contains(application)) return true;
   return sample.leafz && std::ranges::any_of(sample.leafz->leafs, [&](const nats::LeafInfo& leaf) {
            return !leaf.name.empty() &&
@@ -30,6 +30,7 @@ LockedOut find_locked_out(const cluster::Baseline& before,
   if (const auto own = before.find(node); own != before.end())
     locked_out.tolerated =
         static_cast<std::size_t>(std::max(1, own->second.clients / kToleratedDivisor));
+
   const auto* sample = now.find(node);
   if (!sample || !sample->varz || !sample->logins) return locked_out;
   const auto on_old_server = [&](const auto& predicate) {
@@ -41,6 +42,7 @@ LockedOut find_locked_out(const cluster::Baseline& before,
       return (is_unchanged || other.varz->version != sample->varz->version) && predicate(other);
     });
   };
+
   const auto accepted_now = cluster::accepted_applications(*sample);
   for (const auto& rejected : sample->logins->rejected) {
     const auto& instance = rejected.first;
@@ -57,10 +59,11 @@ LockedOut find_locked_out(const cluster::Baseline& before,
     if (!was_accepted || was_rejected || on_old_server(rejects) ||
         accepted_now.contains(application))
       continue;
+
     locked_out.instances.push_back(instance);
     // Skip unnamed clients, because all of those on one host share an application name.
     if (!application.starts_with("unnamed@") &&
-        on_old_server([&](const auto& other) { return serves(other, application); }))
+        on_old_server([&](const auto& other) { return serves_application(other, application); }))
       locked_out.is_served_by_old_server = true;
   }
   return locked_out;

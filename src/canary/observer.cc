@@ -22,7 +22,7 @@ constexpr std::size_t kMaxCountedStreams = 16;
 constexpr std::size_t kMaxCountedSubjects = 8;  // of one stream
 
 // Returns a subject that matches the filter, e.g. "orders.x" for "orders.*".
-std::string example_of(const std::string& filter) {
+std::string example_subject(const std::string& filter) {
   auto tokens = base::split(filter, '.');
   std::ranges::replace_if(
       tokens, [](const auto& token) { return token == "*" || token == ">"; }, "x");
@@ -39,10 +39,12 @@ base::Result<Arrivals> fetch_arrivals(const cluster::Poller& poller,
   subjects.resize(std::min(subjects.size(), kMaxCountedSubjects));
   Arrivals arrivals;
   for (const auto& subject : subjects) {
-    const auto options = base::Json::object(
-        {{"subscriptions", true}, {"account", stream.account_id()}, {"test", example_of(subject)}});
+    const auto options = base::Json::object({{"subscriptions", true},
+                                             {"account", stream.account_id()},
+                                             {"test", example_subject(subject)}});
     const auto response =
         TRY(poller.request(leader.node, cluster::MonitoringEndpoint::subsz, options));
+
     std::map<std::pair<std::uint64_t, std::string>, std::int64_t>
         counts;  // oldest connection first
     for (const auto& match : response["subscriptions_list"].items()) {
@@ -84,6 +86,7 @@ void Observer::subscribe(const std::string& busy_node) {
   const bool has_temp_node = temp && cluster::gives_access(*temp);
   const auto route = has_temp_node ? temp->varz->server_id : busy_node;
   if (std::exchange(route_, route) == route) return;
+
   apis_.clear();
   unobserved_.clear();
   auto servers = now;
@@ -97,6 +100,7 @@ void Observer::subscribe(const std::string& busy_node) {
            (sample.varz && (sample.varz->auth_required || sample.varz->tls_required) &&
             plan_.auth.empty());
   });
+
   const auto max_accounts = 2 * cluster::max_concurrent_accounts();  // each keeps a connection
   std::set<std::pair<std::string, std::string>> accounts;
   for (const auto& [key, group] : cluster::raft_groups(now)) {

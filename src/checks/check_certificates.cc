@@ -215,7 +215,7 @@ class CertificateCheck {
     const bool is_local = bound.host == "127.0.0.1" || bound.host == "localhost";
     const plan::Address address{is_wildcard || is_local ? node.client.host : bound.host,
                                 bound.port};
-    return net::served_tls(net::qualified(address, node.executor), handshake);
+    return net::served_tls(net::with_host_zone(address, node.executor), handshake);
   }
 
   void report_invalid(const std::string& file, const std::string& objection) {

@@ -187,7 +187,7 @@ findings::Findings check_silent_process(const plan::Node& node,
         "Stop that process if it is not nats-server. Otherwise, fix `monitor` in the plan.")};
   }
   // Other checks report slow servers and hosts with no reachable ports.
-  if (!net::is_out_of_reach(net::qualified(node.monitor, node.executor)) ||
+  if (!net::is_out_of_reach(net::with_host_zone(node.monitor, node.executor)) ||
       !net::tunnel_status(std::vector{node}).failure.empty())
     return {};
   return {port_closed(node, node.monitor.port)};

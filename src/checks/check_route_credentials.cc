@@ -58,7 +58,7 @@ std::optional<bool> is_accepted_by(const plan::Node& peer,
                                    const nats::Url& login,
                                    const std::string& identity) {
   constexpr auto kTimeout = std::chrono::seconds(2);
-  const auto address = net::qualified(peer.route, peer.executor);
+  const auto address = net::with_host_zone(peer.route, peer.executor);
   const auto traits = platform::traits_of(peer.executor);
   const bool is_here = !traits.is_behind_ssh && !traits.has_ephemeral_address;
   const auto socket = is_here ? net::dial(address, kTimeout) : net::dial_through_tunnel(address);

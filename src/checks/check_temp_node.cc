@@ -34,7 +34,7 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
   for (const auto& address : {node.client, node.route, node.monitor}) {
     if (!address) continue;
     if (address != node.route &&
-        net::is_certainly_out_of_reach(net::qualified(address, node.executor)))
+        net::is_certainly_out_of_reach(net::with_host_zone(address, node.executor)))
       found.push_back(port_closed(node, address.port));
     if (!is_in_use(address, node, *facts)) continue;
     found.push_back(

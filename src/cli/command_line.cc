@@ -50,6 +50,7 @@ void add_globals(CLI::App& app, Globals& globals) {
                                                {"info", Level::info},
                                                {"warning", Level::warning},
                                                {"error", Level::error}};
+
   const std::string group = "Global options";
   app.add_flag("-v,--verbose", globals.verbose, "Show all notes and all steps")->group(group);
   app.add_option(
@@ -87,6 +88,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
                        const std::string& type) {
     app.add_option(name, target, description)->envname(variable)->type_name(type)->group(group);
   };
+
   auto& auth = globals.auth;
   add("--context", auth.context, "nats CLI context to use", "NATS_CONTEXT", "NAME");
   add("--user",
@@ -109,6 +111,7 @@ void add_auth_options(CLI::App& app, Globals& globals) {
   add("--tlscert", auth.cert, "Client certificate", "NATS_CERT", "FILE");
   add("--tlskey", auth.key, "Private key for the client certificate", "NATS_KEY", "FILE");
   add("--tlsname", auth.tls_name, "Host name to expect in the server certificates", "", "NAME");
+
   auto& system = globals.system;
   add("--system-context", system.context, "nats CLI context for the system account", "", "NAME");
   add("--system-user",
@@ -170,9 +173,9 @@ void require_values(const CLI::App& command, const std::vector<const char*>& wor
 
 // Returns an option value in a form that is valid from any directory. `option` is null for a
 // positional argument.
-std::string for_any_directory(const CLI::App& command,
-                              const CLI::Option* option,
-                              const std::string& value) {
+std::string make_absolute_if_path(const CLI::App& command,
+                                  const CLI::Option* option,
+                                  const std::string& value) {
   if (option != nullptr && option->check_name("--playbook"))
     return plan::resolve_playbook(value, run::fs::absolute("."));
   const auto* cluster = command.get_option_no_throw("CLUSTER");
@@ -191,9 +194,10 @@ std::vector<std::string> repeatable_arguments(const CLI::App& command,
   for (std::size_t i = 1; i < words.size(); ++i) {
     const std::string word = words[i];
     if (!word.starts_with('-')) {
-      arguments.push_back(for_any_directory(command, nullptr, word));
+      arguments.push_back(make_absolute_if_path(command, nullptr, word));
       continue;
     }
+
     const auto name = word.substr(0, word.find('='));
     const auto* option = find_option(command, name);
     if (option == nullptr || option->get_items_expected_min() == 0 ||
@@ -203,7 +207,7 @@ std::vector<std::string> repeatable_arguments(const CLI::App& command,
     }
     const auto value = name == word ? words[++i] : word.substr(name.size() + 1);
     if (name != "--state-dir" && name != "--save")
-      arguments.insert(arguments.end(), {name, for_any_directory(command, option, value)});
+      arguments.insert(arguments.end(), {name, make_absolute_if_path(command, option, value)});
   }
   return arguments;
 }
@@ -284,6 +288,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
   const base::WaitScope scope({.stop = interrupt.graceful(), .stop_cleanup = interrupt.cleanup()});
   Globals globals;
   globals.interrupt = &interrupt;
+
   CLI::App app("natsctl upgrades NATS clusters while they keep serving clients.");
   add_help(app);
   app.require_subcommand(1);
@@ -297,6 +302,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
          "Read the sudo password from the first line of this file; default: prompt if needed")
       ->type_name("FILE")
       ->group("Authentication");
+
   std::map<const CLI::App*, Run> handlers;
   std::vector<std::string> accept_lists;
   for (const auto& command : command_table()) {
@@ -307,6 +313,7 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     if (sub->get_option_no_throw("--yes") == nullptr) sub->add_flag("-y,--yes")->group("");
   }
   if (const auto exit_code = run_internal_command(app, argc, argv)) return *exit_code;
+
   std::vector<const char*> words(argv, argv + argc);
   try {
     if (argc > 1 && std::string_view(words[1]) == "help") {
@@ -326,11 +333,13 @@ int run_command_line(int argc, char** argv, const base::Interrupt& interrupt) {
     print_error(argc > 1 ? describe_usage_error(app, wrong.what()) : overview(app));
     return run::kUsageError;
   }
+
   complete_globals(globals);
   output::begin_output(globals.color);
   provide_sudo_password(sudo_password_file);
   const auto* command = app.get_subcommands().front();
   globals.arguments = repeatable_arguments(*command, words);
+
   const bool is_valid = command->get_option_no_throw("--accept") == nullptr ||
                         read_acceptances(globals, accept_lists);
   const int exit_code = is_valid ? handlers.at(command)(globals) : run::kUsageError;

@@ -17,7 +17,7 @@ Command with_accept(Command command) {
 
 using Group = std::pair<std::string_view, std::vector<Command>>;
 
-std::vector<Command> table_of(const std::vector<Group>& groups) {
+std::vector<Command> flatten_groups(const std::vector<Group>& groups) {
   std::vector<Command> table;
   for (const auto& [name, commands] : groups) {
     for (const auto& command : commands)
@@ -30,7 +30,7 @@ std::vector<Command> table_of(const std::vector<Group>& groups) {
 
 const std::vector<Command>& command_table() {
   // In the order in which help lists them. Most people need only the first group.
-  static const auto kTable = table_of({
+  static const auto kTable = flatten_groups({
       {"",
        {with_accept(check_command()),
         with_accept(upgrade_command()),

@@ -115,7 +115,7 @@ std::vector<std::string> allowed_values(CLI::Option& option) {
   }
 }
 
-Completions values_of(CLI::Option& option, const TypedWords& typed) {
+Completions complete_option_value(CLI::Option& option, const TypedWords& typed) {
   const auto name = option.get_name();
   const auto type = option.get_type_name();
   Completions found{.has_files = type == "FILE" || type == "DIR" || name == "DIR" ||
@@ -151,7 +151,7 @@ Completions option_names(CLI::App& app, CLI::App* command) {
 }
 
 Completions completions_after(CLI::App& app, const TypedWords& typed, const std::string& current) {
-  if (typed.open_option) return values_of(*typed.open_option, typed);
+  if (typed.open_option) return complete_option_value(*typed.open_option, typed);
   if (current.starts_with("-")) return option_names(app, typed.command);
   Completions found;
   if (!typed.command) {
@@ -162,7 +162,7 @@ Completions completions_after(CLI::App& app, const TypedWords& typed, const std:
   auto arguments = typed.command->get_options();
   std::erase_if(arguments, [](const CLI::Option* option) { return !option->get_positional(); });
   if (typed.argument_count >= arguments.size()) return found;
-  return values_of(*arguments[typed.argument_count], typed);
+  return complete_option_value(*arguments[typed.argument_count], typed);
 }
 
 // Splits each "--option=value" into two words. bash passes it as three, with a separate "=".

@@ -36,6 +36,7 @@ int write_plan(const Globals& globals, const upgrade::PlanSource& source) {
     print_error(source.locations.front() + ": expected the URL of a server, not a file");
     return run::kUsageError;
   }
+
   const auto& out = source.save;
   const auto loaded =
       upgrade::discover_plan(globals, source, run::fs::absolute(out.empty() ? "plan.yaml" : out));
@@ -43,6 +44,7 @@ int write_plan(const Globals& globals, const upgrade::PlanSource& source) {
   for (const auto& name : loaded.down)
     print_error(name + (loaded.plan->is_member(name) ? " is down; review its entry in the plan"
                                                      : " is down and was left out of the plan"));
+
   if (out.empty()) {
     print(plan::write_plan(*loaded.plan, loaded.comments));
     return run::kSuccess;

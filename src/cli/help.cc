@@ -40,6 +40,7 @@ std::string describe_unknown_word(const CLI::App& command, const std::string& wo
                        name,
                        meant.empty() ? "see " + help + " --help" : "did you mean " + meant + "?");
   };
+
   if (word.starts_with('-')) {
     const auto name = word.substr(0, word.find('='));
     if (name == "--version")
@@ -47,6 +48,7 @@ std::string describe_unknown_word(const CLI::App& command, const std::string& wo
           "option", name, command.get_option_no_throw("--to") ? "--to" : "natsctl version");
     return describe("option", name, base::nearest(name, option_names(command)));
   }
+
   std::vector<std::string> names;
   for (const auto& row : command_table())
     names.push_back(row.name);

@@ -12,7 +12,9 @@ namespace {
 
 using Operation = int (*)(const Globals&, const std::string& plan_file);
 
-Command command(const std::string& name, const std::string& summary, Operation operation) {
+Command make_local_cluster_command(const std::string& name,
+                                   const std::string& summary,
+                                   Operation operation) {
   return {name, summary, [operation](CLI::App& app) -> Run {
             auto plan = std::make_shared<std::string>();
             app.add_option("PLAN", *plan, "Path to the plan file")->required()->type_name("");
@@ -23,13 +25,15 @@ Command command(const std::string& name, const std::string& summary, Operation o
 }  // namespace
 
 Command up_command() {
-  return command("up", "Start the plan's servers on this host", rehearsal::start_local_cluster);
+  return make_local_cluster_command(
+      "up", "Start the plan's servers on this host", rehearsal::start_local_cluster);
 }
 
 Command down_command() {
-  return command("down",
-                 "Stop the plan's servers on this host and delete their directories",
-                 rehearsal::stop_local_cluster);
+  return make_local_cluster_command(
+      "down",
+      "Stop the plan's servers on this host and delete their directories",
+      rehearsal::stop_local_cluster);
 }
 
 }  // namespace cli

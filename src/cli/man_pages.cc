@@ -19,7 +19,7 @@ namespace cli {
 namespace {
 
 // Escapes one line of text.
-std::string roff(const std::string& text) {
+std::string escape_roff(const std::string& text) {
   static const std::map<char, std::string> kEscapes = {
       {'\\', "\\e"}, {'-', "\\-"}, {'\'', "\\(aq"}, {'`', "\\(ga"}, {'~', "\\(ti"}};
   std::string escaped = text.starts_with(".") ? "\\&" : "";
@@ -29,7 +29,7 @@ std::string roff(const std::string& text) {
 }
 
 std::string man_item(const std::string& term, const std::string& description) {
-  return fmt::format(".TP\n\\fB{}\\fR\n{}\n", roff(term), roff(description));
+  return fmt::format(".TP\n\\fB{}\\fR\n{}\n", escape_roff(term), escape_roff(description));
 }
 
 std::string man_header(const std::string& name,
@@ -38,11 +38,11 @@ std::string man_header(const std::string& name,
   return fmt::format(
       ".TH {} 1 \"\" \"natsctl {}\" \"natsctl manual\"\n.nh\n.ad l\n"
       ".SH NAME\n{} \\- {}\n.SH SYNOPSIS\n{}\n",
-      roff(name),
+      escape_roff(name),
       base::kNatsctlVersion,
-      roff(name),
-      roff(summary),
-      roff(synopsis));
+      escape_roff(name),
+      escape_roff(summary),
+      escape_roff(synopsis));
 }
 
 // Returns the arguments, and a section for each group of options.
@@ -78,9 +78,9 @@ std::string command_man_page(const CLI::App& command) {
 
 std::string main_man_page(const CLI::App& app) {
   auto text = man_header("natsctl", "upgrade NATS clusters", "natsctl [OPTIONS] COMMAND ...");
-  text += ".SH DESCRIPTION\n" + roff(app.get_description()) + "\n.PP\n.nf\n";
+  text += ".SH DESCRIPTION\n" + escape_roff(app.get_description()) + "\n.PP\n.nf\n";
   for (const auto& line : base::split(app.get_footer(), '\n'))
-    text += roff(line) + "\n";
+    text += escape_roff(line) + "\n";
   text += ".fi\n.SH COMMANDS\n";
   for (const auto& command : command_table())
     text += man_item("natsctl-" + command.name + "(1)", command.summary);

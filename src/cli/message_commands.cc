@@ -62,7 +62,7 @@ net::ClientOptions connect_options(const Globals& globals, const TrafficOptions&
 }
 
 // Replaces "{n}" in a text with the message number.
-std::string numbered(const std::string& text, int number) {
+std::string expand_message_number(const std::string& text, int number) {
   const auto at = text.find("{n}");
   return at == std::string::npos
              ? text
@@ -85,6 +85,7 @@ int sub(const Globals& globals, const TrafficOptions& options) {
     }
   };
   subscription.on_status = [](const std::string& text) { print_error(text); };
+
   const auto result = net::subscribe(connect_options(globals, options),
                                      options.subject,
                                      options.queue,
@@ -103,7 +104,7 @@ int pub(const Globals& globals, const TrafficOptions& options) {
   const auto next = [&]() -> std::optional<std::string> {
     if (number == count) return {};
     if (number > 0 && !clock->wait(*interval, globals.graceful())) return {};
-    return numbered(options.data, ++number);
+    return expand_message_number(options.data, ++number);
   };
   if (auto sent = net::publish(settings, options.subject, next, globals.graceful()); !sent) {
     return fail(sent.error(), run::kInternalError);

@@ -13,7 +13,7 @@ namespace cli {
 
 namespace {
 
-Command command(const std::string& name, const std::string& summary, bool add) {
+Command make_temp_node_command(const std::string& name, const std::string& summary, bool add) {
   return {name, summary, [add](CLI::App& app) -> Run {
             auto options = std::make_shared<upgrade::TempNodeOptions>();
             add_cluster_options(app, options->source);
@@ -27,12 +27,12 @@ Command command(const std::string& name, const std::string& summary, bool add) {
 }  // namespace
 
 Command add_temp_node_command() {
-  return command(
+  return make_temp_node_command(
       "add-temp-node", "Start the temporary node and wait until it has joined the cluster", true);
 }
 
 Command remove_temp_node_command() {
-  return command("remove-temp-node", "Drain and remove the temporary node", false);
+  return make_temp_node_command("remove-temp-node", "Drain and remove the temporary node", false);
 }
 
 }  // namespace cli

@@ -29,12 +29,14 @@ int run_operation(Globals globals, upgrade::UpgradeOptions options) {
   const auto& version = result.installed_version;
   if (version.empty() || options.source.playbook != "restart" || !options.source.only.empty())
     return result.exit_code;
+
   options.source.playbook = "rolling";
   options.source.to = version;
   auto& arguments = globals.arguments;
   if (const auto command = std::ranges::find(arguments, "restart"); command != arguments.end())
     *command = "upgrade";
   arguments.insert(arguments.end(), {"--to", version});
+
   if (options.yes && !is_same_series(result.planned_version, version)) {
     output::print_error(
         "--yes does not cover switching to a different minor version. To continue, run: " +

@@ -27,11 +27,13 @@ base::Result<AuthCallouts> find_auth_callouts(const cluster::Poller& poller) {
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.varz) nodes.push_back(node);
   }
+
   const auto options =
       base::Json::object({{"subscriptions", true}, {"test", std::string(kAuthCalloutSubject)}});
   const auto responses = base::map_concurrently(nodes, kMaxThreads, [&](const std::string& node) {
     return poller.request(node, cluster::MonitoringEndpoint::subsz, options);
   });
+
   AuthCallouts services;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (!responses[i]) return base::Error(responses[i].error()).in(nodes[i]);

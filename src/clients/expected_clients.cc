@@ -162,6 +162,7 @@ void ExpectedClients::add(const Clients& leaving,
   const bool is_first =
       std::ranges::none_of(groups_, [](const auto& at) { return at.second.initial > 0; });
   fleets_.detect(all);
+
   std::map<Key, Presence> current;
   std::map<Key, base::WallTime> newest;
   for (const auto& client : all) {
@@ -173,6 +174,7 @@ void ExpectedClients::add(const Clients& leaving,
     groups_[key].note_topics(client);
     if (is_first) ++groups_[key].initial;
   }
+
   std::set<Key> begun;  // a later call for the same server lists its clients again
   for (const auto& client : leaving) {
     if (!is_tracked(client)) continue;
@@ -184,6 +186,7 @@ void ExpectedClients::add(const Clients& leaving,
       group.expected = current[key];
       group.since = time;
     }
+
     const bool is_young = time - client.start < kShortLife;
     if (is_new) {
       begun.insert(key);
@@ -211,6 +214,7 @@ ExpectedClients::End ExpectedClients::note_end(const nats::ConnInfo& closed) {
     group.has_short_lived |= group.aftermath.short_lived > group.normal_churn();
     return End::other;
   }
+
   // Also check for delivered messages, since the client may have unsubscribed before closing.
   const bool was_subscriber = closed.subscriptions > 0 || closed.out_msgs > 0;
   const bool has_reacted = was_subscriber && group.since - closed.start >= kMinServiceAge &&
@@ -259,6 +263,7 @@ void ExpectedClients::update(const Clients& connections) {
     group.present = {};
     group.aftermath = {};
   }
+
   fleets_.detect(connections);
   std::map<Key, int> finished;
   Clients rejected;
@@ -276,6 +281,7 @@ void ExpectedClients::update(const Clients& connections) {
       if (end == End::own_accord && !is_churn) ++group.aftermath.finished;
       continue;
     }
+
     auto& group = groups_[key_of(client)];
     group.account = client.account;
     group.note_topics(client);
@@ -283,6 +289,7 @@ void ExpectedClients::update(const Clients& connections) {
     if (client.start <= group.disconnect.newest) ++group.aftermath.stayed;
     group.was_seen = true;
   }
+
   const auto newcomers = count_newcomers();
   for (auto& [key, group] : groups_) {
     if (group.state == State::untouched || group.state == State::back) continue;
@@ -298,6 +305,7 @@ void ExpectedClients::update(const Clients& connections) {
       group.lost = 0;
     }
   }
+
   find_successors(newcomers);
 }
 

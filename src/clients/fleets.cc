@@ -37,7 +37,7 @@ std::string mask_serial(std::string_view word) {
 }
 
 // Returns "meter*" for "meter17", and "fleet" for a serial number, UUID or MAC address.
-std::string pattern_of(std::string_view name) {
+std::string fleet_name_pattern(std::string_view name) {
   if (name.starts_with("unnamed@")) return "unnamed@*";
   if (name.find(':') == 2 && has_only(name, std::string(kHexDigits) + ":*")) return "fleet";
   std::string pattern;
@@ -53,11 +53,11 @@ std::string pattern_of(std::string_view name) {
   return pattern;
 }
 
-std::set<std::string> topics_of(const nats::ConnInfo& client) {
+std::set<std::string> subject_prefix_patterns(const nats::ConnInfo& client) {
   std::set<std::string> topics;
   for (const auto& subject : client.subscriptions_list) {
     if (!subject.starts_with("_INBOX"))
-      topics.insert(pattern_of(subject.substr(0, subject.find_first_of(kSeparators))));
+      topics.insert(fleet_name_pattern(subject.substr(0, subject.find_first_of(kSeparators))));
   }
   return topics;
 }
@@ -70,8 +70,8 @@ void Fleets::detect(const std::vector<nats::ConnInfo>& clients) {
     if (client.stop || !cluster::has_attempted_auth(client) || cluster::is_leaf_node(client))
       continue;
     const auto name = cluster::application_name(client);
-    const Key key(pattern_of(name), client.account, client.lang);
-    auto topics = topics_of(client);
+    const Key key(fleet_name_pattern(name), client.account, client.lang);
+    auto topics = subject_prefix_patterns(client);
     if (topics.empty()) topics.emplace();
     for (const auto& topic : topics) {
       auto& names = names_by_topic[key][topic];
@@ -85,16 +85,16 @@ void Fleets::detect(const std::vector<nats::ConnInfo>& clients) {
 std::string Fleets::name_of(const nats::ConnInfo& client) const {
   auto name = cluster::application_name(client);
   if (topics_.empty()) return name;
-  const auto fleet = topics_.find({pattern_of(name), client.account, client.lang});
+  const auto fleet = topics_.find({fleet_name_pattern(name), client.account, client.lang});
   if (fleet == topics_.end()) return name;
-  const auto topics = topics_of(client);
+  const auto topics = subject_prefix_patterns(client);
   const auto is_shared = [&](const auto& topic) { return fleet->second.contains(topic); };
   return topics.empty() || std::ranges::any_of(topics, is_shared) ? std::get<0>(fleet->first)
                                                                   : name;
 }
 
 std::string Fleets::generalize(const std::string& application) const {
-  const auto pattern = pattern_of(application);
+  const auto pattern = fleet_name_pattern(application);
   const auto fleet = topics_.lower_bound({pattern, "", ""});
   return fleet != topics_.end() && std::get<0>(fleet->first) == pattern ? pattern : application;
 }

@@ -18,8 +18,9 @@ constexpr auto kTimeOfHistory = 2 * cluster::Deliveries::kWindow;
 constexpr auto kTimeOfSharing = std::chrono::seconds(5);
 constexpr std::size_t kMinRandomToken = 20;  // characters; a NUID has 22
 
-// An inbox also gets status messages, such as heartbeats, and may miss a message when its client reconnects.
-bool is_between(std::int64_t count, std::int64_t least, std::int64_t most) {
+// An inbox also gets status messages, such as heartbeats, and may miss a message when its client
+// reconnects.
+bool is_roughly_between(std::int64_t count, std::int64_t least, std::int64_t most) {
   const auto slack = 2 + count / 20;
   return count >= least - slack && count <= most + slack;
 }
@@ -31,7 +32,7 @@ struct Subscriber {
 };
 
 // Strips the serial number that nats.js appends to the inbox of an ordered consumer.
-std::string lasting_part(const nats::ConnInfo& client, const std::string& subject) {
+std::string strip_inbox_serial(const nats::ConnInfo& client, const std::string& subject) {
   const auto at = subject.find_last_not_of("0123456789");
   const bool has_serial = client.lang == "nats.js" && at != std::string::npos && subject[at] == '.';
   return has_serial ? subject.substr(0, at) : subject;
@@ -57,7 +58,7 @@ bool may_be_inbox(const ClientSnapshot& census,
 }
 
 // Returns the subscribers by account and subject.
-auto subscribers_in(const ClientSnapshot& census) {
+auto find_inbox_subscribers(const ClientSnapshot& census) {
   std::map<std::pair<std::string, std::string>, std::vector<Subscriber>> found;
   for (const auto& [node, clients] : census.clients) {
     for (const auto& client : clients) {
@@ -65,7 +66,7 @@ auto subscribers_in(const ClientSnapshot& census) {
       for (const auto& subscription : client.subscriptions_list_detail) {
         if (!may_be_inbox(census, client, subscription)) continue;
         found[{client.account.empty() ? "$G" : client.account,
-               lasting_part(client, subscription.subject)}]
+               strip_inbox_serial(client, subscription.subject)}]
             .push_back({&node, &client, &subscription});
       }
     }
@@ -86,8 +87,9 @@ void InboxHistory::add(const ClientSnapshot& census) {
   times_.emplace_back(census.requested, census.taken);
   for (; census.taken - times_.front().second > kTimeOfHistory; ++first_)
     times_.pop_front();
+
   std::set<const Inbox*> present;
-  for (const auto& [place, subscribers] : subscribers_in(census)) {
+  for (const auto& [place, subscribers] : find_inbox_subscribers(census)) {
     if (subscribers.size() > 1) continue;
     const auto& one = subscribers.front();
     auto& inbox = inboxes_[place.first][place.second];
@@ -102,6 +104,7 @@ void InboxHistory::add(const ClientSnapshot& census) {
       inbox.counts.push_back({number, connection, subscription.sid, subscription.msgs});
     present.insert(&inbox);
   }
+
   for (auto& [account, inboxes] : inboxes_) {
     for (auto& [subject, inbox] : inboxes) {
       if (!present.contains(&inbox) && inbox.at(number))
@@ -126,6 +129,7 @@ InboxHistory::Inboxes InboxHistory::silent_inboxes(const cluster::LostPull& lost
       std::ranges::find_if(times_, [&](const auto& time) { return time.first >= since; });
   if (inboxes == inboxes_.end() || first == times_.end() || first + 1 == times_.end())
     return silent;
+
   const auto census = first_ + static_cast<std::size_t>(first - times_.begin());
   for (const auto& [subject, inbox] : inboxes->second) {
     const auto fits_inbox = [this, &inbox = inbox](const auto& other) {
@@ -164,15 +168,18 @@ bool InboxHistory::fits(const Inboxes& inboxes, const cluster::Deliveries& deliv
       point.messages += count->messages;
     }
     if (point.subscriptions.size() < inboxes.size()) continue;
+
     if (point.subscriptions != anchor.subscriptions) {
       anchor = std::move(point);
       compared += std::exchange(in_period, 0);
       continue;
     }
+
     in_period = anchor.messages - point.messages;
     const auto unobserved =
         static_cast<std::int64_t>(deliveries.unobserved_since(times_[census - first_].first));
-    if (!is_between(in_period, anchor.least - point.most, anchor.most - point.least + unobserved))
+    if (!is_roughly_between(
+            in_period, anchor.least - point.most, anchor.most - point.least + unobserved))
       return false;
   }
   return std::cmp_greater_equal(compared + in_period, cluster::ConsumerWatch::kMinDeliveries);
@@ -198,11 +205,13 @@ std::vector<StalledClient> InboxHistory::identify(
     std::erase_if(fitting.back(),
                   [&](const Inbox* inbox) { return !fits({inbox}, pull.deliveries); });
   }
+
   std::vector<StalledClient> stalled;
   for (std::size_t i = 0; i < lost.size(); ++i) {
     if (times_.empty() ||
         times_.back().first - lost[i].since < cluster::ConsumerWatch::kPullRetryTime)
       continue;
+
     std::set<Connection> connections;
     for (const auto* inbox : fitting[i])
       connections.insert(inbox->counts.back().connection);
@@ -210,6 +219,7 @@ std::vector<StalledClient> InboxHistory::identify(
       return std::ranges::find_first_of(other, fitting[i]) != other.end();
     });
     if (std::ssize(connections) > consumers) continue;
+
     for (const auto* inbox : fitting[i].empty() ? find_sharing(lost[i], fitting) : fitting[i]) {
       if (!inbox->pulls_after_reconnect) continue;
       const auto& connection = inbox->counts.back().connection;

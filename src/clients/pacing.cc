@@ -35,7 +35,7 @@ std::map<AccountSubject, int> count_subscribers(const Connections& all) {
   return counts;
 }
 
-bool answers_servers(const nats::ConnInfo& client) {
+bool is_system_responder(const nats::ConnInfo& client) {
   return std::ranges::any_of(client.subscriptions_list, [](const std::string& subject) {
     return subject.starts_with("$SYS.REQ.");
   });
@@ -58,10 +58,11 @@ std::vector<nats::ConnInfo> choose_batch(const std::vector<nats::ConnInfo>& cand
     const auto total = subscribers.find(subject);
     return total == subscribers.end() || offline[subject] < std::max(1, total->second / 2);
   };
+
   std::vector<nats::ConnInfo> batch;
   for (const auto& client : candidates) {
     if (std::ssize(batch) == size) break;
-    if (answers_servers(client)) {
+    if (is_system_responder(client)) {
       if (batch.empty()) return {client};
       continue;
     }
@@ -84,6 +85,7 @@ std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
     if (was_closed_by_client(client) && *client.stop - client.start < kShortLife)
       short_lived.insert(application_of(client));
   }
+
   const auto subscribers = count_subscribers(all);
   const auto has_only_one = [&](const auto& subject) { return subscribers.at(subject) == 1; };
   std::vector<nats::ConnInfo> clients;
@@ -91,7 +93,7 @@ std::vector<nats::ConnInfo> find_safe_to_disconnect(const std::string& node,
     if (server != node || !is_application(client) || client.type == "mqtt") continue;
     if (now - client.start < kShortLife && short_lived.contains(application_of(client))) continue;
     const bool moves_well =
-        expected.has_reconnected(client) && has_pauses(client) && !answers_servers(client);
+        expected.has_reconnected(client) && has_pauses(client) && !is_system_responder(client);
     if (moves_well || std::ranges::none_of(subjects_of(client), has_only_one))
       clients.push_back(client);
   }
@@ -113,6 +115,7 @@ Arrivals find_arrivals(const std::string& node,
   std::multimap<decltype(identity_of({})), const nats::ConnInfo*> awaited;
   for (const auto& client : batch)
     awaited.emplace(identity_of(client), &client);
+
   Arrivals arrivals;
   for (const auto& connection : now) {
     if (old.contains(connection.id())) continue;
@@ -129,6 +132,7 @@ Arrivals find_arrivals(const std::string& node,
       arrivals.logging_in.insert(connection.id());
     }
   }
+
   for (const auto& [identity, client] : awaited)
     arrivals.missing.push_back(*client);
   return arrivals;

@@ -32,6 +32,7 @@ std::vector<std::string> groups_without_quorum(const Snapshot& now,
   const auto loses_quorum = [](std::ptrdiff_t size, std::ptrdiff_t lost) {
     return size > 2 && 2 * (size - lost) <= size;
   };
+
   std::map<std::string, std::ptrdiff_t> lost_by_domain;
   for (const auto& server : servers) {
     const auto* sample = now.find(server);
@@ -39,6 +40,7 @@ std::vector<std::string> groups_without_quorum(const Snapshot& now,
     const auto size = sample->jetstream->jsz.meta_cluster->cluster_size;
     if (loses_quorum(size, ++lost_by_domain[domain_of(*sample)])) names = {"the meta group"};
   }
+
   for (const auto& [key, group] : raft_groups(now)) {
     const auto lost = std::ranges::count_if(
         group.replicas, [&](const GroupReplica& one) { return servers.contains(one.node); });

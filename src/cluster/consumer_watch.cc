@@ -241,6 +241,7 @@ void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
   const std::lock_guard lock(mutex_);
   const auto groups = shared_raft_groups(now);
   if (std::exchange(groups_, groups) == groups) return;
+
   std::set<std::string> present;
   for (const auto& [group_key, group] : *groups) {
     const auto* leader = group.consumer.empty() ? nullptr : group.leader();
@@ -256,6 +257,7 @@ void ConsumerWatch::observe(const Snapshot& now, base::Time time) {
     update(tracked, group, *leader);
     present.insert(std::move(key));
   }
+
   for (auto& [key, tracked] : consumers_) {
     if (!present.contains(key)) note_absence(tracked, time);
   }

@@ -111,12 +111,14 @@ std::uint64_t max_acknowledged(const JetStreamBaseline& before,
   if (detail.config.retention != "workqueue" ||
       before.streams.at(stream.key()).has_expiring_consumer)
     return kAnyNumber;
+
   const auto prefix = stream.key() + "/";
   for (auto at = before.consumers.lower_bound(prefix);
        at != before.consumers.end() && at->first.starts_with(prefix);
        ++at) {
     if (!groups.contains(at->first)) return kAnyNumber;
   }
+
   std::uint64_t sum = 0;
   for (const auto* consumer : consumers_of(groups, stream)) {
     const auto* leader = consumer->leader();
@@ -137,6 +139,7 @@ std::uint64_t count_doubtful_removals(const JetStreamBaseline& baseline,
   const auto& before = baseline.streams.at(stream.key());
   const auto delivered = last_delivered_sequence(stream);
   const auto acknowledged = max_acknowledged(baseline, groups, stream);
+
   auto fewest = kAnyNumber;
   for (const auto& replica : stream.replicas) {
     const auto& now = replica.stream->state;
@@ -189,6 +192,7 @@ JetStreamBaseline make_later_baseline(const Snapshot& snapshot,
           previous->streams.at(key).removed + count_doubtful_removals(*previous, groups, group));
     now->second.is_in_doubt = compare_replicas(snapshot, groups, group).verdict() != Verdict::equal;
   }
+
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.jetstream)
       result.requests[sample.jetstream->jsz.server_id] = sample.jetstream->jsz.api.total;

@@ -80,6 +80,7 @@ std::uint64_t count_dead_letters(const RaftGroupView& stream,
                                  const RaftGroups& previous) {
   const auto* leader = stream.leader();
   if (!leader || leader->stream->config.retention == "limits") return 0;
+
   const auto& state = leader->stream->state;
   std::uint64_t count = 0;
   bool has_limit = false;
@@ -90,6 +91,7 @@ std::uint64_t count_dead_letters(const RaftGroupView& stream,
     if (consumer->num_redelivered > consumer->num_ack_pending)
       count = std::max(count, consumer->num_redelivered - consumer->num_ack_pending);
   }
+
   // A new consumer leader forgets dead letters, and since 2.11.4 they are not counted with
   // max_deliver 1.
   if (count == 0 && has_limit && keeps_finished_message(stream, previous)) count = 1;

@@ -145,6 +145,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   flow.leaderless_since =
       leader ? std::nullopt : std::optional(flow.leaderless_since.value_or(flow.seen));
   if (!leader) return note_silence(flow, time);
+
   const auto counter =
       leader->consumer ? leader->consumer->delivered.consumer_seq : leader->stream->state.last_seq;
   const auto previous = std::exchange(flow.leader, leader->node);
@@ -152,6 +153,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   // A new leader's first report may include progress made by the previous leader.
   if (previous.empty() || (has_advanced && previous == leader->node))
     flow.flowing_leader = leader->node;
+
   if (has_advanced && flow.is_unasked)
     flow.longest_break = std::max(flow.longest_break, flow.delay());
   const auto* consumer = leader->consumer;
@@ -162,6 +164,7 @@ void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   flow.backlog_since =
       has_backlog ? std::optional(flow.backlog_since.value_or(flow.seen)) : std::nullopt;
   if (!has_advanced) return note_silence(flow, time);
+
   if (flow.advances++ == 0) flow.first_advance = time;
   flow.last_advance = flow.seen = time;
   flow.step.reset();
@@ -173,6 +176,7 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
   const auto& flow = flows_.at(key);
   const auto silence = flow.seen - flow.last_advance;
   if (flow.has_exited || silence < kMinStall || flow.step.value_or("").empty()) return std::nullopt;
+
   const auto group = groups.find(key);
   const auto* leader = group == groups.end() ? nullptr : group->second.leader();
   std::optional<Evidence> evidence;
@@ -188,6 +192,7 @@ std::optional<Stall> FlowWatch::find_stall(const std::string& key, const RaftGro
     evidence = find_reason_to_deliver(*leader->consumer, may_skip);
   }
   if (!evidence) return std::nullopt;
+
   const bool has_moved =
       evidence->cause == Stall::Cause::no_deliveries && flow.leader != flow.flowing_leader;
   return Stall{.key = key,
@@ -216,6 +221,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
       update(at->second, group);
     }
   }
+
   // A group that no server reports is offline along with its only server, unmonitored, or deleted.
   for (auto at = flows_.begin(); at != flows_.end();) {
     const auto* server = at->second.is_reported ? nullptr : now.find(at->second.leader);
@@ -227,10 +233,12 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     at = is_deleted ? flows_.erase(at) : std::next(at);
   }
   update_delays(now);
+
   std::set<std::string> known;
   for (const auto& stall : std::exchange(stalls_, {})) {
     if (stall.cause != Stall::Cause::no_messages) known.insert(stall.key);
   }
+
   std::vector<std::string> news;
   std::set<std::string> leaderless;  // a stream precedes its consumers
   for (const auto& [key, flow] : flows_) {

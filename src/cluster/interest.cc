@@ -43,10 +43,10 @@ std::set<std::string> common_accounts(const std::map<std::string, Interest>& ser
 
 // Returns whether `peer` does not know a subscription of `server`. False if they are not connected,
 // which the conditions full-mesh and gateways-connected cover.
-bool is_unknown(const Interest& server,
-                const Interest& peer,
-                const Subscription& subscription,
-                const std::set<std::string>& gateway_accounts) {
+bool is_unknown_to_peer(const Interest& server,
+                        const Interest& peer,
+                        const Subscription& subscription,
+                        const std::set<std::string>& gateway_accounts) {
   if (!peer.accounts.contains(subscription.account)) return false;
   if (const auto route = peer.of_others.find(server.server_id); route != peer.of_others.end())
     return !route->second.contains(subscription) &&
@@ -67,7 +67,7 @@ std::set<MissingInterest> missing_interest(const std::map<std::string, Interest>
     for (const auto& [other, peer] : servers) {
       if (at == other) continue;
       for (const auto& [subscription, subscribers] : server.own) {
-        if (!is_unknown(server, peer, subscription, gateway_accounts) ||
+        if (!is_unknown_to_peer(server, peer, subscription, gateway_accounts) ||
             may_be_filtered(servers, subscription.subject))
           continue;
         for (const auto& subscriber : subscribers)

@@ -48,11 +48,13 @@ LeaderMoves moves_before_stop(const Snapshot& now,
   const auto rank = [&](const std::string& name) {
     return std::pair(urgency[name], received[name]);
   };
+
   std::vector<const RaftGroupView*> led;
   for (const auto& [key, group] : groups) {
     const auto* leader = group.leader();
     if (leader && leader->node == node && !leader->replicas().empty()) led.push_back(&group);
   }
+
   LeaderMoves moves;
   for (const auto* group : led) {
     if (supports_placement(now, node)) {
@@ -76,9 +78,11 @@ std::map<std::string, int> count_leaders(const std::vector<const RaftGroupView*>
 LeaderMoves moves_to_balance(const Snapshot& now, std::vector<const RaftGroupView*> groups) {
   std::erase_if(groups, [](const auto* group) { return !group->leader(); });
   if (groups.empty()) return {};
+
   auto counts = count_leaders(groups);
   const double mean = static_cast<double>(groups.size()) / static_cast<double>(counts.size());
   const double limit = std::max(std::ceil(mean), mean * kMaxLeadersOverMean);
+
   std::stable_partition(
       groups.begin(), groups.end(), [](const auto* group) { return !is_in_use(*group); });
   LeaderMoves moves;

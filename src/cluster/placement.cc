@@ -18,18 +18,18 @@ constexpr const char* kTagWithoutStreams = "!jetstream";
 
 using Releases = std::set<std::string>;
 
-bool one_has(const Releases& releases, const rules::Change& change) {
+bool any_version_has(const Releases& releases, const rules::Change& change) {
   return std::ranges::any_of(releases, [&](const auto& one) { return change.is_in(one); });
 }
 
-bool one_lacks(const Releases& releases, const rules::Change& change) {
+bool any_version_is_missing(const Releases& releases, const rules::Change& change) {
   return std::ranges::any_of(releases, [&](const auto& one) { return change.is_missing_in(one); });
 }
 
 // Returns whether any of the versions includes the `first` change but not the `second`.
-bool one_is_between(const Releases& releases,
-                    const rules::Change& first,
-                    const rules::Change& second) {
+bool any_version_is_between(const Releases& releases,
+                            const rules::Change& first,
+                            const rules::Change& second) {
   return std::ranges::any_of(
       releases, [&](const auto& one) { return first.is_in(one) && second.is_missing_in(one); });
 }
@@ -43,22 +43,23 @@ Releases running_releases(const Snapshot& now) {
 }
 
 bool recovers_earlier_replica_count(const Releases& releases) {
-  return one_lacks(releases, rules::kSnapshotAfterUpdate) ||
-         one_is_between(
+  return any_version_is_missing(releases, rules::kSnapshotAfterUpdate) ||
+         any_version_is_between(
              releases, rules::kNoSnapshotAfterUpdate211, rules::kRecoversFinalCount211) ||
-         one_is_between(releases, rules::kNoSnapshotAfterUpdate212, rules::kRecoversFinalCount212);
+         any_version_is_between(
+             releases, rules::kNoSnapshotAfterUpdate212, rules::kRecoversFinalCount212);
 }
 
 // Returns the bytes that the servers count for a replica when they place it.
-std::uint64_t reserved_by(const nats::StreamSettings& stream) {
+std::uint64_t reserved_bytes(const nats::StreamSettings& stream) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(stream.max_bytes, 0));
 }
 
-std::uint64_t reserved_on(const nats::Jsz& jsz, const std::string& storage) {
+std::uint64_t total_reserved_bytes(const nats::Jsz& jsz, const std::string& storage) {
   std::uint64_t bytes = 0;
   for (const auto& account : jsz.account_details) {
     for (const auto& stream : account.stream_detail)
-      bytes += stream.config.storage == storage ? reserved_by(stream.config) : 0;
+      bytes += stream.config.storage == storage ? reserved_bytes(stream.config) : 0;
   }
   return bytes;
 }
@@ -71,11 +72,11 @@ bool has_placement_tags(const Sample& sample, const nats::StreamSettings& stream
          });
 }
 
-bool remains(const std::string& holder, const ReplicaRequest& request) {
+bool keeps_its_replica(const std::string& holder, const ReplicaRequest& request) {
   return holder != request.leaving && (request.source.empty() || holder == request.source);
 }
 
-const nats::StreamDetail& detail_of(const RaftGroupView& group) {
+const nats::StreamDetail& stream_detail_of(const RaftGroupView& group) {
   return *group.replicas.front().stream;
 }
 
@@ -89,42 +90,48 @@ Placement::Placement(const plan::Plan& plan, const Snapshot& now, const Baseline
   for (const auto& [key, group] : raft_groups(now)) {
     if (!group.consumer.empty()) continue;
     room_for(group).reserved_by_account[group.account] +=
-        reserved_by(detail_of(group).config) *
+        reserved_bytes(stream_detail_of(group).config) *
         static_cast<std::uint64_t>(group.expected_replicas());
   }
 }
 
 std::string Placement::find_defect(const RaftGroupView& group, int replicas) const {
-  const auto& stream = detail_of(group);
+  const auto& stream = stream_detail_of(group);
   const auto of_consumer = [&](const nats::ConsumerDetail& consumer) -> std::string {
     const auto& config = consumer.config;
     if (config.durable_name.empty()) return {};
     if ((config.mem_storage || stream.config.storage == "memory") &&
-        one_lacks(during_run_, rules::kMemoryConsumerCatchesUp))
+        any_version_is_missing(during_run_, rules::kMemoryConsumerCatchesUp))
       return "on 2.9, a restarted replica of an in-memory consumer does not catch up";
     if (std::min(replicas, nats::replicas_of(config, stream.config)) == 1 &&
-        one_lacks(running_, rules::kScaledConsumerReplicates))
+        any_version_is_missing(running_, rules::kScaledConsumerReplicates))
       return "before 2.9.16, scaling up a consumer redelivers acknowledged messages";
     return {};
   };
   if (const auto* consumer = group.replicas.front().consumer) return of_consumer(*consumer);
+
   // Seen in three rollbacks from 2.10.29 to 2.9.25. A rollback's plan still names the newer
   // version.
-  if (stream.config.max_msgs_per_subject > 0 && one_has(running_, rules::kBinaryStreamSnapshots) &&
-      one_lacks(during_run_, rules::kBinaryStreamSnapshots))
+  if (stream.config.max_msgs_per_subject > 0 &&
+      any_version_has(running_, rules::kBinaryStreamSnapshots) &&
+      any_version_is_missing(during_run_, rules::kBinaryStreamSnapshots))
     return "a new key-value bucket replica on 2.9 may never catch up with a leader on a newer "
            "version";
   // See the compatibility rule raft-delete-range.
-  if (!stream.config.mirror.is_null() && one_lacks(during_run_, rules::kReadsDeleteRanges) &&
-      one_has(during_run_, rules::kWritesDeleteRanges))
+  if (!stream.config.mirror.is_null() &&
+      any_version_is_missing(during_run_, rules::kReadsDeleteRanges) &&
+      any_version_has(during_run_, rules::kWritesDeleteRanges))
     return "a mirror with a replica on 2.15 can cause servers older than 2.14 to panic";
+
   for (const auto& replica : group.replicas) {
     for (const auto& consumer : replica.stream->consumer_detail) {
-      if (one_is_between(during_run_, rules::kAsyncMetaSnapshots, rules::kSnapshotsKeepConsumers))
+      if (any_version_is_between(
+              during_run_, rules::kAsyncMetaSnapshots, rules::kSnapshotsKeepConsumers))
         return "2.12.5 can lose a stream's consumers when the stream is scaled";
       if (auto defect = of_consumer(consumer); !defect.empty()) return defect;
     }
   }
+
   // An in-memory R1 stream is scaled despite this defect, because a restart would lose its data.
   if ((replicas == 1 && stream.config.storage == "memory") ||
       !recovers_earlier_replica_count(running_))
@@ -140,7 +147,7 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
   Servers holders;
   const bool is_stream = group.consumer.empty();
   for (const auto& replica : group.replicas) {
-    if (remains(replica.node, request)) holders.push_back(&now_.nodes.at(replica.node));
+    if (keeps_its_replica(replica.node, request)) holders.push_back(&now_.nodes.at(replica.node));
   }
   const auto added = request.count - group.expected_replicas() + (request.leaving.empty() ? 0 : 1);
   const auto takers = find_eligible_servers(group, request);
@@ -152,14 +159,16 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
                      request.count)
                : request.successor + " is missing the stream's placement tags";
   }
+
   // Only replicated groups count as Raft groups, so scaling up an R1 group also adds one on its
   // current server.
   auto growing = request.count > 1 && added > 0 ? takers : Servers();
   if (request.count > 1 && group.expected_replicas() == 1)
     growing.insert(growing.end(), holders.begin(), holders.end());
-  const auto& consumers = detail_of(group).consumer_detail;
+  const auto& consumers = stream_detail_of(group).consumer_detail;
   const auto follows = [](const auto& consumer) { return consumer.config.num_replicas == 0; };
   const std::int64_t groups = 1 + (is_stream ? std::ranges::count_if(consumers, follows) : 0);
+
   auto obstacle = check_raft_groups(growing, groups);
   holders.insert(holders.end(), takers.begin(), takers.end());
   if (is_stream && obstacle.empty()) obstacle = check_zones(group, request, holders);
@@ -169,17 +178,18 @@ std::string Placement::reserve(const RaftGroupView& group, const ReplicaRequest&
     if (obstacle.empty()) obstacle = reserve_max_bytes(group, takers, added);
   }
   if (!obstacle.empty()) return obstacle;
+
   for (const auto* server : growing)
     added_groups_[server->node] += groups;
   if (!is_stream || added <= 0) return {};
   auto& room = room_for(group);
-  const auto& detail = detail_of(group);
+  const auto& detail = stream_detail_of(group);
   for (const auto* server : takers)
     room.added_by_server[server->node] += detail.state.bytes;
   if (!request.leaving.empty()) return {};  // a move frees the old replica's storage
   room.added_by_account[group.account] += detail.state.bytes * static_cast<std::uint64_t>(added);
   room.reserved_by_account[group.account] +=
-      reserved_by(detail.config) * static_cast<std::uint64_t>(added);
+      reserved_bytes(detail.config) * static_cast<std::uint64_t>(added);
   return {};
 }
 
@@ -190,10 +200,10 @@ Placement::Servers Placement::find_eligible_servers(const RaftGroupView& group,
   Servers takers;
   for (const auto& [node, sample] : now_.nodes) {
     const bool is_free =
-        !group.replica_on(node) || (node != request.leaving && !remains(node, request));
+        !group.replica_on(node) || (node != request.leaving && !keeps_its_replica(node, request));
     if (sample.jetstream && is_clustered(sample) && is_free && plan_.cluster_of(node) == cluster &&
         (!is_for_successor || node == request.successor) &&
-        has_placement_tags(sample, detail_of(group).config))
+        has_placement_tags(sample, stream_detail_of(group).config))
       takers.push_back(&sample);
   }
   return takers;
@@ -205,8 +215,9 @@ std::string Placement::check_zones(const RaftGroupView& group,
   const auto prefix = base::lower(group.replicas.front().sample->jsz.config.unique_tag);
   const auto has_prefix = [&](const std::string& tag) { return tag.starts_with(prefix); };
   if (prefix.empty() ||
-      std::ranges::any_of(detail_of(group).config.placement["tags"].texts(), has_prefix))
+      std::ranges::any_of(stream_detail_of(group).config.placement["tags"].texts(), has_prefix))
     return {};
+
   std::erase_if(servers, [](const Sample* server) { return !server->varz; });
   std::set<std::string> zones;
   for (const auto* server : servers) {
@@ -238,7 +249,7 @@ std::string Placement::check_space(const RaftGroupView& stream, const Servers& t
     const auto& jsz = server->jetstream->jsz;
     const auto needed = (in_memory ? jsz.memory : jsz.storage) +
                         room_for(stream).added_by_server[server->node] +
-                        detail_of(stream).state.bytes;
+                        stream_detail_of(stream).state.bytes;
     if (!fits_limit(needed, in_memory ? jsz.config.max_memory : jsz.config.max_storage))
       return fmt::format(
           "not enough JetStream {} on {}", in_memory ? "memory" : "disk space", server->node);
@@ -252,14 +263,15 @@ std::string Placement::check_account(const RaftGroupView& stream,
                                      const ReplicaRequest& request,
                                      int added) {
   const bool in_memory = stream.is_in_memory();
-  const auto& detail = detail_of(stream);
+  const auto& detail = stream_detail_of(stream);
   auto& room = room_for(stream);
   const auto count = static_cast<std::uint64_t>(added);
   const auto bytes = room.added_by_account[stream.account] + detail.state.bytes * count;
   // Reservations depend on the replica count, which a move does not change.
   const auto reserves =
-      reserved_by(detail.config) *
+      reserved_bytes(detail.config) *
       static_cast<std::uint64_t>(std::max(0, request.count - stream.expected_replicas()));
+
   for (const auto& account : stream.replicas.front().sample->jsz.account_details) {
     // 0: the account has tiers, whose limits only the JetStream API reports.
     const auto limit = in_memory ? account.reserved_memory : account.reserved_storage;
@@ -274,20 +286,23 @@ std::string Placement::check_account(const RaftGroupView& stream,
 
 // A server accepts a replica only if it has enough unreserved storage for the stream's max_bytes.
 std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers takers, int added) {
-  const auto& config = detail_of(stream).config;
-  const auto bytes = reserved_by(config);
+  const auto& config = stream_detail_of(stream).config;
+  const auto bytes = reserved_bytes(config);
   if (bytes == 0) return {};
+
   const bool in_memory = stream.is_in_memory();
   auto& reserved = room_for(stream).reserved_by_server;
   std::erase_if(takers, [&](const Sample* server) {
     const auto& jsz = server->jetstream->jsz;
-    if (!reserved.contains(server->node)) reserved[server->node] = reserved_on(jsz, config.storage);
+    if (!reserved.contains(server->node))
+      reserved[server->node] = total_reserved_bytes(jsz, config.storage);
     const auto taken = std::max(reserved[server->node], in_memory ? jsz.memory : jsz.storage);
     return taken + bytes > (in_memory ? jsz.config.max_memory : jsz.config.max_storage);
   });
   if (std::ssize(takers) < added)
     return fmt::format("too few servers can reserve the configured max_bytes of {}",
                        base::format_bytes(bytes));
+
   std::ranges::sort(takers, {}, [&](const Sample* server) { return reserved[server->node]; });
   takers.resize(static_cast<std::size_t>(added));
   for (const auto* server : takers)
@@ -298,8 +313,8 @@ std::string Placement::reserve_max_bytes(const RaftGroupView& stream, Servers ta
 // See the compatibility rule desired-state.
 std::string scaling_obstacle(const Snapshot& now) {
   const auto running = running_releases(now);
-  if (!one_lacks(running, rules::kReadsDesiredState) ||
-      !one_has(running, rules::kScalesByDesiredState))
+  if (!any_version_is_missing(running, rules::kReadsDesiredState) ||
+      !any_version_has(running, rules::kScalesByDesiredState))
     return {};
   return fmt::format(
       "while the cluster runs a mix of {}, scaling can leave a stream with two leaders",

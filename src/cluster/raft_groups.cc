@@ -20,10 +20,10 @@ const nats::RaftGroup* find_raft_group(const GroupReplica& replica) {
 }
 
 // Samples are sorted by name, so each group usually follows the previous one in `groups`.
-void add_all(RaftGroups& groups,
-             const std::string& domain,
-             const std::string& node,
-             const JetStreamSample& sample) {
+void add_server_replicas(RaftGroups& groups,
+                         const std::string& domain,
+                         const std::string& node,
+                         const JetStreamSample& sample) {
   auto next = groups.begin();
   const auto add = [&](const std::string& key, const std::string& account, GroupReplica replica) {
     if (next == groups.end() || next->first != key) next = groups.try_emplace(next, key);
@@ -38,6 +38,7 @@ void add_all(RaftGroups& groups,
     }
     group.replicas.push_back(std::move(replica));
   };
+
   std::string key;
   for (const auto& account : sample.jsz.account_details) {
     for (const auto& stream : account.stream_detail) {
@@ -51,7 +52,8 @@ void add_all(RaftGroups& groups,
   }
 }
 
-const std::shared_ptr<const JetStreamSample>& data_of(const Sample& sample, SampleSelection which) {
+const std::shared_ptr<const JetStreamSample>& select_jetstream_sample(const Sample& sample,
+                                                                      SampleSelection which) {
   return which == SampleSelection::latest ? sample.jetstream : sample.jetstream_before;
 }
 
@@ -192,7 +194,8 @@ bool RaftGroupView::is_forming() const {
 RaftGroups raft_groups(const Snapshot& snapshot, SampleSelection which) {
   RaftGroups groups;
   for (const auto& [node, sample] : snapshot.nodes) {
-    if (const auto& data = data_of(sample, which)) add_all(groups, domain_of(sample), node, *data);
+    if (const auto& data = select_jetstream_sample(sample, which))
+      add_server_replicas(groups, domain_of(sample), node, *data);
   }
   return groups;
 }
@@ -211,7 +214,7 @@ std::shared_ptr<const RaftGroups> RaftGroupCache::of(const Snapshot& snapshot,
                                                      SampleSelection which) {
   std::vector<std::shared_ptr<const JetStreamSample>> samples;
   for (const auto& [node, sample] : snapshot.nodes) {
-    if (const auto& data = data_of(sample, which)) samples.push_back(data);
+    if (const auto& data = select_jetstream_sample(sample, which)) samples.push_back(data);
   }
   const std::lock_guard lock(mutex_);
   if (const auto at = std::ranges::find(entries_, samples, &Entry::samples); at != entries_.end()) {
@@ -323,6 +326,7 @@ StreamBaseline make_stream_baseline(const RaftGroupView& stream, const GroupRepl
     });
   };
   const auto gives_up = [](const auto& consumer) { return consumer.config.max_deliver > 0; };
+
   const auto& state = leader.stream->state;
   return {.messages = state.messages,
           .first_seq = state.first_seq,
@@ -372,6 +376,7 @@ JetStreamBaseline make_jetstream_baseline(const Snapshot& snapshot) {
     const auto now = leader->sample->jsz.now;
     if (result.taken == base::WallTime() || now < result.taken) result.taken = now;
   }
+
   for (const auto& [node, sample] : snapshot.nodes) {
     const auto* meta = led_meta_group(sample);
     if (!meta) continue;

@@ -81,9 +81,9 @@ std::uint64_t count_awaited(const nats::StreamDetail& stream) {
   for (const auto& consumer : stream.consumer_detail)
     consumers.push_back(&consumer);
   const auto undelivered = count_undelivered(stream);
-  const bool has_all =
+  const bool has_all_messages =
       stream.config.retention == "workqueue" && undelivered <= stream.state.messages;
-  return std::max(count_pending(consumers), has_all ? undelivered : 0);
+  return std::max(count_pending(consumers), has_all_messages ? undelivered : 0);
 }
 
 // Explains why a replica of a work queue or interest stream may keep messages that others removed.
@@ -108,10 +108,11 @@ class KeptMessages {
       }
       most = std::max(most, count);
     }
+
     if (!has_limit) return 0;
-    if (!first()) return most + most_delivered_messages(stream_);
-    const auto before = first()->streams.find(stream_.stream_key());
-    return most + (before == first()->streams.end() ? 0 : before->second.delivered);
+    if (!initial_baseline()) return most + most_delivered_messages(stream_);
+    const auto before = initial_baseline()->streams.find(stream_.stream_key());
+    return most + (before == initial_baseline()->streams.end() ? 0 : before->second.delivered);
   }
 
   // Returns whether replicas may differ by any number of messages. For example, when a consumer of
@@ -125,7 +126,7 @@ class KeptMessages {
   }
 
  private:
-  const JetStreamBaseline* first() const {
+  const JetStreamBaseline* initial_baseline() const {
     if (!run_.before) return nullptr;
     const auto at = run_.before->find(kWholeCluster);
     return at == run_.before->end() || !at->second.jetstream ? nullptr : &*at->second.jetstream;
@@ -156,9 +157,9 @@ class KeptMessages {
     if (nats::is_internal(*stream_.replicas.front().stream) ||
         std::ranges::any_of(consumers_of(groups_, stream_), is_new))
       return true;
-    if (!first()) return false;
+    if (!initial_baseline()) return false;
     const auto prefix = stream_.stream_key() + "/";
-    const auto& known = first()->consumers;
+    const auto& known = initial_baseline()->consumers;
     for (auto at = known.lower_bound(prefix); at != known.end() && at->first.starts_with(prefix);
          ++at) {
       if (!groups_.contains(at->first)) return true;
@@ -183,6 +184,7 @@ class KeptMessages {
                return consumer->delivered.stream_seq + state.messages >= state.last_seq;
              });
     };
+
     // Messages that match no filter still use up a sequence number.
     const bool may_skip =
         std::ranges::all_of(stream_.replicas.front().stream->consumer_detail, has_filter);
@@ -289,6 +291,7 @@ class ReplicaComparer {
                       other.now.node,
                       counters(other.now).last_seq);
     }
+
     // Under load, a shift is visible only if no message arrived between the two servers' samples.
     if (is_shifted(one.now, other.now) && is_shifted(one.previous, other.previous)) {
       damage_.is_shifted = true;
@@ -298,6 +301,7 @@ class ReplicaComparer {
       lacking = std::max(lacking, std::min(behind, counters(other.now).messages));
     }
     if (lacking == 0) lacking = count_idle_difference(one, other);
+
     auto& verdict = result_.replicas.at(node);
     if (lacking > 0) {
       verdict = Verdict::different;
@@ -305,7 +309,7 @@ class ReplicaComparer {
     } else if (keeps_removed_messages(other, one.previous)) {
       verdict = std::max(verdict, Verdict::unknown);
       result_.unsettled[other.now.node] = "still holds messages that " + node + " has removed";
-    } else if (!has_all(one, other)) {
+    } else if (!has_all_messages(one, other)) {
       verdict = std::max(verdict, Verdict::unknown);
     }
   }
@@ -318,6 +322,7 @@ class ReplicaComparer {
     const auto now = count_missing_messages(one.now, other.now);
     if (before.value_or(across) > 0 && now.value_or(across) > 0)
       return std::max({across, before.value_or(0), now.value_or(0)});
+
     // Limits remove the oldest messages on all replicas, so a later sample of `other` should not
     // start before an earlier sample of `one`.
     const bool starts_later = one.now.stream->config.retention == "limits" &&
@@ -355,6 +360,7 @@ class ReplicaComparer {
         (own.messages == more.messages && own.first_seq < more.first_seq) ||
         may_have_expired_more(one.now, other.now))
       return 0;
+
     const auto lacking = more.messages - own.messages;
     if (!is_queue_) return std::max<std::uint64_t>(lacking, 1);
     // Each consumer leader counts pending messages on its own replica of the stream.
@@ -384,7 +390,7 @@ class ReplicaComparer {
     return keeps && !kept_.may_be_any_number();
   }
 
-  bool has_all(const ReplicaSamples& one, const ReplicaSamples& other) const {
+  bool has_all_messages(const ReplicaSamples& one, const ReplicaSamples& other) const {
     if (counters(one.now).last_seq < counters(other.previous).last_seq) return false;
     if (counters(other.now).messages == 0) return true;
     if (have_same_removals(one.previous, other.previous) && have_same_removals(one.now, other.now))

@@ -56,11 +56,13 @@ std::string find_drawback(const plan::Plan& plan,
     return fmt::format("the stream is larger than {} (policy.jetstream.keep_online_max_size)",
                        base::format_bytes(max_size));
   }
+
   // The leader counts a sourced message as stored once it is proposed, and a scale-down drops
   // pending proposals. Source: nats-server server/stream.go, processInboundSourceMsg; seen with
   // 2.11.17 to 2.14.5.
   if (!stream.sources.empty())
     return "scaling the stream back down can skip a message from its sources";
+
   const auto pauses = [](const auto& node) {
     return has_jetstream(node.second) &&
            rules::kScalesByDesiredState.is_in(node.second.varz->version);
@@ -69,6 +71,7 @@ std::string find_drawback(const plan::Plan& plan,
       !stream.consumer_detail.empty() && std::ranges::any_of(now.nodes, pauses))
     return "on 2.15, a work queue or interest stream accepts no messages for 10s when it is scaled "
            "up";
+
   // Ephemeral consumers with ack policy "none" are safe, because clients recreate them.
   if (std::ranges::any_of(stream.consumer_detail, [](const nats::ConsumerDetail& consumer) {
         return consumer.config.durable_name.empty() && consumer.config.ack_policy != "none";
@@ -122,6 +125,7 @@ void sort_by_priority(std::vector<const RaftGroupView*>& order,
     priority.is_active = nats::was_written_recently(*replica.stream, replica.sample->jsz.now);
     priority.rate = rate_class_of(group);
   }
+
   std::stable_sort(order.begin(), order.end(), [&](const auto* a, const auto* b) {
     return *by_group.at(a) > *by_group.at(b);
   });
@@ -166,10 +170,12 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
         if (obstacle.empty()) budget.charge(group);
         return obstacle;
       };
+
   std::vector<const RaftGroupView*> order;
   for (const auto& [key, group] : groups) {
     if (has_too_few_replicas(group)) order.push_back(&group);
   }
+
   const auto select_in_order = [&] {
     Placement placement(plan, now, before);
     ScalingBudget budget(plan, groups, context.scaled);
@@ -186,6 +192,7 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
     }
     return candidates;
   };
+
   // Sort by priority only if the budget is exceeded, so that traffic does not otherwise affect the
   // result.
   if (auto candidates = select_in_order(); !exceeds_budget(candidates)) return candidates;

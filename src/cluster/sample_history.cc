@@ -94,15 +94,18 @@ void SampleHistory::complete(Sample& sample) {
   if (!is_same_process(before_)) before_.reset();
   if (!latest_) earlier_.clear();
   server_id_ = id;
+
   sample.jetstream = latest_;
   sample.jetstream_before = before_;
   sample.jetstream_earlier = earlier_;
   sample.jetstream_interval = interval_;
   if (auth_results_of_ == id) sample.logins = logins_;
   if (id.empty()) return;
+
   if (!is_same_process(first_))
     first_ = latest_ && latest_->healthz && latest_->healthz->ok() ? latest_ : nullptr;
   sample.jetstream_first = first_;
+
   if (previous_poll_ && sample.taken - previous_poll_->taken <= kMaxAgeOfPreviousPoll + jsz_effort)
     sample.previous_poll = previous_poll_;
   previous_poll_ = {.taken = sample.taken,

@@ -13,6 +13,7 @@ ScalingBudget::ScalingBudget(const plan::Plan& plan,
   constexpr std::uint64_t kMinGroups = 100;
   constexpr std::uint64_t kMinDisk = std::uint64_t{8} << 30U;
   constexpr std::uint64_t kMinMemory = std::uint64_t{2} << 30U;
+
   Amount carried;
   for (const auto& [key, group] : groups) {
     const bool is_scaled = scaled.contains(key) || scaled.contains(group.stream_key());
@@ -22,10 +23,12 @@ ScalingBudget::ScalingBudget(const plan::Plan& plan,
       (group.is_in_memory() ? carried.memory : carried.disk) +=
           replicas * group.replicas.front().stream->state.bytes;
   }
+
   const auto largest_stream = 2 * plan.policy.jetstream.keep_online_max_size;
   remaining_ = {.groups = std::max(kMinGroups, carried.groups / kReplicasPerScaledGroup),
                 .disk = std::max({kMinDisk, largest_stream, carried.disk / 2}),
                 .memory = std::max({kMinMemory, largest_stream, carried.memory / 2})};
+
   for (const auto& [key, group] : groups) {
     if (scaled.contains(key)) charge(group);
   }

@@ -51,6 +51,7 @@ ServerStatuses server_statuses(const Snapshot& snapshot) {
       status.error = sample.error;
       continue;
     }
+
     status.version = sample.varz->version;
     status.clients = client_count(sample);
     status.in_msgs = sample.varz->in_msgs.value_or(0);

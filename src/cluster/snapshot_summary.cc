@@ -27,6 +27,7 @@ plan::NodeView make_node_view(const Sample* sample) {
     view.unreachable_reason = sample ? sample->error : "no sample yet";
     return view;
   }
+
   const auto& varz = *sample->varz;
   view.reachable = true;
   view.server_id = varz.server_id;
@@ -39,6 +40,7 @@ plan::NodeView make_node_view(const Sample* sample) {
   view.advertises = !varz.connect_urls.empty() || view.remotes == 0;
   view.operator_mode = !varz.trusted_operators_claim.empty() || !varz.trusted_operators_jwt.empty();
   view.access_only = is_access_only(*sample);
+
   view.healthy = sample->healthz && sample->healthz->ok();
   view.jetstream = has_jetstream(*sample);
   view.meta_leader = led_meta_group(*sample) != nullptr;
@@ -146,14 +148,17 @@ NodeBaseline node_baseline(const std::string& node, const Snapshot& snapshot) {
   NodeBaseline baseline{
       .server_id = view.server_id, .version = view.version, .clients = view.clients};
   if (!sample || !sample->varz) return baseline;
+
   baseline.system_account = sample->varz->system_account;
   baseline.config_loaded = sample->varz->config_load_time;
   baseline.up = sample->varz->now - sample->varz->start;
+
   baseline.accepted_applications = accepted_applications(*sample);
   if (sample->logins) {
     for (const auto& [instance, application] : sample->logins->rejected)
       baseline.rejected_instances.insert(instance);
   }
+
   baseline.is_leaf_of_member =
       sample->leafz && std::ranges::any_of(sample->leafz->leafs, [&](const auto& leaf) {
         return leaf.is_spoke.value_or(false) && snapshot.find(leaf.name) != nullptr;
@@ -178,6 +183,7 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
       !accepts("server_name")) {
     return fmt::format("{} responds as server '{}'", describe_monitoring(node), varz.server_name);
   }
+
   const auto& cluster = plan.cluster_of(node.name);
   // A standalone server reports its own name as its cluster name up to 2.10; later releases report
   // none.
@@ -187,6 +193,7 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
       !accepts("cluster.name")) {
     return fmt::format("cluster name is '{}', expected '{}'", varz.cluster.name, cluster);
   }
+
   // The ports may differ for a container with a published port, or a Pod behind a Service.
   if (varz.port != node.client.port && !platform::traits_of(node.executor).has_own_network &&
       !accepts("listen")) {

@@ -70,7 +70,7 @@ Addresses routes_to(const plan::Plan& plan, const std::string& cluster) {
   Addresses routes;
   for (const auto* server : servers) {
     platform::add_routes(*server);
-    const auto route = net::resolved(net::qualified(server->route, server->executor));
+    const auto route = net::resolved(net::with_host_zone(server->route, server->executor));
     routes.push_back({ipv6_notation(route.host), route.port});
   }
   return routes;

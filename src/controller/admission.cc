@@ -30,7 +30,7 @@ Json denied(int code, const std::string& message) {
       {{"allowed", false}, {"status", Json::object({{"code", code}, {"message", message}})}});
 }
 
-bool has_timed_out(const platform::Pod& pod, const Admission& admission) {
+bool record_request_and_check_timeout(const platform::Pod& pod, const Admission& admission) {
   return admission.evictions.request(pod.uid, admission.is_on_draining_node(pod), admission.now);
 }
 
@@ -39,6 +39,7 @@ Json review_eviction(const std::string& name,
                      const Admission& admission) {
   const auto pod = std::ranges::find(workload.pods, name, &platform::Pod::name);
   if (pod == workload.pods.end() || !workload.unmanaged_reason().empty()) return admitted();
+
   // A starting Pod may already hold the only replica of a stream. Any other unready Pod is safe to
   // evict.
   const auto& status = workload.status;
@@ -47,9 +48,10 @@ Json review_eviction(const std::string& name,
                             workload.record->playbook == playbook::kEviction);
   const bool is_rejoining = !pod->terminating && pod->running && is_evicting;
   if (!pod->is_serving() && !is_rejoining) return admitted();
+
   const bool is_prepared =
       status.prepared == pod->uid && std::ranges::all_of(workload.pods, &platform::Pod::is_serving);
-  if (has_timed_out(*pod, admission) || is_prepared) return admitted();
+  if (record_request_and_check_timeout(*pod, admission) || is_prepared) return admitted();
   return denied(kTooManyRequests,
                 fmt::format("{} is not safe to evict yet. {}",
                             name,
@@ -64,6 +66,7 @@ Json review_own_eviction(const std::string& name, const Admission& admission) {
   const auto replicas = admission.find_replicas(name);
   const auto own = std::ranges::find(replicas, name, &platform::Pod::name);
   if (own == replicas.end() || !own->is_serving()) return admitted();
+
   // Among replicas on the same node, the one whose name sorts last is evicted last.
   const auto takes_over = [&](const platform::Pod& other) {
     return other.is_serving() && (other.node_name != own->node_name || other.name > name);
@@ -74,7 +77,8 @@ Json review_own_eviction(const std::string& name, const Admission& admission) {
     });
   };
   if (std::ranges::any_of(replicas, takes_over) ||
-      std::ranges::none_of(admission.workloads, has_member_here) || has_timed_out(*own, admission))
+      std::ranges::none_of(admission.workloads, has_member_here) ||
+      record_request_and_check_timeout(*own, admission))
     return admitted();
   return denied(kTooManyRequests,
                 "This is the last natsctl controller replica, and a NATS Pod is still running on "
@@ -83,10 +87,11 @@ Json review_own_eviction(const std::string& name, const Admission& admission) {
 
 // A Scale object omits a count of zero. Scaling to zero is allowed, because no server keeps running
 // without the others' data.
-Json review_count(const Json& request, const Workload& workload, const Admission& admission) {
+Json review_scale_down(const Json& request, const Workload& workload, const Admission& admission) {
   const auto count = request["object"]["spec"]["replicas"].integer();
   auto response = admitted();
   if (count == 0 || count >= request["oldObject"]["spec"]["replicas"].integer()) return response;
+
   std::vector<std::string> holders;
   std::vector<std::string> leaving;
   std::vector<std::string> warnings;
@@ -107,6 +112,7 @@ Json review_count(const Json& request, const Workload& workload, const Admission
           fmt::format("natsctl cannot determine whether {} hosts any streams", pod.name));
     if (streams && *streams > 0) holders.push_back(pod.name);
   }
+
   if (!warnings.empty()) response.set("warnings", warnings);
   if (holders.empty()) return response;
   return denied(
@@ -129,6 +135,7 @@ Json answer_review(const Json& review, const Admission& admission) {
   const bool is_dry_run =
       is_eviction && (request["dryRun"].boolean() ||
                       !request["object"]["deleteOptions"]["dryRun"].items().empty());
+
   auto response = is_eviction && !is_dry_run
                       ? review_own_eviction(request["name"].text(), admission)
                       : admitted();
@@ -137,8 +144,9 @@ Json answer_review(const Json& review, const Admission& admission) {
         workload.set.object["metadata"]["namespace"] != request["namespace"])
       continue;
     response = is_eviction ? review_eviction(request["name"].text(), workload, admission)
-                           : review_count(request, workload, admission);
+                           : review_scale_down(request, workload, admission);
   }
+
   response.set("uid", request["uid"]);
   return Json::object(
       {{"apiVersion", "admission.k8s.io/v1"}, {"kind", "AdmissionReview"}, {"response", response}});
@@ -148,6 +156,7 @@ base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod) {
   constexpr int kDefaultPort = 8222;
   constexpr std::size_t kMaxBytes = 64 * 1024;
   if (!pod.running) return base::Error(base::ErrorCode::not_found, "the Pod is not running");
+
   net::HttpClient::Server server{
       .host = pod.address, .port = kDefaultPort, .max_response_bytes = kMaxBytes};
   const auto& spec = pod.object["spec"];
@@ -156,6 +165,7 @@ base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod) {
     if (port["name"].text().starts_with("monitor"))
       server.port = static_cast<int>(port["containerPort"].integer());
   }
+
   const auto limit = std::chrono::seconds(3);
   const net::HttpRequest request{.path = "/jsz", .timeout = limit, .max_duration = limit};
   auto response = net::HttpClient(server).request(request);

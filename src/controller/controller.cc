@@ -51,6 +51,7 @@ std::string controller_metrics(const View& view) {
   std::string unprepared =
       "# HELP natsctl_controller_unprepared_disruptions_total Pods evicted or deleted without "
       "being drained.\n# TYPE natsctl_controller_unprepared_disruptions_total counter\n";
+
   for (const auto& workload : view.workloads) {
     const auto& name = workload.set.name;
     unprepared +=
@@ -67,6 +68,7 @@ std::string controller_metrics(const View& view) {
                             workload.set.name,
                             workload.outdated_pods().size());
   }
+
   return states + outdated + unprepared +
          fmt::format(
              "# HELP natsctl_controller_leader 1 on the replica that runs rollouts and drains.\n# "
@@ -85,6 +87,7 @@ class Endpoints {
     std::unique_lock lock(mutex_);
     view_ = std::make_shared<const View>(std::move(next));
     lock.unlock();
+
     if (options_.listen.empty()) return {};
     if (const auto certificate = base::read_or_empty(options_.certificate);
         !options_.certificate.empty() && (!webhook_ || certificate != certificate_)) {
@@ -97,6 +100,7 @@ class Endpoints {
                                             std::bind_front(&Endpoints::review, this)));
       certificate_ = certificate;
     }
+
     if (!metrics_)
       metrics_ = TRY(
           web::HttpServer::start({.address = {options_.listen, kMetricsPort}, .is_urgent = true},
@@ -132,16 +136,19 @@ class Endpoints {
   web::HttpResponse review(const web::HttpRequest& request) const {
     const auto body = base::Json::parse(request.body);
     if (!body) return {.status = 400, .body = "expected an AdmissionReview\n"};
+
     // Limit the review time: the webhook fails open if a slow API server delays this response.
     std::stop_source deadline;
     const base::Thread timer([&](const std::stop_token& stop) {
       if (base::current_clock().wait(kMaxReviewDuration, stop)) deadline.request_stop();
     });
     const base::WaitScope scope({.stop = deadline.get_token()});
+
     const auto is_draining = [this](const platform::Pod& pod) {
       const auto known = is_on_draining_node(kubectl_, pod);
       return known && *known;
     };
+
     // Refresh the workloads for an eviction: a Pod may have been replaced or drained since the last
     // pass.
     const bool is_eviction = (*body)["request"]["subResource"].text() == "eviction";
@@ -152,6 +159,7 @@ class Endpoints {
     const auto current = is_eviction && std::ranges::any_of(latest->workloads, is_its_set)
                              ? list_workloads(kubectl_)
                              : latest->workloads;
+
     const Admission admission{current ? *current : latest->workloads,
                               evictions_,
                               base::wall_now(),
@@ -185,6 +193,7 @@ void reconcile_until_stopped(Reconciler reconciler,
         TRY(reconciler.step(is_leader ? Reconciler::Role::leader : Reconciler::Role::standby));
     return endpoints.serve({std::move(workloads), reconciler.unprepared(), is_leader});
   };
+
   auto due = base::current_clock().now();
   static_cast<void>(base::wait_until({.interval = kBusyInterval}, [&] {
     if (!evictions.take_new_eviction_flag() && !reconciler.has_run() &&
@@ -228,6 +237,7 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
   if (!timeout) return run::kUsageError;
   const auto url = upgrade::webhook_url({}, {});
   if (!url) return output::fail(url.error(), run::kUsageError);
+
   std::signal(SIGPIPE, SIG_IGN);
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   platform::Kubectl kubectl(options.kubernetes);
@@ -237,6 +247,7 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
     return output::fail(base::Error(base::ErrorCode::invalid,
                                     "--leader-elect: set POD_NAME to the name of this replica"),
                         run::kUsageError);
+
   auto first = list_workloads(kubectl);
   if (!first)
     return output::fail(std::move(first).error().in("cannot list the StatefulSets and their Pods"),
@@ -245,15 +256,18 @@ int run_controller(const upgrade::Settings& settings, const ControllerOptions& o
     output::print_line(fmt::format("no StatefulSet in {} has the label {}=true yet",
                                    kubectl.scope(),
                                    platform::kControllerLabel));
+
   Endpoints endpoints(options, kubectl, evictions);
   if (const auto served = endpoints.serve({*std::move(first)}); !served)
     return output::fail(served.error(), run::kUsageError);
+
   LeaderElection election(kubectl, options.lease, identity);
   reconcile_until_stopped(
       {kubectl, evictions, {arguments_for_runs(settings.arguments), settings.state_dir, *url}},
       options.lease.empty() ? nullptr : &election,
       evictions,
       endpoints);
+
   const base::CleanupScope cleanup;
   election.resign();
   if (!options.certificate.empty()) base::current_clock().wait(kShutdownDelay, {});
@@ -264,6 +278,7 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
   using enum platform::ControllerState;
   const auto deadline = upgrade::duration_option("--deadline", options.deadline);
   if (!deadline) return run::kUsageError;
+
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   platform::Kubectl kubectl(options.kubernetes);
   base::Wait wait{.timeout = *deadline, .interval = std::chrono::seconds(1)};
@@ -281,6 +296,7 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
         is_seen ? workload.status.text() : "waiting for the controller to observe the Pod template";
     return is_seen && base::contains(std::vector{current, refused, failed}, workload.status.state);
   });
+
   const auto text = workload.status.text();
   if (settings.graceful().stop_requested())
     return output::fail(settings.output,
@@ -300,6 +316,7 @@ int wait_for_controller(const upgrade::Settings& settings, const WaitOptions& op
         settings.output,
         workload.status.state == refused ? run::Reason::findings : run::Reason::step_failed,
         text);
+
   const auto json = base::Json::object(
       {{"reason", id_of(run::Reason::succeeded)}, {"exit_code", 0}, {"text", text}});
   output::print_line(settings.output == output::Output::text ? text : json.dump());

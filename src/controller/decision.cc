@@ -52,7 +52,7 @@ bool needs_operator(const Workload& workload) {
          workload.status.run_revision == workload.set.revision;
 }
 
-Decision roll_out(const Workload& workload, Job job) {
+Decision decide_rollout(const Workload& workload, Job job) {
   if (workload.record && !needs_operator(workload))
     job.accept.push_back("unfinished-run:" + workload.record->run);
   const auto outdated = workload.outdated_pods();
@@ -76,7 +76,7 @@ bool must_evict_first(const Workload& workload, const EvictionRequest& eviction)
 }
 
 // The eviction takes over the temporary node and the additional replicas of an unfinished run.
-Decision evict(const Workload& workload, const std::string& pod, Job job) {
+Decision decide_eviction(const Workload& workload, const std::string& pod, Job job) {
   const auto& record = workload.record;
   job.evicted = pod;
   if (record) job.accept.push_back("unfinished-run:" + record->run);
@@ -125,10 +125,11 @@ Decision decide(const Workload& workload, const EvictionRequest& eviction) {
   Decision unchanged{workload.status.state, workload.status.reason};
   if (auto unready = find_unready_pod(workload))
     return has_rollout_stopped(workload) ? unchanged : *std::move(unready);
-  if (must_evict_first(workload, eviction)) return evict(workload, eviction.pod, std::move(job));
+  if (must_evict_first(workload, eviction))
+    return decide_eviction(workload, eviction.pod, std::move(job));
   if (is_still_in_state(failed, workload)) return unchanged;
   if (workload.record || !workload.outdated_pods().empty())
-    return roll_out(workload, std::move(job));
+    return decide_rollout(workload, std::move(job));
   return {current, fmt::format("All Pods are up to date ({}).", workload.set.image)};
 }
 

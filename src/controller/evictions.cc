@@ -16,7 +16,7 @@ constexpr base::nanoseconds kRenewalInterval =
     std::chrono::seconds(15);  // limits the writes that requests can cause
 
 // Returns whether a request at this time belongs to the eviction.
-bool continues(const Eviction& eviction, bool is_drain, base::WallTime time) {
+bool is_same_eviction(const Eviction& eviction, bool is_drain, base::WallTime time) {
   return time < eviction.expires && (eviction.is_drain || !is_drain);
 }
 
@@ -31,7 +31,7 @@ bool Evictions::request(const std::string& uid, bool is_drain, base::WallTime no
   const auto expires = now + std::max({limit_,
                                        kMinEvictionLifetime,
                                        interval <= kMaxRetryInterval ? 2 * interval : limit_});
-  if (!continues(eviction, is_drain, now)) {
+  if (!is_same_eviction(eviction, is_drain, now)) {
     eviction = {now, now, expires, is_drain};
     has_new_eviction_ = true;
   } else if (interval >= kRenewalInterval) {
@@ -67,9 +67,10 @@ base::Json Evictions::merge(const std::string& uid, const base::Json& stored) {
     Eviction older{*first, *last, *expires, stored["drain"].boolean()};
     auto& newer = evictions_.try_emplace(uid, older).first->second;
     if (newer.last < older.last) std::swap(newer, older);
-    if (continues(older, newer.is_drain, newer.first))
+    if (is_same_eviction(older, newer.is_drain, newer.first))
       newer.first = std::min(newer.first, older.first);
   }
+
   if (!evictions_.contains(uid)) return {};
   const auto& eviction = evictions_.at(uid);
   return base::Json::object({{"first", base::format_time(eviction.first)},

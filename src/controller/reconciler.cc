@@ -84,14 +84,17 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
   const bool has_ended = active_ && active_->child->read([&](const std::string& text) {
     log_line(active_->stateful_set, text);
   });
+
   auto workloads = TRY(list_workloads(kubectl_));
   for (const auto& workload : workloads)
     share_evictions(workload);
   if (role == Role::standby) return workloads;
+
   for (auto& workload : workloads) {
     review_evictions(workload);
     unblock_members(workload);
   }
+
   if (active_) {
     const auto own = std::ranges::find_if(
         workloads, [&](const auto& one) { return one.set.name == active_->stateful_set; });
@@ -100,6 +103,7 @@ base::Result<std::vector<Workload>> Reconciler::step(Role role) {
     if (!is_wanted) log_line(active_->stateful_set, "the run is no longer needed");
     if (!is_wanted || has_ended) active_.reset();
   }
+
   release_unlabeled(workloads);
   for (auto& workload : workloads) {
     if (workload.set.is_observed && (!active_ || active_->stateful_set != workload.set.name))
@@ -121,6 +125,7 @@ void Reconciler::share_evictions(const Workload& workload) {
       merged.set(pod.uid, std::move(eviction));
   }
   if (merged.dump() == text) return;
+
   const auto annotations = Json::object(
       {{kEvictionsAnnotation, merged.fields().empty() ? Json() : Json(merged.dump())}});
   const auto patched =
@@ -186,11 +191,13 @@ void Reconciler::track_members(Workload& workload) {
   const auto prepared = std::ranges::find(workload.pods, status.prepared, &platform::Pod::uid);
   if (prepared == workload.pods.end() || !prepared->terminating)
     status.prepared = output && output->is_ready_for_eviction ? active_->evicted_uid : "";
+
   const auto before = std::exchange(status.members, {});
   for (const auto& pod : workload.pods) {
     const bool is_replaced = output && active_->job.evicted.empty() && output->member == pod.name;
     if (is_replaced || !workload.unmanaged_reason().empty()) continue;
     if (pod.is_serving() && pod.uid != status.prepared) status.members[pod.uid] = pod.name;
+
     const auto has_left = [&](const auto& member) {
       return member.second == pod.name && (member.first != pod.uid || pod.terminating);
     };
@@ -260,6 +267,7 @@ void Reconciler::reconcile(Workload& workload) {
     attempts_[workload.set.name] = {};
     return set_status(workload, status_with(workload, state, reason));
   }
+
   auto input = platform::desired_state_of(workload.set) + " " + job->evicted;
   for (const auto& pod : workload.pods)
     input += " " + pod.uid;
@@ -271,6 +279,7 @@ void Reconciler::reconcile(Workload& workload) {
   if (attempts.input != input) attempts = {input, 0, ends_drain ? now + kFirstDelay : now};
   // The eviction will happen anyway, so draining despite the risks is better than not draining.
   const bool takes_risks = is_urgent && !job->evicted.empty() && !attempts.risks.empty();
+
   if (state == State::failed) set_status(workload, status_with(workload, state, reason));
   if (attempts.count == 0 && !has_rollout_stopped(workload))
     set_status(
@@ -279,6 +288,7 @@ void Reconciler::reconcile(Workload& workload) {
                               State::waiting,
                               "StatefulSet " + active_->stateful_set + " is being processed first.")
                 : status_with(workload, state, reason));
+
   if (active_ || (now < attempts.due && !(takes_risks && attempts.count < kMaxUrgentAttempts)))
     return;
   if (takes_risks) {
@@ -290,6 +300,7 @@ void Reconciler::reconcile(Workload& workload) {
                          findings::value_that_accepts(attempts.risks, 3)),
              true);
   }
+
   // Changing an annotation makes the kubelet update a Pod's mounted config immediately, instead of
   // within a minute or two.
   patch_reloadable_pods(
@@ -310,6 +321,7 @@ base::Result<void> Reconciler::start(const Workload& workload,
   const auto directory = settings_.state_dir / "controller" / name;
   std::error_code failure;
   plan::fs::remove_all(directory, failure);
+
   std::vector<std::string> arguments = {
       "restart", "--yes", "--statefulset", name, "--state-dir", directory, "--outdated"};
   if (!job.evicted.empty()) {
@@ -318,6 +330,7 @@ base::Result<void> Reconciler::start(const Workload& workload,
   }
   if (!job.accept.empty()) arguments.push_back("--accept=" + base::join(job.accept, ","));
   arguments.insert(arguments.end(), settings_.arguments.begin(), settings_.arguments.end());
+
   log_line(name, "natsctl " + base::join(arguments, " "));
   auto child = TRY(settings_.start_run(std::move(arguments)));
   active_ = Active{name,
@@ -372,6 +385,7 @@ void Reconciler::finish(Workload& workload) {
       base::current_clock().now() + kFirstDelay * (1 << std::min(attempts.count, kMaxDoublings));
   attempts.risks.insert(attempts.risks.end(), output.risks.begin(), output.risks.end());
   const bool is_repeated = attempts.count++ > 0 || is_still_in_state(State::refused, workload);
+
   auto status = workload.status;
   if (!output.run.empty()) status.run_revision = active_->revision;
   // A slow start is not the template's fault, so the next run may take over once the Pod is ready.
@@ -385,10 +399,12 @@ void Reconciler::finish(Workload& workload) {
               {{"labels", Json::object({{"controller-revision-hash", workload.set.revision}})}}));
     return set_status(workload, status);
   }
+
   status.desired = active_->desired;
   status.state = State::waiting;
   status.reason = base::shortened(output.text, kMaxCauseBytes);
   if (!status.reason.ends_with('.') && !status.reason.ends_with(']')) status.reason += ".";
+
   const bool is_refusal = has_refused(output, workload);
   const bool is_retried = is_transient(output, workload);
   if (!active_->job.evicted.empty()) {
@@ -420,6 +436,7 @@ void Reconciler::set_status(Workload& workload, const platform::ControllerStatus
       kubectl_.patch("statefulset", workload.set.name, Json::object({{"metadata", annotations}}));
   if (!patched)
     return log_line(workload.set.name, "cannot write the status: " + patched.error().what);
+
   if (status.state != State::waiting &&
       (status.state != before.state || status.desired != before.desired)) {
     announce(workload,
@@ -438,6 +455,7 @@ void Reconciler::announce(const Workload& workload,
   const auto& set = workload.set;
   log_line(set.name, event + ". " + text);
   platform::add_event(kubectl_, set, {event, text, is_warning});
+
   if (settings_.notify_url.empty()) return;
   const auto name_space = set.object["metadata"]["namespace"].text();
   const auto json = Json::object(

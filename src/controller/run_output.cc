@@ -37,6 +37,7 @@ std::string one_line(std::string text) {
 std::string RunOutput::add(const std::string& line) {
   const auto json = base::Json::parse(line);
   if (!json) return line;
+
   if (const auto named = run::parse_reason((*json)["reason"].text())) {
     reason = *named;
     text = one_line((*json)["text"].text());
@@ -44,6 +45,7 @@ std::string RunOutput::add(const std::string& line) {
     read_findings(*this, (*json)["findings"]);
     return text;
   }
+
   const auto event = run::event_from_json(*json);
   if (!event) return {};
   if (const auto* ending = event->ending()) {
@@ -59,6 +61,7 @@ std::string RunOutput::add(const std::string& line) {
     text = one_line(base::join(sentences, " "));
     return text;
   }
+
   run = event->run;
   if (const auto* recovery = event->as<run::RecoveryFinished>())
     has_recovered_server |= recovery->restarted;
@@ -66,6 +69,7 @@ std::string RunOutput::add(const std::string& line) {
     is_ready_for_eviction = safety->is_safe;
     return one_line(event->text);
   }
+
   if (const auto* waiting = event->as<run::StepWaiting>()) {
     const auto& conditions = waiting->conditions;
     if (!conditions.empty() &&
@@ -75,6 +79,7 @@ std::string RunOutput::add(const std::string& line) {
            (event->text.find("waiting ") == std::string::npos ? " is waiting: " : ": ") +
            one_line(event->text);
   }
+
   if (event->is<run::StepStarted>()) {
     is_ready_for_eviction = false;
     member = event->node;

@@ -40,12 +40,14 @@ Workload read_workload(const base::Json& object,
         pod = platform::read_pod(one, container);
     }
   }
+
   // Ignore an invalid annotation here, because the next run reports it (run/leases.h).
   const auto document =
       base::Json::parse(object["metadata"]["annotations"][platform::kRunAnnotation].text());
   if (!document) return workload;
   if (auto record = run::record_from_json((*document)["record"]))
     workload.record = *std::move(record);
+
   const auto& lease = (*document)["lease"];
   const auto expires = base::parse_time(lease["expires"].text());
   const auto holder = expires && *expires > now ? lease["user"].text()

@@ -38,7 +38,7 @@ bool is_generated_name(const std::string& name) {
 
 // Returns an address that is local to the server's host and reachable by its peers. The ssh
 // hostname may belong to a NAT gateway, or may not resolve on that host.
-std::string inner_host(const std::string& host, const DiscoveredServer& server) {
+std::string peer_reachable_host(const std::string& host, const DiscoveredServer& server) {
   const auto& place = server.installation;
   const bool is_ssh_name = host == place.host && place.published.empty() &&
                            platform::traits_of(place.executor).is_behind_ssh;
@@ -46,7 +46,7 @@ std::string inner_host(const std::string& host, const DiscoveredServer& server) 
 }
 
 // Sort key that stays stable when a restart changes the ID of an unnamed server.
-std::tuple<std::string, std::string, int> place_in_plan(const DiscoveredServer* server) {
+std::tuple<std::string, std::string, int> plan_sort_key(const DiscoveredServer* server) {
   const auto& varz = server->varz;
   const auto address = client_address(*server);
   return {varz.server_name == varz.server_id ? "" : varz.server_name, address.host, address.port};
@@ -77,7 +77,7 @@ class Discovery {
         note_foreign_temp_node(server.varz.server_name, client_address(server).host);
       }
     }
-    std::ranges::stable_sort(servers_, {}, place_in_plan);
+    std::ranges::stable_sort(servers_, {}, plan_sort_key);
   }
 
   DiscoveredPlan take() {
@@ -115,14 +115,16 @@ class Discovery {
           "This plan calls it {}. Set server_name in its config, or -n in its arguments.",
           node.name);
     }
+
     node.client = client_address(server);
     if (varz.cluster.cluster_port > 0) {
-      node.route = reachable(varz.cluster.addr, varz.cluster.cluster_port, server);
-      node.route.host = inner_host(node.route.host, server);
+      node.route = reachable_address(varz.cluster.addr, varz.cluster.cluster_port, server);
+      node.route.host = peer_reachable_host(node.route.host, server);
     }
     node.monitor = server.monitor;
     node.monitor_tls = server.monitor_tls;
     node.monitor_path = server.monitor_path;
+
     auto line = config::read_command_line(server.installation.command,
                                           server.installation.working_directory);
     node.config = line.config;
@@ -136,6 +138,7 @@ class Discovery {
           "line.",
           plan::kSecret);
     }
+
     if (server.installation.is_down) {
       result_.down.push_back(node.name);
     } else if (server.is_reported_only) {
@@ -211,6 +214,7 @@ class Discovery {
     auto servers = servers_;
     std::ranges::stable_sort(servers, std::greater(), version_of);
     release.version = options_.version.empty() ? servers.front()->varz.version : options_.version;
+
     const auto uses_images = [](const DiscoveredServer* server) {
       return platform::traits_of(server->installation.executor).uses_images;
     };
@@ -223,6 +227,7 @@ class Discovery {
                 "official release unless `binary` is set."
               : "The running version. Change it to the target version and image.";
     }
+
     has_processes_ = program != servers.end();
     release.binary = options_.binary;
     release.image = options_.image;
@@ -257,7 +262,7 @@ class Discovery {
     const bool is_containers_own = !place.address.empty() && model.host == place.address;
     const auto host = is_containers_own && !place.gateway.empty()
                           ? place.gateway
-                          : inner_host(model.host, *servers_[model_]);
+                          : peer_reachable_host(model.host, *servers_[model_]);
     int port = model.port + kTempPortOffset;
     while (port < kFirstEphemeralPort && (is_used_by_plan(port) || !is_free(port)))
       ++port;
@@ -284,15 +289,18 @@ class Discovery {
       plan::place_temp_node(result_.plan);
       return;
     }
+
     // Otherwise the temporary node runs as a process, which needs a binary.
     const bool has_binary = has_processes_ || !result_.plan.release.binary.empty();
     if (!has_binary && !can_join_containers()) return;
+
     std::string name = plan::kTempNodeName;
     while (result_.plan.find(name) != nullptr)
       name += "-node";
     auto& temp = result_.plan.temp_node.emplace();
     temp.node.name = name;
     temp.copy_from = model.name;
+
     // Runs on the host of the member it copies, as a plain process.
     auto& executor = temp.node.executor;
     executor = plan::process_on_host_of(model.executor);
@@ -301,6 +309,7 @@ class Discovery {
     temp.node.client = temp_address(model.client);
     temp.node.route = temp_address(model.route);
     if (model.monitor) temp.node.monitor = temp_address(model.monitor);
+
     result_.comments["temp_node"] =
         "A temporary server that clients can reconnect to during the upgrade.\nIts ports must be "
         "free on its host, and clients must be able to reach it.";
@@ -311,7 +320,8 @@ class Discovery {
     auto& temp = result_.plan.temp_node.emplace(*temp_node_of(server.installation));
     temp.copy_from = model.name;
     temp.node.client = client_address(server);
-    temp.node.route = reachable(server.varz.cluster.addr, server.varz.cluster.cluster_port, server);
+    temp.node.route =
+        reachable_address(server.varz.cluster.addr, server.varz.cluster.cluster_port, server);
     temp.node.monitor = server.monitor;
     if (server.monitor || !model.monitor) return;
     const auto& host = model.monitor.is_loopback() ? model.monitor.host : temp.node.client.host;
@@ -341,12 +351,14 @@ class Discovery {
                       names,
                       result_.plan.line_excluding(unmonitored_nodes_));
     }
+
     if (options_.needs_processes && !nodes_without_process_.empty()) {
       result_.gaps.push_back(fmt::format(
           "{}: server process not found; specify where it runs with --ssh USER@HOST, --compose or "
           "--statefulset, or run natsctl on the same host and as the same user",
           base::first_few(nodes_without_process_, kMaxNames)));
     }
+
     for (const auto& peer : missing_) {
       if (is_temp_node(peer)) {
         // A temporary Pod has a fixed name, by which the run finds it.
@@ -377,7 +389,7 @@ class Discovery {
 
 }  // namespace
 
-plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server) {
+plan::Address reachable_address(const std::string& host, int port, const DiscoveredServer& server) {
   const auto& place = server.installation;
   const auto& own = place.host.empty() ? server.monitor.host : place.host;
   if (const auto at = place.published.find(port); at != place.published.end()) {
@@ -407,7 +419,7 @@ bool is_temp_node(const nats::RoutePeer& peer) {
 }
 
 plan::Address client_address(const DiscoveredServer& server) {
-  return reachable(server.varz.host, server.varz.port, server);
+  return reachable_address(server.varz.host, server.varz.port, server);
 }
 
 std::optional<plan::TempNode> temp_node_of(const platform::Installation& installation) {

@@ -54,7 +54,7 @@ plan::Address client_address(const DiscoveredServer& server);
 // Returns the address at which natsctl can reach one of the server's ports. A wildcard host is
 // replaced by the host that was queried. For a container, the result is the published port or the
 // container's own address.
-plan::Address reachable(const std::string& host, int port, const DiscoveredServer& server);
+plan::Address reachable_address(const std::string& host, int port, const DiscoveredServer& server);
 
 // Returns whether the server looks like a temporary node, based on its tags or, if the tags are
 // unknown, its name. Any server can fake its tags and name, so use this only to exclude a server

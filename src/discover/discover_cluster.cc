@@ -33,7 +33,7 @@ plan::Auth with_tls_from(plan::Auth auth, const plan::Auth& other) {
   return auth;
 }
 
-base::Result<std::vector<std::string>> urls_of(const Request& request) {
+base::Result<std::vector<std::string>> resolve_urls(const Request& request) {
   auto urls = request.urls;
   for (const auto& context : {request.auth.context, request.system_auth.context}) {
     if (!urls.empty() || !platform::is_empty(request.search) || context.empty()) continue;
@@ -72,12 +72,14 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
                     request.binary.string(),
                     std::generic_category().message(errno)));
   }
+
   // If there is only one set of credentials, it is used for everything.
   const bool has_two_logins = !request.system_auth.empty();
   const auto system =
       has_two_logins ? with_tls_from(request.system_auth, request.auth) : request.auth;
-  const auto urls = TRY(urls_of(request));
+  const auto urls = TRY(resolve_urls(request));
   const auto found = TRY(find_running_servers(urls, request.search, system, request.purpose));
+
   DiscoveryOptions options{.file = request.file,
                            .version = request.version,
                            .binary = request.binary,
@@ -92,11 +94,13 @@ base::Result<DiscoveredPlan> discover_cluster(const Request& request) {
     problems.insert(problems.end(), result.gaps.begin(), result.gaps.end());
     return base::Error(base::ErrorCode::not_found, base::join(problems, "\n"));
   }
+
   const bool uses_system_account = found.has_system_account;
   if ((uses_system_account || has_two_logins) && !system.empty()) result.plan.system_auth = system;
   result.plan.auth = request.auth;
   // A system account user cannot stand in for a regular client.
   if (uses_system_account && !has_two_logins) result.plan.auth = {};
+
   result.down.insert(result.down.end(), found.absent.begin(), found.absent.end());
   result.notes.insert(result.notes.end(), found.notes.begin(), found.notes.end());
   if (!result.gaps.empty())

@@ -28,7 +28,7 @@ bool is_route_to(const plan::Address& route, const DiscoveredServer& server) {
 }
 
 // Guesses a server name by analogy: if Pod nats-0 runs eu-nats-0, then nats-1 runs eu-nats-1.
-std::string name_like(const DiscoveredServer& model, const plan::ExecutorSpec& executor) {
+std::string guess_server_name(const DiscoveredServer& model, const plan::ExecutorSpec& executor) {
   const auto place_of = [](const plan::ExecutorSpec& spec) {
     return platform::traits_of(spec).uses_images ? platform::service_name({.executor = spec})
                                                  : spec.host.substr(spec.host.find('@') + 1);
@@ -73,6 +73,7 @@ std::vector<std::string> absent_meta_peers(const std::vector<DiscoveredServer>& 
       absent.push_back(listed.label());
     }
   }
+
   // The name of a server that is down may have been guessed.
   std::size_t unmatched = 0;
   for (const auto& server : servers) {
@@ -141,14 +142,16 @@ std::optional<DiscoveredServer> describe_down_member(
                           .monitor_tls = model.monitor_tls,
                           .monitor_path = model.monitor_path};
   server.installation.is_down = true;
+
   auto& varz = server.varz;
-  const auto name = name_like(model, installation.executor);
+  const auto name = guess_server_name(model, installation.executor);
   varz.server_id = "down:" + name;
   varz.server_name = model.varz.server_name == model.varz.server_id ? varz.server_id : name;
   varz.version = model.varz.version;
   varz.port = model.varz.port;
   varz.cluster = {.name = model.varz.cluster.name, .cluster_port = model.varz.cluster.cluster_port};
   nats::HostPort monitor{"", model.monitor_tls ? model.varz.https_port : model.varz.http_port};
+
   if (config) {
     const auto clients = config->address(config::Listener::clients);
     const auto routes = config->address(config::Listener::cluster);
@@ -163,7 +166,8 @@ std::optional<DiscoveredServer> describe_down_member(
     server.monitor_tls = config->https_address().port > 0;
     monitor = server.monitor_tls ? config->https_address() : config->http_address();
   }
-  if (monitor.port > 0) server.monitor = reachable(monitor.host, monitor.port, server);
+
+  if (monitor.port > 0) server.monitor = reachable_address(monitor.host, monitor.port, server);
   return server;
 }
 

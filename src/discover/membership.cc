@@ -18,12 +18,12 @@ namespace discover {
 
 namespace {
 
-const std::vector<nats::RoutePeer>& peers_of(const DiscoveredServer& server) {
+const std::vector<nats::RoutePeer>& route_peers(const DiscoveredServer& server) {
   static const std::vector<nats::RoutePeer> none;
   return server.routez ? server.routez->peers : none;
 }
 
-bool knows(const DiscoveredServer& one, const DiscoveredServer& other) {
+bool is_linked_to(const DiscoveredServer& one, const DiscoveredServer& other) {
   const auto& cluster = other.varz.cluster.name;
   const auto is_other = [&](const nats::RoutePeer& peer) {
     return peer.remote_id == other.varz.server_id;
@@ -36,15 +36,16 @@ bool knows(const DiscoveredServer& one, const DiscoveredServer& other) {
   const auto has_leaf_nodes = [](const nats::Varz& varz) {
     return varz.leafnodes.value_or(0) > 0 || !varz.leaf.fields().empty();
   };
+
   return one.varz.server_id == other.varz.server_id ||
-         std::ranges::any_of(peers_of(one), is_other) ||
+         std::ranges::any_of(route_peers(one), is_other) ||
          std::ranges::any_of(one.varz.gateway["gateways"].items(), is_its_cluster) ||
          (has_leaf_nodes(one.varz) && has_leaf_nodes(other.varz));
 }
 
 bool has_lost_routes_to(const DiscoveredServer& one, const DiscoveredServer& other) {
   const auto& cluster = other.varz.cluster.name;
-  return peers_of(one).empty() && !cluster.empty() && one.varz.cluster.name == cluster;
+  return route_peers(one).empty() && !cluster.empty() && one.varz.cluster.name == cluster;
 }
 
 bool has_route_url_with_port(const DiscoveredServer& server, int port) {
@@ -78,7 +79,7 @@ std::vector<ServerGroup> connected_groups(const std::vector<DiscoveredServer>& s
   for (const auto& server : servers) {
     ServerGroup joined;
     const auto is_connected = [&](const DiscoveredServer* member) {
-      return knows(server, *member) || knows(*member, server) ||
+      return is_linked_to(server, *member) || is_linked_to(*member, server) ||
              has_lost_routes_to(server, *member) || has_lost_routes_to(*member, server);
     };
     for (auto& group : groups) {
@@ -98,7 +99,7 @@ std::vector<ServerGroup> connected_groups(const std::vector<DiscoveredServer>& s
 void set_peer_addresses(std::vector<DiscoveredServer>& servers) {
   for (auto& server : servers) {
     for (const auto& other : servers) {
-      for (const auto& peer : peers_of(other)) {
+      for (const auto& peer : route_peers(other)) {
         if (peer.remote_id == server.varz.server_id && server.peer_address.empty())
           server.peer_address = peer.ip;
       }
@@ -112,7 +113,7 @@ std::vector<nats::RoutePeer> missing_peers(const std::vector<DiscoveredServer>& 
     known.insert(server.varz.server_id);
   std::vector<nats::RoutePeer> missing;
   for (const auto& server : servers) {
-    for (const auto& peer : peers_of(server)) {
+    for (const auto& peer : route_peers(server)) {
       if (known.insert(peer.remote_id).second) missing.push_back(peer);
     }
   }
@@ -132,10 +133,12 @@ std::set<std::string> server_users(const std::vector<platform::Candidate>& candi
       if (listens_at(candidate, address)) evident[address.text()].insert(place.user);
     }
   }
+
   std::set<std::string> users;
   for (const auto& member : members) {
     if (!member.installation.command.empty()) users.insert(member.installation.user);
   }
+
   const bool has_evidence = !users.empty() || !evident.empty();
   const auto counts = count_sole_users(has_evidence ? evident : all_by_host);
   int most = 0;
@@ -151,12 +154,14 @@ std::set<std::string> server_users(const std::vector<platform::Candidate>& candi
 bool is_bystander(const DiscoveredServer& server, const std::vector<DiscoveredServer>& servers) {
   const auto& place = server.installation;
   if (!platform::traits_of(place.executor).is_behind_ssh) return false;  // named explicitly
+
   const auto is_confirmed = [&](const DiscoveredServer& one) {
     return std::ranges::any_of(servers, [&](const DiscoveredServer& other) {
-      return other.varz.server_id != one.varz.server_id && knows(other, one);
+      return other.varz.server_id != one.varz.server_id && is_linked_to(other, one);
     });
   };
   if (is_confirmed(server)) return false;
+
   bool has_neighbor = false;
   for (const auto& other : servers) {
     if (other.varz.server_id == server.varz.server_id) continue;
@@ -174,6 +179,7 @@ base::Result<void> check_connected(const std::vector<DiscoveredServer>& servers)
   constexpr std::size_t kMaxNames = 3;
   const auto groups = connected_groups(servers);
   if (groups.size() <= 1) return {};
+
   std::vector<std::string> texts;
   for (const auto& group : groups) {
     std::set<std::string> names;
@@ -187,6 +193,7 @@ base::Result<void> check_connected(const std::vector<DiscoveredServer>& servers)
                                 cluster.empty() ? "no cluster" : cluster,
                                 base::first_few({names.begin(), names.end()}, kMaxNames)));
   }
+
   return base::Error(base::ErrorCode::invalid,
                      fmt::format("the servers do not form a single cluster: {}; specify only the "
                                  "servers of one cluster, or the monitoring URL of one server",

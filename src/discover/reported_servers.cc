@@ -23,6 +23,7 @@ DiscoveredServer reported_server(const cluster::UnlistedServer& unlisted,
   discovered.varz.version = unlisted.version;
   discovered.varz.host = unlisted.client.host;
   discovered.varz.port = unlisted.client.port;
+
   // Servers on different hosts usually share the same route port; servers on one host cannot.
   const bool has_own_host = unlisted.ip != reporter.varz.cluster.addr &&
                             unlisted.ip != reporter.varz.host &&

@@ -108,17 +108,21 @@ class ClusterSearch {
     }
     TRY(add_named_servers(urls));
     remove_bystanders();
+
     // A search by StatefulSet or local containers already lists every server.
-    if (!urls.empty() || !search_.hosts.empty()) add_others();
+    if (!urls.empty() || !search_.hosts.empty()) add_reported_servers();
     add_silent_local_members();
     add_members_of_other_users();
     TRY(base::check_canceled());
+
     remove_bystanders();
     TRY(check_connected(servers()));
+
     add_unmonitored_members();
     set_peer_addresses(servers());
     TRY(add_down_members());
     report_unidentified();
+
     found_.has_system_account =
         found_.has_system_account || std::ranges::any_of(servers(), [](const auto& server) {
           return !server.monitor && !server.is_reported_only && !is_temp_node(server);
@@ -142,7 +146,7 @@ class ClusterSearch {
     return std::ranges::find_if(servers(), [](const auto& one) { return !is_temp_node(one); });
   }
 
-  DiscoveredServer* find_id(const std::string& id) {
+  DiscoveredServer* find_server_by_id(const std::string& id) {
     const auto at = std::ranges::find_if(
         servers(), [&](const DiscoveredServer& server) { return server.varz.server_id == id; });
     return at == servers().end() ? nullptr : &*at;
@@ -150,7 +154,7 @@ class ClusterSearch {
 
   // Merges duplicates, keeping the monitoring data and the process details.
   void add(DiscoveredServer server) {
-    auto* known = find_id(server.varz.server_id);
+    auto* known = find_server_by_id(server.varz.server_id);
     if (known == nullptr) return servers().push_back(std::move(server));
     const auto finds_process = [&] {
       return known->installation.command.empty() && !server.installation.command.empty();
@@ -194,6 +198,7 @@ class ClusterSearch {
     for (const auto& more : concurrently(hosts, search)) {
       if (errors.keep(more)) all.insert(all.end(), more->begin(), more->end());
     }
+
     const auto users = server_users(all, servers(), named_);
     Candidates likely;
     for (const auto& candidate : all) {
@@ -224,6 +229,7 @@ class ClusterSearch {
       return find_server_at(
           candidate.listens, place, system_, is_member ? Trust::member : Trust::unconfirmed);
     });
+
     std::vector<DiscoveredServer> identified;
     for (std::size_t i = 0; i < candidates.size(); ++i) {
       if (answers[i]) {
@@ -263,6 +269,7 @@ class ClusterSearch {
       return !hosts.contains(host);
     });
     add(found);
+
     // Every container, Pod or host that the operator specified must run a member.
     auto needed = unidentified_;
     std::erase_if(needed, [&](const platform::Candidate& candidate) {
@@ -281,10 +288,12 @@ class ClusterSearch {
       found_.notes.push_back(all.error().what);
       errors = {};
     }
+
     std::vector<std::string> client_urls;
     std::vector<std::string> monitoring_urls;
     for (const auto& url : urls)
       (is_client_url(url) ? client_urls : monitoring_urls).push_back(url);
+
     const auto inspect = [&](const auto& url) { return inspect_monitoring_url(url, system_); };
     Errors closed;
     std::size_t index = 0;
@@ -298,10 +307,11 @@ class ClusterSearch {
       }
     }
     if (!client_urls.empty()) errors.keep(add_by_client_urls(client_urls));
+
     if (servers().empty()) errors.keep(closed.result());
     TRY(errors.result());
     if (!servers().empty()) return {};
-    if (!platform::is_empty(search_)) return none_running();
+    if (!platform::is_empty(search_)) return no_running_server_error();
     return Error(ErrorCode::invalid,
                  "no server given: specify a URL, hosts (--ssh), containers (--container, "
                  "--compose), a StatefulSet (--statefulset) or a nats CLI context");
@@ -346,7 +356,7 @@ class ClusterSearch {
   // ---- servers that are reported by other servers
 
   // Adds the remaining servers of the same clusters, and of clusters connected by gateways.
-  void add_others() {
+  void add_reported_servers() {
     for (std::size_t visited = 0; visited < servers().size();) {
       const auto first = std::exchange(visited, servers().size());
       if (search_.hosts.empty()) {
@@ -374,6 +384,7 @@ class ClusterSearch {
         hosts.insert(route.host);
       return try_hosts(hosts, false);
     }
+
     const auto inspect = [&](const plan::Address& route) {
       if (net::is_own_host(route.host))
         return find_local_process(route.host, Trust::unconfirmed, is_member);
@@ -399,7 +410,7 @@ class ClusterSearch {
     auto answered = inspect_through_system_account({net::client_url(node)}, system_);
     if (!answered) return found_.obstacles.push_back(answered.error().what);
     for (auto& server : *answered) {
-      if (find_id(server.varz.server_id) != nullptr) add(std::move(server));
+      if (find_server_by_id(server.varz.server_id) != nullptr) add(std::move(server));
     }
   }
 
@@ -471,7 +482,8 @@ class ClusterSearch {
   void add_other_clusters(const base::Json& gateways) {
     for (const auto& cluster : gateways.items()) {
       const auto is_new = [&](const nats::Varz& varz) {
-        return varz.cluster.name == cluster["name"].text() && find_id(varz.server_id) == nullptr;
+        return varz.cluster.name == cluster["name"].text() &&
+               find_server_by_id(varz.server_id) == nullptr;
       };
       for (const auto& url : cluster["urls"].texts()) {
         const auto address = plan::parse_address(url);
@@ -507,6 +519,7 @@ class ClusterSearch {
       if (has_alias || !is_ip_address(member.ip)) names.insert(member.ip);
     }
     try_hosts(names, true);
+
     names.clear();
     for (const auto& member : wanted_members()) {
       if (member.remote_name && member.remote_name != member.remote_id)
@@ -517,6 +530,7 @@ class ClusterSearch {
       }
     }
     try_hosts(names, false);
+
     names.clear();
     for (const auto& member : wanted_members())
       names.insert(member.ip);
@@ -539,6 +553,7 @@ class ClusterSearch {
         destinations.push_back(destination);
     }
     const auto wanted = wanted_members();
+
     Errors errors;
     for (auto& server : search_hosts(destinations, errors)) {
       if (is_among(wanted, server) || is_unrouted_member(server.varz, servers()))
@@ -580,7 +595,7 @@ class ClusterSearch {
   // ---- members that are down
 
   // Returns an error that asks the operator to choose between the servers of different OS users.
-  Error ask_for_url() const {
+  Error ambiguous_user_error() const {
     std::string what = "cannot tell which user's servers you mean:";
     std::set<std::string> users;
     for (const auto& candidate : of_other_users_) {
@@ -595,8 +610,8 @@ class ClusterSearch {
     return {ErrorCode::invalid, what + "\nAdd the URL of one of your servers: nats://HOST:PORT"};
   }
 
-  Error none_running() const {
-    if (down_.empty() && !of_other_users_.empty()) return ask_for_url();
+  Error no_running_server_error() const {
+    if (down_.empty() && !of_other_users_.empty()) return ambiguous_user_error();
     auto places = search_.hosts;
     for (const auto& candidate : down_)
       places.push_back(candidate.name);
@@ -618,6 +633,7 @@ class ClusterSearch {
     auto server =
         describe_down_member(place, config ? std::optional(*config) : std::nullopt, model);
     if (!server || is_temp_node(*server)) return;
+
     auto& varz = server->varz;
     // A server in lame duck mode still has routes, which give its ID. Before 2.10, they omit its
     // name.
@@ -626,11 +642,13 @@ class ClusterSearch {
           varz.server_name != varz.server_id)
         varz.server_id = peer.remote_id;
     }
+
     // Skip a server that was already found under a different hostname.
     const auto has_its_name = [&](const DiscoveredServer& known) {
       return known.varz.server_name == varz.server_name && known.varz.server_id != varz.server_id;
     };
     if (std::ranges::any_of(servers(), has_its_name)) return;
+
     awaited_.names.push_back(varz.server_name == varz.server_id ? client_address(*server).text()
                                                                 : varz.server_name);
     add(*std::move(server));
@@ -638,7 +656,7 @@ class ClusterSearch {
 
   Result<void> add_down_members() {
     const auto running = first_member();
-    if (running == servers().end()) return none_running();
+    if (running == servers().end()) return no_running_server_error();
     const auto model = *running;
     const auto add_unit_on = [&](const std::string& host) {
       if (has_member_on(host)) return;
@@ -646,6 +664,7 @@ class ClusterSearch {
       if (unit && unit->is_retired) retired_hosts_.insert(host);
       if (unit && !unit->is_retired) add_down_member(*unit, model);
     };
+
     for (const auto& candidate : down_)
       add_down_member(candidate.installation, model);
     for (const auto& host : empty_hosts_)
@@ -671,9 +690,11 @@ class ClusterSearch {
     if (absent.empty() && names.empty()) absent = closed_urls_;
     names.insert(names.end(), absent.begin(), absent.end());
     awaited_.is_certain = !names.empty();
+
     if (awaited_.is_certain || !found_.obstacles.empty()) return;
     for (const auto& peer : missing)  // it may have exited during the search
       names.push_back(peer.remote_name.value_or(peer.ip));
+
     // A StatefulSet names all its members.
     if (!names.empty() || !search_.stateful_set.empty()) return;
     for (const auto& route : unused_routes(servers())) {
@@ -694,6 +715,7 @@ class ClusterSearch {
       if (const auto& host = server.monitor.host;
           server.installation.command.empty() && server.monitor && !net::is_own_host(host))
         server.installation.executor = platform::ssh_access(search_, ssh_names_.destination(host));
+
       std::string note;
       if (!config::find_config_argument(server.installation.command).empty()) {
         auto config = read_config(server.installation, client_address(server));
@@ -705,6 +727,7 @@ class ClusterSearch {
       }
       return std::pair(std::move(server), note);
     };
+
     auto completed = concurrently(servers(), complete);
     for (std::size_t i = 0; i < completed.size(); ++i) {
       servers()[i] = std::move(completed[i].first);
@@ -739,6 +762,7 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
   constexpr std::size_t kMaxNames = 3;
   Result<FoundServers> found = FoundServers();
   base::Wait wait{.timeout = kShortPatience, .interval = std::chrono::milliseconds(500)};
+
   const auto is_complete = [&] {
     const base::ProgressScope silence([](const std::string&) {});  // hide per-command progress
     ClusterSearch attempt(search, system, purpose);
@@ -750,6 +774,7 @@ Result<FoundServers> find_running_servers(const std::vector<std::string>& urls,
                                 found ? base::first_few(awaited.names, kMaxNames) : "a server");
     return found ? awaited.names.empty() : found.error().code != ErrorCode::not_found;
   };
+
   // Start the timeout after the first search, which may be slow.
   if (!is_complete()) TRY(base::wait_until(wait, is_complete));
   return found;

@@ -27,21 +27,23 @@ using base::ErrorCode;
 using base::Result;
 
 // Returns whether `address` leads to the port on which the server listens, directly or published.
-bool leads_to(const plan::Address& address, int port, const platform::Installation& installation) {
+bool maps_to_port(const plan::Address& address,
+                  int port,
+                  const platform::Installation& installation) {
   const auto published = installation.published.find(port);
   if (published != installation.published.end() && address.host != installation.address)
     return published->second.port == address.port;
   return address.port == port;
 }
 
-Result<DiscoveredServer> ask_once(cluster::MonitoringClient& server) {
+Result<DiscoveredServer> sample_server(cluster::MonitoringClient& server) {
   cluster::SampleHistory history;
   const auto sample = cluster::take_sample(server, "", history, base::current_clock());
   if (!sample.varz) return Error(sample.refused ? ErrorCode::refused : ErrorCode::io, sample.error);
   return DiscoveredServer{.monitor = {}, .varz = *sample.varz, .routez = sample.routez};
 }
 
-Result<DiscoveredServer> ask_as_system_user(cluster::SystemSettings settings) {
+Result<DiscoveredServer> query_as_system_user(cluster::SystemSettings settings) {
   cluster::SystemAccount account(std::move(settings));
   const auto id = TRY(account.connected_server());
   const auto varz = TRY(account.request_server(id, "VARZ", {}));
@@ -49,12 +51,13 @@ Result<DiscoveredServer> ask_as_system_user(cluster::SystemSettings settings) {
 }
 
 // Describes a cluster member from its config and the INFO it sends before authentication.
-std::optional<DiscoveredServer> ask_client_port(const plan::Node& node,
-                                                const config::ServerConfig& config) {
+std::optional<DiscoveredServer> query_client_port(const plan::Node& node,
+                                                  const config::ServerConfig& config) {
   const auto routes = config.address(config::Listener::cluster);
   if (routes.port <= 0) return std::nullopt;
   const auto info = net::fetch_server_info(net::client_address(node), std::chrono::seconds(2));
   if (!info) return std::nullopt;
+
   const auto clients = config.address(config::Listener::clients);
   DiscoveredServer server{.monitor = {},
                           .varz = {.server_id = info->server_id,
@@ -76,7 +79,7 @@ std::optional<DiscoveredServer> ask_client_port(const plan::Node& node,
 
 Result<DiscoveredServer> query_monitoring(const plan::Node& node, const plan::Auth& system) {
   cluster::HttpMonitoringClient client(node, system);
-  auto server = TRY(ask_once(client));
+  auto server = TRY(sample_server(client));
   server.monitor = node.monitor;
   server.monitor_tls = node.monitor_tls;
   server.monitor_path = node.monitor_path;
@@ -86,7 +89,7 @@ Result<DiscoveredServer> query_monitoring(const plan::Node& node, const plan::Au
 Result<DiscoveredServer> query_system_account(cluster::SystemAccount& account,
                                               const std::string& name) {
   cluster::SystemMonitoringClient client(account, {.name = name});
-  return ask_once(client);
+  return sample_server(client);
 }
 
 Result<config::ServerConfig> read_config(const platform::Installation& installation,
@@ -106,21 +109,23 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
   Error failure(ErrorCode::not_found, kNoMonitoring);
   Error closed(ErrorCode::timeout, "the client port is closed");
   if (addresses.empty()) return closed;
+
   const auto config = read_config(installation, addresses.front());
   const auto serves = [&](const plan::Address& address, config::Listener listener) {
-    return config && leads_to(address, config->address(listener).port, installation);
+    return config && maps_to_port(address, config->address(listener).port, installation);
   };
   const auto serves_another_protocol = [&](const plan::Address& address) {
     return std::ranges::any_of(
         config::kListeners, [&](config::Listener listener) { return serves(address, listener); });
   };
+
   const auto& executor = installation.executor;
   for (const auto& address : addresses) {
     if (serves_another_protocol(address)) continue;
     const plan::Node node{
         .monitor = address,
         .executor = executor,
-        .monitor_tls = config && leads_to(address, config->https_address().port, installation),
+        .monitor_tls = config && maps_to_port(address, config->https_address().port, installation),
         .monitor_path = config ? config->http_base_path() : ""};
     auto server = query_monitoring(node, system);
     if (server) return server;
@@ -131,6 +136,7 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
       failure = {ErrorCode::io, "HTTPS monitoring failed: " + server.error().what};
     }
   }
+
   for (const auto& address : addresses) {
     const bool may_serve_clients = !config || serves(address, config::Listener::clients);
     if (!may_serve_clients) continue;
@@ -139,21 +145,22 @@ Result<DiscoveredServer> find_server_at(const std::vector<plan::Address>& addres
     if (auto temp = temp_node_of(installation);
         temp && config && base::contains(config->tags(), cluster::kAccessOnlyTag)) {
       temp->node.client = address;
-      if (auto server = ask_as_system_user(cluster::temp_node_settings(*temp))) return server;
+      if (auto server = query_as_system_user(cluster::temp_node_settings(*temp))) return server;
     }
     if (trust == Trust::unconfirmed || system.empty()) continue;
-    auto server = ask_as_system_user({.servers = {net::client_url(node)}, .auth = system});
+    auto server = query_as_system_user({.servers = {net::client_url(node)}, .auth = system});
     if (server) return server;
     if (server.error().code == ErrorCode::refused && failure.code == ErrorCode::not_found)
       failure = std::move(server).error().in("no monitoring port found");
   }
+
   const auto serves_clients = [&](const auto& address) {
     return serves(address, config::Listener::clients);
   };
   if (config && std::ranges::none_of(addresses, serves_clients)) return closed;
   for (const auto& address : addresses) {
     if (failure.code != ErrorCode::not_found || !serves_clients(address)) continue;
-    if (auto server = ask_client_port({.client = address, .executor = executor}, *config))
+    if (auto server = query_client_port({.client = address, .executor = executor}, *config))
       return *std::move(server);
   }
   return failure;

@@ -44,6 +44,7 @@ void read_aliases(const plan::fs::path& file,
     std::istringstream in(line);
     const std::vector<std::string> words{std::istream_iterator<std::string>(in), {}};
     if (words.size() < 2) continue;
+
     const auto key = base::lower(words[0]);
     if (key == "host" || key == "match")
       alias = key == "host" && words[1].find_first_of("*?!") == std::string::npos ? words[1] : "";

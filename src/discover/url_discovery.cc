@@ -55,6 +55,7 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
                         "{}), or pass its client URL with system account credentials",
                         usual)};
   }
+
   if (node.monitor_tls && error.starts_with("the certificate")) return {ErrorCode::io, error};
   if (net::fetch_server_info(address, kPortProbeTimeout)) {
     return {ErrorCode::io,
@@ -64,6 +65,7 @@ Error explain_no_monitoring(const plan::Node& node, const std::string& error) {
                         usual,
                         address.text())};
   }
+
   net::HttpClient client({.host = address.host, .port = address.port, .max_response_bytes = 4096});
   const auto response = client.request({.path = "/varz", .timeout = kPortProbeTimeout});
   // Source: Go net/http/server.go
@@ -94,6 +96,7 @@ void keep_named_clusters(std::vector<DiscoveredServer>& servers,
       if (info && server.varz.server_id == info->server_id) named.push_back(server.varz);
     }
   }
+
   const auto has_gateway = [](const nats::Varz& varz) {
     return !varz.gateway["name"].text().empty();
   };
@@ -125,6 +128,7 @@ std::optional<plan::Address> address_in(const std::string& text) {
 Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const plan::Auth& system) {
   auto parsed = parse_monitoring_url(url);
   if (!parsed) return std::move(parsed).error().in(url);
+
   auto& node = *parsed;
   auto server = query_monitoring(node, system);
   // The URL may be that of an endpoint, such as /varz.
@@ -136,6 +140,7 @@ Result<DiscoveredServer> inspect_monitoring_url(const std::string& url, const pl
     server->installation = TRY(platform::inspect_local_server(node.monitor));
     return server;
   }
+
   // For a local server, the config provides the scheme and path that the URL may be missing.
   const auto installation = TRY(platform::inspect_local_server(node.monitor));
   if (!installation.command.empty()) {
@@ -151,12 +156,14 @@ Result<std::vector<DiscoveredServer>> inspect_through_system_account(
   constexpr std::size_t kMaxServers = 10'000;  // in practice, the timeout ends the request
   cluster::SystemAccount account({.servers = urls, .auth = system});
   TRY(account.verify());
+
   std::vector<DiscoveredServer> result;
   for (const auto& response : TRY(account.request_all("VARZ", base::Json::object(), kMaxServers))) {
     auto server = query_system_account(account, response.server.name);
     if (!server) return std::move(server).error().in(response.server.name);
     result.push_back(*std::move(server));
   }
+
   keep_named_clusters(result, urls);
   set_peer_addresses(result);
   for (auto& server : result) {
@@ -186,6 +193,7 @@ std::optional<DiscoveredServer> find_monitoring(
   if (auto local = find_local_server(address, system, Trust::unconfirmed);
       local && matches(local->varz))
     return *std::move(local);
+
   std::set<std::tuple<int, bool, std::string>> places;
   for (const auto& server : known) {
     if (server.monitor)
@@ -193,6 +201,7 @@ std::optional<DiscoveredServer> find_monitoring(
   }
   if (std::ranges::none_of(places, [](auto& place) { return std::get<0>(place) == kMonitorPort; }))
     places.emplace(kMonitorPort, false, "");
+
   for (const auto& [port, has_tls, path] : places) {
     auto server = inspect_monitoring(
         {.monitor = {address.host, port}, .monitor_tls = has_tls, .monitor_path = path}, system);

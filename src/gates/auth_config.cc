@@ -19,17 +19,20 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
     results.unknown("", "the plan has no temporary node", "temp_node in the plan");
     return results.take();
   }
+
   const auto& temp = *context.plan.temp_node;
   const auto* sample = context.now.find(temp.node.name);
   if (sample && cluster::is_access_only(*sample)) {
     results.met(temp.node.name, "accepts no clients");
     return results.take();
   }
+
   auto started_node = temp.node;
   started_node.config = temp.config_file();
   const auto temp_config = config::read_server_config(started_node);
   const auto temp_sample = fresh_sample(context, temp.node.name);
   const auto expected = "the same users as " + temp.node.name;
+
   const auto members = context.plan.nodes_of_cluster(context.plan.cluster_of(temp.node.name));
   auto configs = config::read_server_configs(members);
   const auto login = sample && cluster::gives_access(*sample)
@@ -39,6 +42,7 @@ std::vector<ConditionResult> same_auth_config(const GateContext& context) {
     if (config && login && !login->password.empty())
       config::add_natsctl_users(*config, login->password);
   }
+
   for (const auto* node : members) {
     const auto& member = *node;
     const auto now = fresh_sample(context, member.name);

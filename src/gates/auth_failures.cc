@@ -34,6 +34,7 @@ void check_auth_failures(ConditionResults& results,
     results.unknown(node.name, "no authentication data from before the change", "no new failures");
     return;
   }
+
   const auto locked_out = canary::find_locked_out(context.before, context.now, node.name);
   const auto expected = fmt::format("at most {}", locked_out.tolerated);
   const auto now = fresh_sample(context, node.name);
@@ -44,6 +45,7 @@ void check_auth_failures(ConditionResults& results,
         expected);
     return;
   }
+
   const auto& instances = locked_out.instances;
   results.add(
       node.name, instances.size() <= locked_out.tolerated, describe_failures(instances), expected);

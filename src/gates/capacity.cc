@@ -25,6 +25,7 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
     results.unknown("", "this step does not target a server", "a step with a node");
     return results.take();
   }
+
   const std::int64_t clients = clients_to_move(context);
   const auto expected =
       fmt::format("capacity for the {} clients of {}", clients, context.step.node);
@@ -39,6 +40,7 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
                                : "the capacity of excluded servers is unknown");
     return results.take();
   }
+
   for (const auto* node : others) {
     const auto now = fresh_sample(context, node->name);
     if (!now) {
@@ -55,6 +57,7 @@ std::vector<ConditionResult> capacity_for_clients(const GateContext& context) {
         "{} ({})", node->name, max_connections > 0 ? std::to_string(available) : "unlimited"));
   }
   if (results.size() > 0) return results.take();
+
   results.add(context.step.node,
               !is_limited || capacity >= clients,
               "available connections: " + join_names(capacities),

@@ -59,12 +59,14 @@ std::vector<ConditionResult> temp_node_advertised(const GateContext& context) {
     results.unknown("", "the plan has no temporary node", "temp_node in the plan");
     return results.take();
   }
+
   const auto& temp = context.plan.temp_node->node;
   const auto* temp_sample = context.now.find(temp.name);
   if (temp_sample && cluster::is_access_only(*temp_sample)) {
     results.met(temp.name, "accepts no clients");
     return results.take();
   }
+
   const bool temp_has_no_urls =
       temp_sample && temp_sample->varz && temp_sample->varz->connect_urls.empty();
   const auto expected = temp.client.text() + " in connect_urls";

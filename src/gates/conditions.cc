@@ -85,6 +85,7 @@ Cause main_cause(const std::vector<ConditionResult>& results) {
     if (main == nullptr || rank(result) > rank(*main)) main = &result;
   }
   if (main == nullptr) return {};
+
   Cause cause{.text = main->node.empty() ? main->actual : main->node + ": " + main->actual};
   if (main->status == ConditionStatus::not_met) {
     if (!main->expected.empty()) cause.text += ", expected " + main->expected;

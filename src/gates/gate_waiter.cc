@@ -91,7 +91,7 @@ class GateWaiter::Wait {
     auto context = base::wait_context();
     context.clock = &waiter_.clock_;
     context.stop = request_.stop;
-    base::Wait wait;  // without a timeout, because progress and a stable period extend the gate's
+    base::Wait wait;  // no timeout: poll() enforces the gate timeout, which progress extends
     const auto has_ended = [&] {
       const auto end = poll();
       result_.end = end.value_or(End::canceled);

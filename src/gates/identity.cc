@@ -19,6 +19,7 @@ std::vector<ConditionResult> new_server_id(const GateContext& context) {
       results.unknown(node->name, "the server ID before the change is unknown", "a new server ID");
       continue;
     }
+
     const auto& previous_id = before->second.server_id;
     const std::string expected = "a new server ID";
     const auto now = fresh_sample(context, node->name);
@@ -80,6 +81,7 @@ std::vector<ConditionResult> identity_matches_plan(const GateContext& context) {
       results.unknown(node->name, now.missing, expected);
       continue;
     }
+
     const auto& varz = *now.sample->varz;
     auto difference = cluster::mismatch(context.plan, *node, varz);
     const auto before = context.before.find(node->name);

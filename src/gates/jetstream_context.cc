@@ -37,14 +37,17 @@ void add_node(JetStreamContext& jetstream, const GateContext& context, const std
     jetstream.unavailable[node] = now.missing;
     return;
   }
+
   const auto before = context.before.find(node);
   const bool had_jetstream = before != context.before.end() && before->second.has_jetstream;
   const bool has_jetstream = cluster::has_jetstream(*now.sample);
   if (!had_jetstream && !has_jetstream) return;
+
   jetstream.members.push_back(node);
   const auto& data = now.sample->jetstream;
   if (cluster::is_clustered(*now.sample) || (data && data->jsz.meta_cluster))
     jetstream.domains[cluster::domain_of(*now.sample)].push_back(node);
+
   if (!has_jetstream) {
     jetstream.disabled[node] = "JetStream is no longer enabled";
     return;
@@ -169,11 +172,13 @@ std::optional<cluster::GroupReplica> leader_state_before(const JetStreamContext&
   const auto at = jetstream.groups->find(key);
   const auto* leader = at == jetstream.groups->end() ? nullptr : at->second.leader();
   if (!leader) return std::nullopt;
+
   const auto was_complete = [&](const auto& data) {
     return data && data->taken < replica.sample->requested;
   };
   const auto& sample = jetstream.samples.nodes.at(leader->node);
   if (was_complete(sample.jetstream)) return *leader;
+
   auto earlier = sample.jetstream_earlier;
   earlier.insert(earlier.begin(), sample.jetstream_before);
   const auto match = std::find_if(earlier.begin(), earlier.end(), was_complete);

@@ -87,9 +87,11 @@ void add_replica_differences(LimitedResults& problems,
                  cluster::kStreamDamaged,
                  stream.path());
   };
+
   for (const auto& [node, what] : compared.unsettled)
     add(node, what, damage.is_shifted ? Outlook::permanent : Outlook::may_pass);
   if (damage.is_shifted) return;
+
   const auto nodes = target_nodes(context);
   const auto& leader = *stream.leader();
   for (const auto& replica : stream.replicas) {
@@ -183,10 +185,10 @@ const RaftGroupView* find_same_group(const JetStreamContext& jetstream,
 
 // Returns whether to compare the group with its baseline. `storage` is its storage in the baseline.
 // Leaderless groups are skipped, because other conditions report them.
-bool is_compared(const GateContext& context,
-                 const std::string& key,
-                 const RaftGroupView& group,
-                 cluster::Storage storage) {
+bool should_compare_with_baseline(const GateContext& context,
+                                  const std::string& key,
+                                  const RaftGroupView& group,
+                                  cluster::Storage storage) {
   return group.leader() && !is_accepted_as_damaged(context, group) &&
          !cluster::is_loss_expected(context.plan, group.path(), storage) &&
          !(storage == cluster::Storage::one_memory &&
@@ -259,6 +261,7 @@ bool compare_stream(LimitedResults& problems,
                  cluster::kStreamDamaged,
                  stream.path());
   };
+
   if (const auto reset = find_reset(leader, baseline); !reset.empty()) {
     // Require two samples, because a replica that has just started may briefly claim leadership.
     const auto* previous = find_previous_replica(jetstream, stream.stream_key(), leader.node);
@@ -267,6 +270,7 @@ bool compare_stream(LimitedResults& problems,
     add(reset, "its previous messages", is_confirmed ? Outlook::permanent : Outlook::may_pass);
     return true;
   }
+
   const auto reappeared = find_reappeared(stream_state(leader), baseline);
   if (!reappeared.empty() &&
       !cluster::may_keep_removed_messages(*jetstream.groups, stream, knowledge_of(context)))
@@ -289,6 +293,7 @@ std::set<std::string> check_standalone_stores(LimitedResults& problems,
     has = has || find_same_group(jetstream, before, key) ||
           accepted.covers(cluster::kStoreLost.id, cluster::path_of(key));
   }
+
   std::set<std::string> gone;
   for (const auto& [key, stream] : before.streams) {
     const auto store = has_store.find(stream.standalone);
@@ -319,6 +324,7 @@ void check_restart(LimitedResults& problems,
                  cluster::kDataLost,
                  path);
   };
+
   const auto before = context.before.find(node);
   if (before == context.before.end()) return;
   // Keep reporting losses found before the run paused. Later API requests cannot explain them.
@@ -327,6 +333,7 @@ void check_restart(LimitedResults& problems,
     if (!reported.contains(key)) add(what, cluster::path_of(key));
     known.erase(cluster::path_of(key));
   }
+
   for (const auto& path : known) {
     if (!context.plan.policy.accept.covers(cluster::kDataLost.id, path))
       add(path + " lost data during the restart", path);
@@ -343,7 +350,7 @@ std::vector<ConditionResult> no_stream_data_lost(const GateContext& context) {
             check_standalone_stores(problems, jetstream, before, context.plan.policy.accept);
         for (const auto& [key, baseline] : before.streams) {
           const auto* stream = find_same_group(jetstream, before, key);
-          if (stream && is_compared(context, key, *stream, baseline.storage) &&
+          if (stream && should_compare_with_baseline(context, key, *stream, baseline.storage) &&
               compare_stream(problems, context, jetstream, *stream, baseline))
             reported.insert(key);
         }
@@ -362,6 +369,7 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
           const auto at = jetstream.groups->find(key);
           if (at == jetstream.groups->end() || !at->second.leader()) continue;
           const auto& leader = *at->second.leader();
+
           // A lower ack floor alone is not a loss: it may drop to a message whose delivery was
           // abandoned (observed from 2.9.10 to 2.10.27). Messages that are not pending stay acked.
           const auto& consumer = *leader.consumer;
@@ -369,8 +377,10 @@ std::vector<ConditionResult> no_consumer_state_lost(const GateContext& context) 
           if (floor.stream_seq >= baseline.ack_floor ||
               consumer.delivered.consumer_seq >= baseline.acknowledged + consumer.num_ack_pending)
             continue;
+
           const auto* group = find_same_group(jetstream, before, key);
-          if (!group || !is_compared(context, key, *group, baseline.storage)) continue;
+          if (!group || !should_compare_with_baseline(context, key, *group, baseline.storage))
+            continue;
           problems.add({leader.node,
                         fmt::format("the ack floor of {} dropped from {} to {}",
                                     group->name(),

@@ -83,11 +83,13 @@ std::string find_missing_messages(const SourceLink& link,
   if (!link.is_mirror || is_filtered(leader)) return {};
   const auto origin_state = leader_state_before(link.jetstream, origin, leader);
   if (!origin_state || origin_state->stream->state.messages == 0) return {};
+
   const auto earlier = link.jetstream.before->find(link.key);
   const auto* previous =
       earlier == link.jetstream.before->end() ? nullptr : earlier->second.replica_on(leader.node);
   const bool is_idle = previous && last_seq(*previous) == last_seq(leader);
   if (!is_idle || last_seq(leader) >= last_seq(*origin_state)) return {};
+
   const auto* baseline = find_stream_baseline(before, link.key);
   const auto* origin_baseline = find_stream_baseline(before, origin);
   const bool was_behind_before = baseline && origin_baseline &&
@@ -130,6 +132,7 @@ std::vector<ConditionResult> sources_followed(const GateContext& context) {
         for (const auto& entry : *jetstream.groups) {
           if (entry.second.consumer.empty()) streams.emplace(entry.second.stream, &entry);
         }
+
         for (const auto& entry : *jetstream.groups) {
           const auto& key = entry.first;
           const auto& group = entry.second;

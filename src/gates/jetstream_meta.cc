@@ -133,6 +133,7 @@ std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
             static_cast<std::size_t>(meta.view->cluster_size) == expected.size() &&
             names == expected;
         if (is_match) return;
+
         results.not_met(
             meta.leader,
             fmt::format("leads a meta group of {}: {}", meta.view->cluster_size, join_names(names)),
@@ -141,7 +142,7 @@ std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
       });
 }
 
-const nats::RaftPeer* find(const nats::MetaCluster* meta, const std::string& name) {
+const nats::RaftPeer* find_meta_peer(const nats::MetaCluster* meta, const std::string& name) {
   if (!meta) return nullptr;
   for (const auto& peer : meta->replicas) {
     if (peer.name == name) return &peer;
@@ -152,7 +153,7 @@ const nats::RaftPeer* find(const nats::MetaCluster* meta, const std::string& nam
 // Returns whether the peer is reachable and its lag has decreased since the previous poll. Unlike
 // for a stream, there is no data to compare.
 bool has_decreasing_lag(const nats::RaftPeer& peer, const nats::MetaCluster* before) {
-  const auto* earlier = find(before, peer.name);
+  const auto* earlier = find_meta_peer(before, peer.name);
   return !peer.offline && peer.active < kMaxPeerSilence && earlier && peer.lag < earlier->lag;
 }
 
@@ -168,10 +169,11 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
           const MetaView& meta) {
         if (!meta) return add_missing_leader(results);
         for (const auto& node : members) {
-          if (node != meta.leader && !find(meta.view, node))
+          if (node != meta.leader && !find_meta_peer(meta.view, node))
             results.not_met(
                 node, fmt::format("not listed as a peer by meta leader {}", meta.leader), expected);
         }
+
         for (const auto& peer : meta.view->replicas) {
           const auto problem = peer_problem(jetstream, peer, meta.leader);
           if (!peer.has_name() || (!problem.empty() && !has_decreasing_lag(peer, meta.before)))
@@ -179,6 +181,7 @@ std::vector<ConditionResult> meta_peers_current(const GateContext& context) {
                             "meta group: " + (problem.empty() ? "a peer without a name" : problem),
                             expected);
         }
+
         const auto pending = meta.view->pending.value_or(0);
         if (pending > 0 && meta.before && pending >= meta.before->pending.value_or(0)) {
           results.not_met(

@@ -16,7 +16,7 @@ namespace gates {
 
 namespace {
 
-std::string gateways_to(const std::set<std::string>& clusters) {
+std::string describe_gateways(const std::set<std::string>& clusters) {
   return "gateways to " + join_names({clusters.begin(), clusters.end()});
 }
 
@@ -46,8 +46,9 @@ void check_gateways(ConditionResults& results, const GateContext& context, const
   const auto expected = expected_gateways(context, node, now.sample);
   if (expected.empty()) return;
   if (!now || (!now.sample->gatewayz && cluster::has_gateways(*now.sample))) {
-    results.unknown(
-        node.name, now ? "no /gatewayz: " + now.sample->error : now.missing, gateways_to(expected));
+    results.unknown(node.name,
+                    now ? "no /gatewayz: " + now.sample->error : now.missing,
+                    describe_gateways(expected));
     return;
   }
   std::set<std::string> connected;
@@ -57,8 +58,8 @@ void check_gateways(ConditionResults& results, const GateContext& context, const
   }
   results.add(node.name,
               std::ranges::includes(connected, expected),
-              gateways_to(connected),
-              gateways_to(expected));
+              describe_gateways(connected),
+              describe_gateways(expected));
 }
 
 void check_hub(ConditionResults& results, const GateContext& context, const plan::Node& node) {

@@ -42,6 +42,7 @@ void check_routes(ConditionResults& results,
         node.name, now ? "no /routez: " + now.sample->error : now.missing, expected_text);
     return;
   }
+
   const auto missing = missing_routes(context, *now.sample, mesh);
   std::vector<std::string> connected;
   for (const auto& name : expected) {
@@ -54,6 +55,7 @@ void check_routes(ConditionResults& results,
     text += " (and a stale route to " + name + ")";
     break;
   }
+
   results.add(node.name, missing.empty(), text, expected_text);
 }
 
@@ -110,6 +112,7 @@ void check_health(ConditionResults& results,
         node.name, now ? "no /healthz: " + now.sample->error : now.missing, "healthz ok");
     return;
   }
+
   const auto& reported = *now.sample->healthz;
   if (reported.ok()) return results.met(node.name, "healthz ok");
   if (cluster::is_recovering_store(*now.sample))
@@ -117,6 +120,7 @@ void check_health(ConditionResults& results,
                            "still recovering its store",
                            "",
                            "wait for the server; a restart would begin the recovery again");
+
   const auto health = without_accepted(reported, context.plan.policy.accept);
   if (health.ok())
     return results.met(
@@ -124,10 +128,12 @@ void check_health(ConditionResults& results,
         "healthz ok, apart from an error covered by an accepted risk: " + reported.error);
   if (is_transient_error(health, *now.sample))
     return results.met(node.name, "healthz ok, apart from a transient error: " + health.error);
+
   const auto actual = "healthz " + health.status + ": " + health.error;
   const auto assets = find_unhealthy_assets(health);
   const bool may_wait = is_catching_up(health) || lacks_other_servers(context, health);
   if (catch_up_policy == CatchUpPolicy::accept && may_wait) return results.met(node.name, actual);
+
   std::vector<std::string> risks;
   for (const auto& asset : assets)
     risks.push_back(findings::entry_for(cluster::kStreamUnhealthy.at(asset, {})));
@@ -144,6 +150,7 @@ std::vector<ConditionResult> full_mesh(const GateContext& context) {
   std::stable_partition(nodes.begin(), nodes.end(), [&](const auto* node) {
     return node->name == context.step.node;
   });
+
   for (const auto* node : nodes) {
     auto mesh = cluster_nodes(context, node->name);
     if (mesh.size() == 1) continue;
@@ -207,6 +214,7 @@ std::vector<ConditionResult> other_nodes_healthy(const GateContext& context) {
       results.met("", "no other server");
     }
   }
+
   for (const auto* node : others) {
     check_distinct_server(results, context, *node);
     check_health(results, context, *node);

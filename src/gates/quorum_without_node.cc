@@ -28,10 +28,10 @@ std::size_t quorum_size(std::size_t replicas) {
 
 using StopEvaluator = std::function<void(ConditionResults&, const JetStreamContext&)>;
 
-std::vector<ConditionResult> check_stop(const std::string& condition,
-                                        const GateContext& context,
-                                        const std::string& expected,
-                                        const StopEvaluator& evaluate) {
+std::vector<ConditionResult> check_stop_condition(const std::string& condition,
+                                                  const GateContext& context,
+                                                  const std::string& expected,
+                                                  const StopEvaluator& evaluate) {
   ConditionResults results(condition);
   if (context.step.node.empty()) {
     results.unknown("", "this step does not target a server", "a step with a node");
@@ -69,7 +69,7 @@ bool is_meta_pair(const JetStreamContext& jetstream, const std::vector<std::stri
 
 std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context) {
   const auto& node = context.step.node;
-  return check_stop(
+  return check_stop_condition(
       "meta-quorum-without-node",
       context,
       "the meta group has a quorum without " + node,
@@ -79,12 +79,14 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         const bool is_pair = is_meta_pair(jetstream, *members);
         if (is_pair && context.plan.policy.accept.covers(cluster::kJetStreamApiOffline.id))
           return results.met("", "JetStream API downtime is accepted");
+
         const auto meta = meta_view(context, jetstream, *members);
         if (!meta) {
           return results.not_met("",
                                  "no server in this plan is the meta leader",
                                  "a meta leader among the servers in the plan");
         }
+
         std::vector<std::string> remaining;
         if (meta.leader != node) remaining.push_back(meta.leader);
         for (const auto& peer : meta.view->replicas) {
@@ -93,6 +95,7 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
         }
         const auto size = static_cast<std::size_t>(meta.view->cluster_size);
         if (remaining.size() >= quorum_size(size)) return;
+
         const auto actual = fmt::format(
             "stopping this server would leave the {}-member meta group without a quorum "
             "(remaining: {})",
@@ -105,11 +108,11 @@ std::vector<ConditionResult> meta_quorum_without_node(const GateContext& context
       });
 }
 
-void check_group(LimitedResults& problems,
-                 const JetStreamContext& jetstream,
-                 const std::string& key,
-                 const RaftGroupView& group,
-                 const std::string& node) {
+void check_group_quorum(LimitedResults& problems,
+                        const JetStreamContext& jetstream,
+                        const std::string& key,
+                        const RaftGroupView& group,
+                        const std::string& node) {
   const auto* leader = group.leader();
   if (!leader) {
     if (!may_be_incomplete(jetstream, key))
@@ -118,6 +121,7 @@ void check_group(LimitedResults& problems,
                    "a leader that reports the status of its replicas");
     return;
   }
+
   std::vector<std::string> remaining;
   bool has_replica = leader->node == node;
   if (!has_replica) remaining.push_back(leader->node);
@@ -128,6 +132,7 @@ void check_group(LimitedResults& problems,
     if (peer.name != node && is_available && replica_problem(jetstream, key, group, peer).empty())
       remaining.push_back(peer.name);
   }
+
   const auto size = leader->replicas().size() + 1;
   if (!has_replica || remaining.size() >= quorum_size(size)) return;
   problems.add(
@@ -142,7 +147,7 @@ void check_group(LimitedResults& problems,
 // Groups of one or two replicas always lose their quorum; offline-accepted evaluates them.
 std::vector<ConditionResult> raft_quorum_without_node(const GateContext& context) {
   const auto& node = context.step.node;
-  return check_stop(
+  return check_stop_condition(
       "raft-quorum-without-node",
       context,
       "every stream and consumer has a quorum without " + node,
@@ -150,7 +155,7 @@ std::vector<ConditionResult> raft_quorum_without_node(const GateContext& context
         LimitedResults problems(results);
         for (const auto& [key, group] : *jetstream.groups) {
           if (group.expected_replicas() > 2 && !cluster::is_known_unhealthy(context.plan, group))
-            check_group(problems, jetstream, key, group, node);
+            check_group_quorum(problems, jetstream, key, group, node);
         }
       });
 }
@@ -183,7 +188,7 @@ bool needs_acceptance(const GateContext& context,
 }
 
 // Reports the groups on the step's node that have this risk, unless the operator has accepted it.
-StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context) {
+StopEvaluator unaccepted_risk_evaluator(const findings::Kind& risk, const GateContext& context) {
   return [&](ConditionResults& results, const JetStreamContext& jetstream) {
     const auto& node = context.step.node;
     LimitedResults problems(results);
@@ -200,17 +205,19 @@ StopEvaluator unaccepted(const findings::Kind& risk, const GateContext& context)
 }
 
 std::vector<ConditionResult> offline_accepted(const GateContext& context) {
-  return check_stop("offline-accepted",
-                    context,
-                    "the plan accepts downtime for all streams that depend on " + context.step.node,
-                    unaccepted(cluster::kStreamOffline, context));
+  return check_stop_condition(
+      "offline-accepted",
+      context,
+      "the plan accepts downtime for all streams that depend on " + context.step.node,
+      unaccepted_risk_evaluator(cluster::kStreamOffline, context));
 }
 
 std::vector<ConditionResult> loss_accepted(const GateContext& context) {
-  return check_stop("loss-accepted",
-                    context,
-                    "the plan accepts the loss of all memory-only data on " + context.step.node,
-                    unaccepted(cluster::kStreamLost, context));
+  return check_stop_condition(
+      "loss-accepted",
+      context,
+      "the plan accepts the loss of all memory-only data on " + context.step.node,
+      unaccepted_risk_evaluator(cluster::kStreamLost, context));
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ bool is_out_of_contact(const nats::RaftPeer& peer) {
          (!peer.current && peer.active == base::nanoseconds());
 }
 
-std::string in_seconds(base::nanoseconds duration) {
+std::string format_whole_seconds(base::nanoseconds duration) {
   return base::format_duration(std::chrono::floor<std::chrono::seconds>(duration));
 }
 
@@ -57,7 +57,7 @@ std::string Lag::describe() const {
   return fmt::format("{} cannot rejoin {}, and has made no progress for {}",
                      node,
                      base::first_few({names.rbegin(), names.rend()}, 1),
-                     in_seconds(without_progress));
+                     format_whole_seconds(without_progress));
 }
 
 // `peer` is the leader's view of the node, or nullptr if the group has no leader.
@@ -74,6 +74,7 @@ RecoveryWatch::Replica RecoveryWatch::measure(const cluster::RaftGroupView& grou
       .is_only_cut_off = is_silent && !group.is_in_memory(),
       // A replica knows no peers until it has replayed its Raft log.
       .is_unheard = peer && is_out_of_contact(*peer) && own && !own->replicas().empty()};
+
   // The leader counts a snapshot as one Raft entry, however many messages remain to be copied.
   if (peer && group.consumer.empty()) {
     const auto& wanted = group.leader()->stream->state;
@@ -106,6 +107,7 @@ std::map<std::string, RecoveryWatch::Replicas> RecoveryWatch::find_lagging(
         add(replica.node, nullptr);
     }
   }
+
   for (const auto& [domain, members] : jetstream.domains) {
     const auto meta = meta_view(context, jetstream, members);
     if (!meta) continue;
@@ -156,7 +158,7 @@ bool RecoveryWatch::observe_replicas(const GateContext& context) {
   for (const auto& node : jetstream.members) {
     auto& server = servers_[node];
     if (!previous)
-      server.last_movement = sample_time_;  // unobserved time is not time without movement
+      server.last_movement = sample_time_;  // unobserved time does not count as a stall
     has_progressed |= update(server, std::move(lagging[node]));
   }
   return has_progressed;

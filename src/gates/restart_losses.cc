@@ -84,6 +84,7 @@ class RestartComparison {
     std::erase_if(losses, [&](const RestartLoss& loss) {
       return !is_only_here(loss.key) || describe(loss.key, recovered).empty();
     });
+
     // Each successful API request can explain the losses of at most one stream.
     std::set<std::string> streams;
     for (const auto& loss : losses)
@@ -228,6 +229,7 @@ std::vector<RestartLoss> find_restart_losses(const GateContext& context,
   if (!first || before == context.before.end() || !before->second.at_stop || !sample ||
       !jetstream.disabled.empty())
     return {};
+
   // The server may never report healthy if the operator has accepted the cause. After the restart
   // gate, fall back to the latest sample.
   auto recovered = sample->jetstream_first;

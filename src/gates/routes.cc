@@ -54,6 +54,7 @@ std::vector<ConditionResult> route_pools_complete(const GateContext& context) {
       results.unknown(node->name, now ? "no /routez: " + now.sample->error : now.missing, expected);
       continue;
     }
+
     const auto before = results.size();
     std::map<std::string_view, int> in_pool;  // by server ID
     for (const auto& peer : now.sample->routez->peers)

@@ -19,6 +19,7 @@ std::vector<ConditionResult> temp_node_joined(const GateContext& context) {
   ConditionResults results("temp-node-joined");
   const auto& temp = context.plan.temp_node->node;
   const auto members = context.plan.nodes_of_cluster(context.plan.cluster_of(temp.name));
+
   const auto check_pair = [&](const plan::Node& node,
                               const std::vector<const plan::Node*>& expected) {
     std::vector<std::string> names;
@@ -37,9 +38,11 @@ std::vector<ConditionResult> temp_node_joined(const GateContext& context) {
                 missing.empty() ? expected_text : "no route to " + join_names(missing),
                 expected_text);
   };
+
   check_pair(temp, members);
   for (const auto* member : members)
     check_pair(*member, {&temp});
+
   const auto now = fresh_sample(context, temp.name);
   if (now && now.sample->healthz && !now.sample->healthz->ok()) {
     results.not_met(temp.name, "healthz " + now.sample->healthz->error, "healthz ok");
@@ -85,6 +88,7 @@ void check_same_cluster(ConditionResults& results,
     results.unknown(member, now ? "no /routez: " + now.sample->error : now.missing, expected);
     return;
   }
+
   const auto& peers = now.sample->routez->peers;
   const auto& urls = now.sample->varz->connect_urls;
   const bool has_route = std::any_of(peers.begin(), peers.end(), [&](const auto& peer) {

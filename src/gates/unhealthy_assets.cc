@@ -27,7 +27,7 @@ const findings::Kind kAccountUnhealthy(
 namespace {
 
 // Returns the path of the asset in a /healthz `errors` entry; empty for a server-wide error.
-std::string asset_of(const base::Json& error) {
+std::string asset_path_of_entry(const base::Json& error) {
   std::vector<std::string> words;
   for (const auto* key : {"account", "stream", "consumer"}) {
     if (!error[key].text().empty()) words.push_back(error[key].text());
@@ -39,7 +39,7 @@ std::string asset_of(const base::Json& error) {
 // nats-server server/monitor.go, healthz:
 //   JetStream consumer 'APP > ORDERS > DUR' is not current
 //   JetStream can not lookup account "APP": account expired
-std::string asset_in(const std::string& error) {
+std::string parse_asset_path(const std::string& error) {
   const auto begin = error.find_first_of("'\"");
   if (!error.starts_with("JetStream") || begin == std::string::npos) return {};
   const auto end = error.find(error[begin], begin + 1);
@@ -59,9 +59,9 @@ std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health) {
   std::vector<std::string> assets;
   if (health.errors) {
     for (const auto& error : health.errors->items())
-      assets.push_back(asset_of(error));
+      assets.push_back(asset_path_of_entry(error));
   } else {
-    assets.push_back(asset_in(health.error));
+    assets.push_back(parse_asset_path(health.error));
   }
   if (std::ranges::any_of(assets, &std::string::empty)) return {};
   return assets;
@@ -90,7 +90,7 @@ nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances
   if (std::ranges::all_of(assets, is_accepted)) return {.status = "ok"};
   auto others = base::Json::array();
   for (const auto& error : health.errors->items()) {
-    if (!is_accepted(asset_of(error))) others.push(error);
+    if (!is_accepted(asset_path_of_entry(error))) others.push(error);
   }
   health.error = others.items().front()["error"].text();
   health.errors = std::move(others);

@@ -155,6 +155,7 @@ base::Result<std::string> ConfigLexer::include_path() {
     next();
     return path;
   }
+
   if (is_line_end(peek())) {
     next();
     return error("Expected include value but found new line");
@@ -239,6 +240,7 @@ base::Result<void> ConfigLexer::escape(std::string& out) {
     out += static_cast<char>(value);
     return {};
   }
+
   const auto at = c == kEnd ? std::string_view::npos : kNames.find(static_cast<char>(c));
   if (at == std::string_view::npos) {
     return error("Invalid escape character '" + printable(c) +
@@ -263,6 +265,7 @@ base::Result<ConfigLexer::Scalar> ConfigLexer::bare(std::size_t from) {
       out += static_cast<char>(c);
     }
   }
+
   if (escaped) return Scalar{ConfigValue::text(out)};
   const std::string word = base::lower(out);
   if (word == "true" || word == "on" || word == "yes") return Scalar{ConfigValue::boolean(true)};
@@ -286,6 +289,7 @@ base::Result<ConfigLexer::Scalar> ConfigLexer::number() {
     return error(c == '.' ? "Floats must start with a digit, not '.'."
                           : "Expected a digit but got '" + printable(c) + "'.");
   }
+
   skip_digits();
   if (peek() == '.') return fraction(from);
   if (peek() == '-' && !negative) return date(from);
@@ -295,6 +299,7 @@ base::Result<ConfigLexer::Scalar> ConfigLexer::number() {
     while (peek() == 'b' || peek() == 'B' || peek() == 'i' || peek() == 'I')
       next();
   }
+
   const std::string_view digits_and_suffix = text_.substr(from, at_ - from);
   const auto suffix_at = digits_and_suffix.find_first_not_of("-0123456789");
   const bool known = suffix_at == std::string_view::npos ||
@@ -332,6 +337,7 @@ base::Result<ConfigLexer::Scalar> ConfigLexer::fraction(std::size_t from) {
       next();
     return Scalar{ConfigValue::text(std::string(text_.substr(from, at_ - from)))};
   }
+
   const std::string_view digits = text_.substr(from, at_ - from);
   const auto value = base::parse_float(digits);
   if (!value) {

@@ -55,9 +55,11 @@ class Parser {
       return lexer_.error("Unexpected key separator '" + printable(c) + "'" +
                           (where == ConfigLexer::In::map ? "." : ""));
     }
+
     ConfigLexer::Key key = TRY(lexer_.key(where));
     if (key.is_include) return include(map);
     keys_.push_back(std::move(key));
+
     lexer_.skip_space();
     const bool separated = lexer_.peek() == '=' || lexer_.peek() == ':';
     if (separated) lexer_.next();
@@ -77,6 +79,7 @@ class Parser {
       return base::Error(base::ErrorCode::invalid,
                          "config is invalid (" + lexer_.place().text() + ")");
     }
+
     ConfigValue read = TRY(value());
     // Like nats-server, a key without a value at the end of a map replaces the key of that map.
     const ConfigLexer::Key last = std::move(keys_.back());
@@ -99,6 +102,7 @@ class Parser {
       ConfigLexer::Scalar scalar = TRY(lexer_.scalar());
       out = scalar.variable ? TRY(variable(*scalar.variable, place.line)) : std::move(scalar.value);
     }
+
     // The position of a delimited value is that of its first character after the delimiter; the
     // position of a map is its end.
     if (first == '{') {
@@ -194,10 +198,12 @@ class Parser {
       return base::Error(base::ErrorCode::invalid,
                          "error parsing include file '" + name + "', " + reason);
     };
+
     if (context_.includes >= kMaxIncludeDepth) return wrap("included too deeply");
     const auto text = context_.read_text(path);
     if (!text && text.error().code != base::ErrorCode::not_found) return wrap(text.error().what);
     if (!text) return wrap("open " + path.string() + ": no such file or directory");
+
     auto included =
         Parser(*text, path, {context_.environment, context_.read_text, context_.includes + 1})
             .read();
@@ -217,6 +223,7 @@ class Parser {
         return field.value;
       }
     }
+
     const std::string what =
         "variable reference for '" + name + "' on line " + std::to_string(line);
     const auto& pending_variables = context_.variables;

@@ -45,7 +45,7 @@ std::string quoted(const std::string& text) {
   return out + "\"";
 }
 
-bool plain_key(const std::string& key) {
+bool is_plain_key(const std::string& key) {
   return !key.empty() && !base::equals_ignoring_case(key, "include") &&
          key.find_first_not_of(
              "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.") ==
@@ -55,14 +55,14 @@ bool plain_key(const std::string& key) {
 // Returns whether nats-server reads the key as one word without quotes.
 bool is_one_word(const std::string& key) {
   const auto is_part = [](unsigned char c) { return c > ' ' && c < 0x7f && c != ':' && c != '='; };
-  return plain_key(key.substr(0, 1)) && std::ranges::all_of(key, is_part);
+  return is_plain_key(key.substr(0, 1)) && std::ranges::all_of(key, is_part);
 }
 
 // Quoted keys do not support escapes, so this uses the kind of quote that the key does not contain.
 // If a key contains both and cannot be written unquoted, its double quotes become single quotes, so
 // that it is not parsed as several keys.
-std::string written_key(const std::string& key) {
-  if (plain_key(key)) return key;
+std::string format_key(const std::string& key) {
+  if (is_plain_key(key)) return key;
   for (const char quote : {'"', '\''}) {
     if (key.find(quote) == std::string::npos) return quote + key + quote;
   }
@@ -73,7 +73,7 @@ std::string written_key(const std::string& key) {
 }
 
 // Always writes digits on both sides of the decimal point, because "1e+06" would be read as text.
-std::string written_real(double value) {
+std::string format_real(double value) {
   std::array<char, std::numeric_limits<double>::max_exponent10 + 32> digits{};
   const auto end =
       std::to_chars(digits.data(), digits.data() + digits.size(), value, std::chars_format::fixed)
@@ -85,7 +85,7 @@ std::string written_real(double value) {
 void write(const ConfigValue& value, const std::string& indent, std::string& out);
 
 void write_field(const ConfigField& field, const std::string& indent, std::string& out) {
-  out += indent + written_key(field.key);
+  out += indent + format_key(field.key);
   out += field.value.is(ConfigValue::Kind::map) ? " " : ": ";
   write(field.value, indent, out);
   out += "\n";
@@ -104,7 +104,7 @@ void write_fields(const ConfigValue& map, const std::string& indent, std::string
   for (const ConfigField& field : map.fields()) {
     if (field.used_as_variable) continue;
     if (!references.empty())
-      out += indent + written_key(field.key) + ": [ " + std::exchange(references, {}) + " ]\n";
+      out += indent + format_key(field.key) + ": [ " + std::exchange(references, {}) + " ]\n";
     write_field(field, indent, out);
   }
 }
@@ -132,7 +132,7 @@ void write(const ConfigValue& value, const std::string& indent, std::string& out
       out += std::to_string(value.as_integer());
       return;
     case ConfigValue::Kind::real:
-      out += written_real(value.as_real());
+      out += format_real(value.as_real());
       return;
     case ConfigValue::Kind::boolean:
       out += value.as_boolean() ? "true" : "false";

@@ -255,7 +255,9 @@ namespace {
 // `required_field` is a field that every server sends. Without it, the response is not from a NATS
 // server.
 template <class T>
-base::Result<T> read_all(const Json& json, std::string_view page, std::string_view required_field) {
+base::Result<T> parse_response(const Json& json,
+                               std::string_view page,
+                               std::string_view required_field) {
   if (json.find(required_field) == nullptr) {
     return base::Error(base::ErrorCode::protocol,
                        std::string(page) +
@@ -299,13 +301,13 @@ Json Healthz::to_json() const {
 }
 
 base::Result<Varz> Varz::from_json(const Json& json) {
-  auto varz = TRY(read_all<Varz>(json, "/varz", "server_id"));
+  auto varz = TRY(parse_response<Varz>(json, "/varz", "server_id"));
   if (varz.version.empty() || Version::parse(varz.version)) return varz;
   return base::Error(base::ErrorCode::protocol, "invalid version " + base::quoted(varz.version));
 }
 
 base::Result<Connz> Connz::from_json(const Json& json) {
-  auto connz = TRY(read_all<Connz>(json, "/connz", "server_id"));
+  auto connz = TRY(parse_response<Connz>(json, "/connz", "server_id"));
   // Any client controls these values, even an unauthenticated one, so they must not be able to
   // forge output lines.
   for (auto& client : connz.connections) {
@@ -316,15 +318,15 @@ base::Result<Connz> Connz::from_json(const Json& json) {
 }
 
 base::Result<Routez> Routez::from_json(const Json& json) {
-  return read_all<Routez>(json, "/routez", "server_id");
+  return parse_response<Routez>(json, "/routez", "server_id");
 }
 
 base::Result<Subsz> Subsz::from_json(const Json& json) {
-  return read_all<Subsz>(json, "/subsz", "num_subscriptions");
+  return parse_response<Subsz>(json, "/subsz", "num_subscriptions");
 }
 
 base::Result<Healthz> Healthz::from_json(const Json& json) {
-  return read_all<Healthz>(json, "/healthz", "status");
+  return parse_response<Healthz>(json, "/healthz", "status");
 }
 
 }  // namespace nats

@@ -10,7 +10,7 @@ base::Error address_error(std::string_view text, std::string_view reason) {
   return {base::ErrorCode::invalid, "address " + std::string(text) + ": " + std::string(reason)};
 }
 
-base::Result<std::string> decode(std::string_view text) {
+base::Result<std::string> decode_user_info(std::string_view text) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '%') {
@@ -30,7 +30,7 @@ base::Result<std::string> decode(std::string_view text) {
 }
 
 // Escapes like Go's url.UserPassword.
-std::string encode(std::string_view text) {
+std::string encode_user_info(std::string_view text) {
   return base::url_encode(text, "$&+,;=");
 }
 
@@ -40,10 +40,10 @@ base::Result<int> parse_port(std::string_view text, std::string_view whole) {
   return static_cast<int>(*port);
 }
 
-std::string with_scheme(const Url& url, const std::string& password) {
+std::string format_url(const Url& url, const std::string& password) {
   std::string text = url.scheme + "://";
   if (url.has_user) {
-    text += encode(url.user);
+    text += encode_user_info(url.user);
     if (url.has_password) text += ":" + password;
     text += "@";
   }
@@ -75,6 +75,7 @@ base::Result<HostPort> HostPort::parse(std::string_view text, int default_port) 
       return address_error(whole, "too many colons in address");
     }
   }
+
   const int port = TRY(parse_port(text.substr(1), whole));
   if (port > 0) out.port = port;
   return out;
@@ -92,6 +93,7 @@ base::Result<Url> Url::parse(std::string_view text) {
     url.scheme = base::lower(rest.substr(0, mark));
     rest.remove_prefix(mark + 3);
   }
+
   const auto end = rest.find_first_of("/?#");
   if (url.scheme.starts_with("ws") && end != std::string_view::npos && rest[end] == '/') {
     url.path = rest.substr(end, rest.find_first_of("?#", end) - end);
@@ -99,17 +101,19 @@ base::Result<Url> Url::parse(std::string_view text) {
       url.path.pop_back();
   }
   rest = rest.substr(0, end);
+
   if (const auto at = rest.rfind('@'); at != std::string_view::npos) {
     const std::string_view user_info = rest.substr(0, at);
     const auto colon = user_info.find(':');
     url.has_user = true;
-    url.user = TRY(decode(user_info.substr(0, colon)));
+    url.user = TRY(decode_user_info(user_info.substr(0, colon)));
     if (colon != std::string_view::npos) {
       url.has_password = true;
-      url.password = TRY(decode(user_info.substr(colon + 1)));
+      url.password = TRY(decode_user_info(user_info.substr(colon + 1)));
     }
     rest.remove_prefix(at + 1);
   }
+
   const HostPort address = TRY(HostPort::parse(rest));
   url.host = address.host;
   url.port = address.port;
@@ -120,11 +124,11 @@ base::Result<Url> Url::parse(std::string_view text) {
 }
 
 std::string Url::text() const {
-  return with_scheme(*this, encode(password));
+  return format_url(*this, encode_user_info(password));
 }
 
 std::string Url::redacted() const {
-  return with_scheme(*this, "xxxxx");
+  return format_url(*this, "xxxxx");
 }
 
 }  // namespace nats

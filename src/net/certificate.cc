@@ -37,7 +37,7 @@ using BioOwner = std::unique_ptr<BIO, Deleter<BIO, BIO_free_all>>;
 
 // Returns what `print` writes.
 template <class Print>
-std::string printed(const Print& print) {
+std::string capture_bio_output(const Print& print) {
   const BioOwner text(BIO_new(BIO_s_mem()));
   print(text.get());
   char* begin = nullptr;
@@ -48,7 +48,7 @@ std::string printed(const Print& print) {
 std::string extension_text(const X509* certificate, int kind) {
   auto* extension = X509_get_ext(certificate, X509_get_ext_by_NID(certificate, kind, -1));
   if (extension == nullptr) return {};
-  return printed([&](BIO* to) { X509V3_EXT_print(to, extension, 0, 0); });
+  return capture_bio_output([&](BIO* to) { X509V3_EXT_print(to, extension, 0, 0); });
 }
 
 bool is_current(const X509* certificate) {
@@ -84,13 +84,16 @@ Certificate read_certificate(X509* certificate, const std::vector<X509*>& others
   X509_digest(certificate, EVP_sha256(), digest.data(), &size);
   Certificate result{
       .sha256 = fmt::format("{:02x}", fmt::join(digest.begin(), digest.begin() + size, "")),
-      .expires_at = printed([&](BIO* to) { ASN1_TIME_print(to, X509_get0_notAfter(certificate)); }),
+      .expires_at = capture_bio_output(
+          [&](BIO* to) { ASN1_TIME_print(to, X509_get0_notAfter(certificate)); }),
       .is_current = std::ranges::all_of(chain, is_current),
       .issuer = std::to_string(X509_issuer_name_hash(chain.back())) +
                 extension_text(chain.back(), NID_authority_key_identifier)};
+
   const auto usage = X509_get_extended_key_usage(certificate);
   if ((usage & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0) result.purposes.insert("serverAuth");
   if ((usage & (XKU_SSL_CLIENT | XKU_ANYEKU)) != 0) result.purposes.insert("clientAuth");
+
   for (const auto& word : base::split(extension_text(certificate, NID_subject_alt_name), ',')) {
     const auto name = base::trim(word);
     if (name.starts_with("DNS:") || name.starts_with("IP")) result.hosts.emplace(name);
@@ -113,7 +116,7 @@ void free_list(STACK_OF(X509) * list) {
 
 // Retries a TLS operation while it is only waiting for the socket. Returns whether it succeeded.
 template <class Operation>
-bool complete(SSL* session, base::Time deadline, const Operation& operation) {
+bool retry_tls_operation(SSL* session, base::Time deadline, const Operation& operation) {
   for (int done = operation(); done <= 0; done = operation()) {
     const int error = SSL_get_error(session, done);
     const bool needs_read = error == SSL_ERROR_WANT_READ;
@@ -126,7 +129,7 @@ bool complete(SSL* session, base::Time deadline, const Operation& operation) {
 
 bool shake_hands(SSL* session, int socket, base::Time deadline) {
   SSL_set_fd(session, socket);
-  return complete(session, deadline, [&] { return SSL_connect(session); });
+  return retry_tls_operation(session, deadline, [&] { return SSL_connect(session); });
 }
 
 std::optional<std::string> read_tls_line(SSL* session, base::Time deadline) {
@@ -134,7 +137,7 @@ std::optional<std::string> read_tls_line(SSL* session, base::Time deadline) {
   std::string line;
   for (char next = 0; next != '\n'; line += next) {
     if (line.size() == kMaxLine ||
-        !complete(session, deadline, [&] { return SSL_read(session, &next, 1); }))
+        !retry_tls_operation(session, deadline, [&] { return SSL_read(session, &next, 1); }))
       return std::nullopt;
   }
   return line;
@@ -177,12 +180,14 @@ Result<Certificate> certificate_in(const std::string& pem) {
 bool is_signed_by(const std::string& pem, const std::optional<std::string>& authorities) {
   const auto chain = certificates_in(pem);
   if (chain.empty()) return false;
+
   const std::unique_ptr<X509_STORE, Deleter<X509_STORE, X509_STORE_free>> store(X509_STORE_new());
   // Like Go, accept an intermediate CA as a trust anchor.
   X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
   if (!authorities) X509_STORE_set_default_paths(store.get());
   for (const auto& authority : certificates_in(authorities.value_or("")))
     X509_STORE_add_cert(store.get(), authority.get());
+
   const std::unique_ptr<STACK_OF(X509), Deleter<STACK_OF(X509), free_list>> intermediates(
       sk_X509_new_null());
   for (const auto& certificate : chain)
@@ -193,6 +198,7 @@ bool is_signed_by(const std::string& pem, const std::optional<std::string>& auth
   const bool is_signed = X509_verify_cert(verification.get()) == 1;
   ERR_clear_error();
   if (!is_signed) return false;
+
   const auto verified = to_vector(X509_STORE_CTX_get0_chain(verification.get()));
   return std::all_of(std::next(verified.begin()), verified.end(), is_current);
 }
@@ -224,6 +230,7 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
                   info->find("\"tls_available\":true") == std::string::npos))
       return Error(ErrorCode::refused, "TLS is not enabled");
   }
+
   const ContextOwner context(SSL_CTX_new(TLS_client_method()));
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, keep_certificate);
   const SessionOwner session(SSL_new(context.get()));
@@ -232,6 +239,7 @@ Result<ServedTls> served_tls(const base::Descriptor& socket,
   shake_hands(session.get(), *socket, deadline);
   ERR_clear_error();
   if (!certificate) return Error(ErrorCode::io, "no certificate received");
+
   const auto* authorities = SSL_get0_peer_CA_list(session.get());
   ServedTls served{*certificate};
   for (int i = 0; i < sk_X509_NAME_num(authorities); ++i)
@@ -248,13 +256,14 @@ std::optional<std::string> exchange_over_tls(
   const ContextOwner context(SSL_CTX_new(TLS_client_method()));
   const SessionOwner owner(SSL_new(context.get()));
   auto* session = owner.get();
+
   const bool is_open = use_identity(session, identity) && shake_hands(session, *socket, deadline);
   const auto first = is_open ? read_tls_line(session, deadline) : std::nullopt;
   const auto request = first ? respond(*first) : std::string();
   const auto write = [&] {
     return SSL_write(session, request.data(), static_cast<int>(request.size()));
   };
-  auto response = !request.empty() && complete(session, deadline, write)
+  auto response = !request.empty() && retry_tls_operation(session, deadline, write)
                       ? read_tls_line(session, deadline)
                       : std::nullopt;
   ERR_clear_error();

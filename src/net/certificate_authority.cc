@@ -29,7 +29,7 @@ using Certificate = std::unique_ptr<X509, Release<X509, X509_free>>;
 using Memory = std::unique_ptr<BIO, Release<BIO, BIO_free_all>>;
 using AlternativeNames = std::unique_ptr<GENERAL_NAMES, Release<GENERAL_NAMES, GENERAL_NAMES_free>>;
 
-std::string text_of(const Memory& memory) {
+std::string bio_contents(const Memory& memory) {
   char* begin = nullptr;
   const auto size = BIO_get_mem_data(memory.get(), &begin);
   return {begin, static_cast<std::size_t>(size)};
@@ -88,7 +88,7 @@ Certificate new_certificate(EVP_PKEY* key) {
 std::string pem_of(X509* certificate) {
   const Memory memory(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(memory.get(), certificate);
-  return text_of(memory);
+  return bio_contents(memory);
 }
 
 }  // namespace
@@ -125,6 +125,7 @@ Result<CertificateAuthority::Issued> CertificateAuthority::issue(const std::stri
                                                                  const std::string& name) const {
   const Key key(EVP_EC_gen("P-256"));
   if (!key) return Error(ErrorCode::io, "cannot generate a private key");
+
   const auto certificate = new_certificate(key.get());
   const auto model = certificate_in(original);
   if (model)
@@ -134,10 +135,11 @@ Result<CertificateAuthority::Issued> CertificateAuthority::issue(const std::stri
   X509_set_issuer_name(certificate.get(), X509_get_subject_name(keys_->certificate.get()));
   add_extension(certificate.get(), NID_ext_key_usage, "serverAuth,clientAuth");
   add_names(certificate.get(), model.get());
+
   X509_sign(certificate.get(), keys_->key.get(), EVP_sha256());
   const Memory memory(BIO_new(BIO_s_mem()));
   PEM_write_bio_PrivateKey(memory.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  return Issued{pem_of(certificate.get()), text_of(memory)};
+  return Issued{pem_of(certificate.get()), bio_contents(memory)};
 }
 
 }  // namespace net

@@ -32,7 +32,7 @@ constexpr base::nanoseconds kDirectTimeout = std::chrono::seconds(1);
 // A failure expires after this time unless it recurs.
 constexpr base::nanoseconds kMaxFailureAge = std::chrono::seconds(10);
 
-bool is_answer(const Result<Descriptor>& result) {
+bool is_open_or_refused(const Result<Descriptor>& result) {
   return result || result.error().code == ErrorCode::refused;
 }
 
@@ -69,20 +69,22 @@ class RoutedHost {
     const plan::Address address{TRY(resolve()), port};
     if (!route_.tunnel) return connect_tcp(socket_addresses(address), timeout);
     if (!has_direct_way_) return use_tunnel(address);
+
     const auto known = memory();
     const bool was_direct = known.direct_ports.contains(port);
     if (known.needs_tunnel && !was_direct) {
       auto tunneled = use_tunnel(address);
-      if (is_answer(tunneled)) return tunneled;
+      if (is_open_or_refused(tunneled)) return tunneled;
       auto direct = connect_directly(address, std::min(timeout, kDirectTimeout));
       return std::move(direct ? direct : tunneled);
     }
+
     auto direct = connect_directly(address, was_direct ? timeout : kDirectTimeout);
-    if (direct || (was_direct && is_answer(direct))) return direct;
-    auto tunneled = use_tunnel(address, is_answer(direct));
-    if (is_answer(tunneled)) return tunneled;
+    if (direct || (was_direct && is_open_or_refused(direct))) return direct;
+    auto tunneled = use_tunnel(address, is_open_or_refused(direct));
+    if (is_open_or_refused(tunneled)) return tunneled;
     if (was_direct) return direct;
-    if (is_answer(direct) && tunneled.error().code == ErrorCode::invalid) return direct;
+    if (is_open_or_refused(direct) && tunneled.error().code == ErrorCode::invalid) return direct;
     return tunneled;
   }
 
@@ -133,7 +135,7 @@ class RoutedHost {
     auto socket = route_.tunnel->connect(address);
     const std::lock_guard guard(memory_mutex_);
     if (socket) memory_.direct_ports.erase(address.port);
-    if (is_answer(socket)) {
+    if (is_open_or_refused(socket)) {
       memory_.needs_tunnel = memory_.needs_tunnel || socket || !was_refused;
       memory_.failure.clear();
     } else if (socket.error().code != ErrorCode::canceled) {
@@ -176,7 +178,7 @@ std::shared_ptr<RoutedHost> find_routed_host(const std::string& host) {
 
 }  // namespace
 
-plan::Address qualified(const plan::Address& address, const plan::ExecutorSpec& executor) {
+plan::Address with_host_zone(const plan::Address& address, const plan::ExecutorSpec& executor) {
   if (!executor.is_local_to_remote_host(address)) return address;
   // Sanitize the zone, because the result is also used as the host in URLs.
   auto zone = executor.host.substr(executor.host.rfind('@') + 1);
@@ -186,7 +188,7 @@ plan::Address qualified(const plan::Address& address, const plan::ExecutorSpec& 
 }
 
 plan::Address client_address(const plan::Node& node) {
-  return qualified(node.client, node.executor);
+  return with_host_zone(node.client, node.executor);
 }
 
 std::string without_zone(const std::string& host) {
@@ -232,7 +234,7 @@ TunnelStatus tunnel_status(const std::vector<plan::Node>& nodes) {
   std::vector<plan::Address> addresses;
   for (const auto& node : nodes)
     addresses.insert(addresses.end(),
-                     {client_address(node), qualified(node.monitor, node.executor)});
+                     {client_address(node), with_host_zone(node.monitor, node.executor)});
   return tunnel_status(addresses);
 }
 

@@ -36,11 +36,11 @@ struct Route {
 // Returns a node's address in the form that dial() expects. Loopback addresses and container names
 // are only meaningful on the node's own host. If that host is remote, its name is appended like an
 // IPv6 zone, as in "127.0.0.1%h1", and the address is dialed only through a tunnel. No I/O.
-plan::Address qualified(const plan::Address& address, const plan::ExecutorSpec& executor);
+plan::Address with_host_zone(const plan::Address& address, const plan::ExecutorSpec& executor);
 plan::Address client_address(const plan::Node& node);
 std::string without_zone(const std::string& host);
 
-// Tells the dialer how to reach `host`, the host part of an address returned by qualified().
+// Tells the dialer how to reach `host`, the host part of an address returned by with_host_zone().
 // Replaces the Route already registered for that host if the two differ. No I/O.
 void add_route(const std::string& host, Route route);
 
@@ -56,7 +56,7 @@ base::Result<base::Descriptor> dial(const plan::Address& address, base::nanoseco
 // by ssh or Kubernetes. Returns ErrorCode::not_found if the address has no tunnel.
 base::Result<base::Descriptor> dial_through_tunnel(const plan::Address& address);
 
-// Returns the address as seen from the server's own host: the "%host" suffix added by qualified()
+// Returns the address as seen from the server's own host: the "%host" suffix added by with_host_zone()
 // is removed, and a container name is replaced with the container's current IP address, if known.
 plan::Address resolved(const plan::Address& address);
 

@@ -66,10 +66,12 @@ Url split_url(const std::string& text) {
           .host = text.substr(start, end - start),
           .port = 0,
           .path = end < text.size() ? text.substr(end) : "/"};
+
   if (const auto at = url.host.rfind('@'); at != std::string::npos) {
     url.credentials = url.host.substr(0, at);
     url.host.erase(0, at + 1);
   }
+
   const auto colon = url.host.rfind(':');
   if (colon != std::string::npos && url.host.back() != ']') {
     const auto port = base::parse_int(url.host.substr(colon + 1));
@@ -93,7 +95,7 @@ std::string decode_percent(std::string_view text) {
 }
 
 // Returns the first of these environment variables that is set.
-std::string first_variable(std::initializer_list<const char*> names) {
+std::string first_set_variable(std::initializer_list<const char*> names) {
   for (const auto* name : names) {
     if (auto value = base::environment_variable(name); !value.empty()) return value;
   }
@@ -116,7 +118,7 @@ bool is_in_network(const std::string& host, std::string_view network) {
 // Returns whether $no_proxy contains the host, one of its domains or its network:
 // "localhost,.example.com,10.0.0.0/8".
 bool needs_no_proxy(const std::string& host) {
-  auto entries = first_variable({"no_proxy", "NO_PROXY"});
+  auto entries = first_set_variable({"no_proxy", "NO_PROXY"});
   std::replace(entries.begin(), entries.end(), ' ', ',');
   const auto name = base::lower(host);
   for (const auto& entry : base::split(entries, ',')) {
@@ -134,8 +136,8 @@ bool needs_no_proxy(const std::string& host) {
 // Source: curl(1), "ENVIRONMENT".
 std::string proxy_for(const Url& url) {
   if (needs_no_proxy(url.host)) return {};
-  return url.is_tls() ? first_variable({"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"})
-                      : first_variable({"http_proxy", "all_proxy", "ALL_PROXY"});
+  return url.is_tls() ? first_set_variable({"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"})
+                      : first_set_variable({"http_proxy", "all_proxy", "ALL_PROXY"});
 }
 
 bool is_loopback(const std::string& host) {
@@ -143,7 +145,7 @@ bool is_loopback(const std::string& host) {
 }
 
 // Returns whether the response is safe from tampering on the network.
-bool is_protected(const Url& url) {
+bool is_tamper_proof(const Url& url) {
   return url.is_tls() || (is_loopback(url.host) && proxy_for(url).empty());
 }
 
@@ -174,6 +176,7 @@ Result<base::Descriptor> connect_to_proxy(const Url& proxy, const Url& url) {
   auto socket = connect_tcp(socket_addresses(address), kConnectTimeout);
   if (!socket) return std::move(socket).error().in("cannot connect to " + name);
   if (!url.is_tls()) return socket;
+
   auto request = fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\n", url.host_and_port());
   if (!proxy.credentials.empty())
     request += "Proxy-Authorization: " + basic_auth_header(proxy.credentials) + "\r\n";
@@ -181,6 +184,7 @@ Result<base::Descriptor> connect_to_proxy(const Url& proxy, const Url& url) {
   const auto sent = send_all(**socket, request + "\r\n", deadline);
   auto head = sent ? receive_until(**socket, "\r\n\r\n", deadline) : sent.error();
   if (!head) return std::move(head).error().in(name);
+
   const auto status = head->substr(head->find(' ') + 1, 3);
   if (status.starts_with('2')) return socket;
   return Error(ErrorCode::io, fmt::format("{} responded with status {}", name, status));
@@ -213,10 +217,12 @@ Result<HttpResponse> request_url(const Url& url, HttpRequest request) {
     if (!proxy.credentials.empty())
       request.headers["Proxy-Authorization"] = basic_auth_header(proxy.credentials);
   }
+
   HttpClient::Server server{.host = url.host, .port = url.server_port()};
   server.connect = [&] { return connect_for(url, proxy, request.max_duration); };
   if (url.is_tls()) server.tls.emplace().tls_name = url.host;
   auto response = HttpClient(server).request(request);
+
   switch (response.failure) {
     case HttpResponse::Failure::none:
       return response;
@@ -245,8 +251,9 @@ Result<Download> download(const DownloadRequest& request) {
     const auto url = split_url(address);
     if (!url.is_valid() || !is_http_url(address))
       return Error(ErrorCode::invalid, "not a valid http or https URL");
-    if (!request.allows_plain_http && !is_protected(url))
+    if (!request.allows_plain_http && !is_tamper_proof(url))
       return Error(ErrorCode::refused, url.origin + " is not encrypted");
+
     base::log::debug("download {}", base::redacted_url(address));
     auto response = TRY(request_url(url,
                                     {.timeout = kMaxSilence,
@@ -256,6 +263,7 @@ Result<Download> download(const DownloadRequest& request) {
     address = response.location;
     if (response.status / 100 != 3 || address.empty())
       return Download{response.status, std::move(response.body)};
+
     if (address.starts_with('/')) address.insert(0, url.origin);
     if (url.is_tls() && !address.starts_with(kHttps)) {
       return Error(ErrorCode::protocol,

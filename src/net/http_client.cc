@@ -113,7 +113,7 @@ Failure failure_of(httplib::Error error) {
   }
 }
 
-HttpResponse failed(Failure failure, httplib::Error error) {
+HttpResponse failure_response(Failure failure, httplib::Error error) {
   return {.failure = failure, .body = httplib::to_string(error)};
 }
 
@@ -163,13 +163,14 @@ HttpResponse send(httplib::ClientImpl& client, const HttpRequest& request, std::
   };
   const auto result = (request.file.empty() ? send_text : send_file)(client, request, receive);
   if (!result)
-    return failed(is_too_large ? Failure::too_large : failure_of(result.error()), result.error());
+    return failure_response(is_too_large ? Failure::too_large : failure_of(result.error()),
+                            result.error());
   return {.status = result->status,
           .body = std::move(body),
           .location = result->get_header_value("Location")};
 }
 
-HttpResponse not_dialed(const base::Error& error) {
+HttpResponse dial_failure_response(const base::Error& error) {
   const auto failure = error.code == base::ErrorCode::refused    ? Failure::refused
                        : error.code == base::ErrorCode::canceled ? Failure::canceled
                                                                  : Failure::unreachable;
@@ -230,9 +231,11 @@ base::Result<base::Descriptor> HttpClient::connect() const {
 
 HttpResponse HttpClient::attempt(const HttpRequest& request) {
   if (auto* network = base::Injected<Network>::get()) return network->request(address(), request);
+
   // Connect first, so that opening a tunnel does not count toward the request timeout.
   auto socket = client_->is_socket_open() != 0 ? base::Descriptor() : connect();
-  if (!socket) return not_dialed(socket.error());
+  if (!socket) return dial_failure_response(socket.error());
+
   const BlockedPipeSignal no_signal;
   Watchdog watchdog(request.max_duration.count() > 0 ? request.max_duration
                                                      : kMaxTimeoutFactor * request.timeout);
@@ -243,6 +246,7 @@ HttpResponse HttpClient::attempt(const HttpRequest& request) {
     watchdog.set_socket(**socket);
     return socket->release();
   };
+
   client_->set_connection_timeout(request.timeout);  // limits the TLS handshake
   client_->set_read_timeout(request.timeout);
   client_->set_write_timeout(request.timeout);
@@ -250,18 +254,20 @@ HttpResponse HttpClient::attempt(const HttpRequest& request) {
   auto response =
       send(*client_, request, std::max(server_.max_response_bytes, request.max_response_bytes));
   next_socket_ = nullptr;
-  if (!socket) return not_dialed(socket.error());
+
+  if (!socket) return dial_failure_response(socket.error());
   // A response without a Content-Length looks complete even if the watchdog truncated it.
   if (watchdog.failure() != Failure::none)
-    return failed(watchdog.failure(), httplib::Error::Canceled);
+    return failure_response(watchdog.failure(), httplib::Error::Canceled);
   return response;
 }
 
 HttpResponse HttpClient::request(const HttpRequest& request) {
-  if (!base::check_canceled()) return failed(Failure::canceled, httplib::Error::Canceled);
+  if (!base::check_canceled()) return failure_response(Failure::canceled, httplib::Error::Canceled);
   const auto started = base::current_clock().now();
   auto response = attempt(request);
   if (server_.connect) return response;  // the remedies do not apply, and the path may be a secret
+
   const auto has_wrong_name = [&] {
     return response.failure == Failure::untrusted &&
            response.body == httplib::to_string(httplib::Error::SSLServerHostnameVerification);
@@ -278,6 +284,7 @@ HttpResponse HttpClient::request(const HttpRequest& request) {
         "the certificate is not trusted; specify the CA that signed it with --tlsca FILE "
         "(`auth.ca` in a plan)";
   }
+
   // Log writes to a container engine or the Kubernetes API proxy at info level.
   const bool is_command = request.method != "GET" && !server_.socket.empty();
   base::log::write(

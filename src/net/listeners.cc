@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kListening = "0A";  // TCP_LISTEN
 
-std::uint32_t hex(std::string_view text) {
+std::uint32_t parse_hex(std::string_view text) {
   std::uint32_t value = 0;
   std::from_chars(text.data(), text.data() + text.size(), value, 16);
   return value;
@@ -36,10 +36,10 @@ std::uint32_t hex(std::string_view text) {
 
 // /proc prints each 32-bit word of an address as a number in host byte order, so its bytes in
 // memory are the address.
-std::string host_of(std::string_view digits) {
+std::string parse_hex_address(std::string_view digits) {
   std::array<unsigned char, 16> bytes{};
   for (std::size_t word = 0; word * 8 < digits.size() && word < 4; ++word) {
-    const auto value = hex(digits.substr(word * 8, 8));
+    const auto value = parse_hex(digits.substr(word * 8, 8));
     std::memcpy(bytes.data() + word * 4, &value, 4);
   }
   char text[INET6_ADDRSTRLEN] = {};
@@ -54,7 +54,7 @@ std::vector<std::string> split_words(std::string_view line) {
   return {std::istream_iterator<std::string>(in), std::istream_iterator<std::string>()};
 }
 
-std::optional<int> owner_of(std::uint64_t inode) {
+std::optional<int> find_socket_owner(std::uint64_t inode) {
   std::error_code failed;
   for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
        at.increment(failed)) {
@@ -105,8 +105,8 @@ std::vector<Listener> parse_listeners(const std::string& text) {
     const auto colon = fields[1].find(':');
     const auto inode = base::parse_int(fields[9]);
     if (colon == std::string::npos || !inode) continue;
-    result.push_back({host_of(std::string_view(fields[1]).substr(0, colon)),
-                      static_cast<int>(hex(std::string_view(fields[1]).substr(colon + 1))),
+    result.push_back({parse_hex_address(std::string_view(fields[1]).substr(0, colon)),
+                      static_cast<int>(parse_hex(std::string_view(fields[1]).substr(colon + 1))),
                       static_cast<std::uint64_t>(*inode)});
   }
   return result;
@@ -143,7 +143,7 @@ std::optional<int> listener_on(const plan::Address& address) {
     if (listener.is_wildcard()) wildcard = listener.inode;
   }
   if (!exact) exact = wildcard;
-  return exact ? owner_of(*exact) : std::nullopt;
+  return exact ? find_socket_owner(*exact) : std::nullopt;
 }
 
 std::set<std::uint64_t> read_sockets(int pid) {

@@ -89,7 +89,8 @@ Result<void> check(natsStatus status, const std::string& operation) {
   return {};
 }
 
-natsStatus sign(char**, unsigned char** signature, int* length, const char* nonce, void* seed) {
+natsStatus sign_nonce(
+    char**, unsigned char** signature, int* length, const char* nonce, void* seed) {
   return nats_Sign(static_cast<const std::string*>(seed)->c_str(), nonce, signature, length);
 }
 
@@ -115,8 +116,9 @@ Result<void> log_in(natsOptions* options, const ConnectSettings& settings, std::
     const auto text = TRY(read_secret_text(auth.nkey));
     seed = TRY(nats::seed_in(text));
     const auto key = TRY(nats::public_nkey(seed));
-    TRY(check(natsOptions_SetNKey(options, key.c_str(), sign, &seed), "nkey"));
+    TRY(check(natsOptions_SetNKey(options, key.c_str(), sign_nonce, &seed), "nkey"));
   }
+
   if (const auto& ca_pem = settings.generated.ca_pem; !ca_pem.empty()) {
     TRY(check(natsOptions_SetSecure(options, true), "TLS"));
     TRY(check(natsOptions_SetCATrustedCertificates(options, ca_pem.c_str()), "TLS"));
@@ -304,6 +306,7 @@ struct LibnatsConnection::State {
       servers.push_back(url.c_str());
     TRY(check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())),
               redacted(settings.servers)));
+
     natsOptions_SetName(options, settings.name.c_str());
     natsOptions_SetTimeout(options, to_millis(settings.timeout));
     natsOptions_SetClosedCB(options, on_closed, this);
@@ -311,6 +314,7 @@ struct LibnatsConnection::State {
     natsOptions_SetDisconnectedCB(options, on_disconnected, this);
     natsOptions_SetReconnectedCB(options, on_reconnected, this);
     natsOptions_SetSendAsap(options, settings.is_unbuffered);
+
     const bool reconnects = settings.reconnect != ConnectSettings::Reconnect::none;
     natsOptions_SetAllowReconnect(options, reconnects);
     natsOptions_SetIgnoreDiscoveredServers(
@@ -360,27 +364,30 @@ Result<std::unique_ptr<NatsConnection>> NatsConnection::open(const ConnectSettin
   base::log::debug("nats connect to {} as {}", redacted(settings.servers), settings.name);
   auto state = std::make_unique<State>();
   state->events = settings.events;
+
   // Try the handshake order that worked last. Servers in a cluster usually use the same one, so
   // only the first connection times out waiting for INFO.
   static std::atomic<Handshake> last_working = Handshake::after_info;
   const auto usual = last_working.load();
   const auto status = TRY(state->connect(settings, usual));
   if (status != NATS_OK) {
-    auto error = not_connected(status, settings.auth, redacted(settings.servers));
+    auto error = connect_error(status, settings.auth, redacted(settings.servers));
     if (status == NATS_NO_SERVER && !dial_failure.empty())
       error = Error(ErrorCode::io, dial_failure).in(redacted(settings.servers));
     if (!may_need_other_handshake(status, usual, settings.servers.size())) return error;
+
     TRY(base::check_canceled());
     const auto other = usual == Handshake::first ? Handshake::after_info : Handshake::first;
     const auto second = TRY(state->connect(settings, other));
     if (second != NATS_OK) {
       const bool has_answered = second == NATS_CONNECTION_AUTH_FAILED ||
                                 (second == NATS_SSL_ERROR && has_rejected_certificate());
-      return has_answered ? not_connected(second, settings.auth, redacted(settings.servers))
+      return has_answered ? connect_error(second, settings.auth, redacted(settings.servers))
                           : error;
     }
     last_working = other;
   }
+
   return std::unique_ptr<NatsConnection>(std::make_unique<LibnatsConnection>(std::move(state)));
 }
 
@@ -413,6 +420,7 @@ Result<void> LibnatsConnection::subscribe(const std::string& subject,
   auto& entry = *owned;
   const std::lock_guard lock(state_->mutex);
   state_->handlers.push_back(std::move(owned));
+
   const auto status =
       queue.empty()
           ? natsConnection_Subscribe(
@@ -427,6 +435,7 @@ Result<void> LibnatsConnection::subscribe(const std::string& subject,
     state_->handlers.pop_back();
     return libnats_error(status, "subscribe to " + subject);
   }
+
   if (natsSubscription_SetOnCompleteCB(entry.subscription, State::on_complete, &entry) == NATS_OK) {
     ++state_->active_subscriptions;
   }
@@ -461,6 +470,7 @@ Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& 
   const auto started = base::current_clock().now();
   const auto reply = state_->add_pending_request();
   const auto sent = publish(subject, data, reply, {});
+
   std::unique_lock lock(state_->mutex);
   auto& pending = state_->pending_requests.at(reply);
   if (sent) {
@@ -473,10 +483,12 @@ Result<std::vector<Message>> LibnatsConnection::request_many(const std::string& 
   state_->pending_requests.erase(reply);
   const bool is_closed = state_->closed;
   lock.unlock();
+
   base::log::debug("nats request {}: {} after {}",
                    subject,
                    base::count_of(responses.size(), "response"),
                    base::format_duration(base::current_clock().now() - started));
+
   if (!sent) return sent.error();
   if (responses.size() < max_responses) TRY(base::check_canceled());
   if (has_no_responders) return libnats_error(NATS_NO_RESPONDERS, operation);

@@ -114,7 +114,7 @@ std::string new_inbox();
 std::string client_url(const plan::Address& address);
 
 // Returns the NATS URL of the node's client port. The host may include the "%host" suffix that
-// qualified() adds to addresses that are only reachable through a tunnel.
+// with_host_zone() adds to addresses that are only reachable through a tunnel.
 std::string client_url(const plan::Node& node);
 
 }  // namespace net

@@ -37,7 +37,7 @@ bool has_rejected_name() {
          error.find(":IP address mismatch:") != std::string::npos;
 }
 
-Error not_connected(int status, const plan::Auth& auth, const std::string& servers) {
+Error connect_error(int status, const plan::Auth& auth, const std::string& servers) {
   const auto error = [&](ErrorCode code, const std::string& what) {
     return Error(code, servers + ": " + what);
   };

@@ -11,7 +11,7 @@ namespace net {
 // Returns an error that explains why no server accepted the connection and suggests a fix. `status`
 // is the natsStatus of the last call. The code is ErrorCode::refused if a server was reachable but
 // rejected the credentials.
-base::Error not_connected(int status, const plan::Auth& auth, const std::string& servers);
+base::Error connect_error(int status, const plan::Auth& auth, const std::string& servers);
 
 // Returns whether the last libnats error on this thread was caused by the server's certificate.
 bool has_rejected_certificate();

@@ -47,6 +47,7 @@ std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
                                              {"cluster", (*info)["cluster"].text()}});
     return "CONNECT " + connect.dump() + "\r\nPING\r\n";
   };
+
   const auto ask_without_tls = [&]() -> std::optional<std::string> {
     const auto deadline = deadline_in(timeout);
     const auto line = receive_until(*socket, "\n", deadline);
@@ -55,6 +56,7 @@ std::optional<bool> accepts_route_credentials(const base::Descriptor& socket,
     const auto response = receive_until(*socket, "\n", deadline);
     return response ? std::optional(*response) : std::nullopt;
   };
+
   const auto response =
       identity.empty() ? ask_without_tls() : exchange_over_tls(socket, identity, log_in, timeout);
   if (response && response->starts_with("-ERR 'Authorization Violation'")) return false;

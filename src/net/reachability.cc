@@ -29,7 +29,8 @@ bool is_certainly_out_of_reach(const plan::Address& address) {
 std::vector<int> reachable_ports(const plan::Node& node) {
   std::vector<int> ports;
   for (const auto& address : {node.client, node.monitor}) {
-    if (address && is_reachable(qualified(address, node.executor))) ports.push_back(address.port);
+    if (address && is_reachable(with_host_zone(address, node.executor)))
+      ports.push_back(address.port);
   }
   return ports;
 }

@@ -48,9 +48,11 @@ struct MarkedOutput {
     const auto count = ::read(pipe, buffer.data(), buffer.size());
     if (count == 0) pipe = -1;
     if (count <= 0) return;
+
     if (text.size() > kMaxShellOutput + kTailBytes)
       text.erase(kMaxShellOutput, text.size() - kMaxShellOutput - kTailBytes);
     text.append(buffer.data(), static_cast<std::size_t>(count));
+
     const auto at = text.find("=" + marker);
     const auto end = text.find('\n', at);
     if (end == std::string::npos) return;
@@ -123,6 +125,7 @@ base::Result<base::CommandResult> RemoteShell::run(const base::Command& command)
   MarkedOutput errors{*errors_};
   int status = 0;
   is_complete_ = false;
+
   const auto has_ended = [&] {
     std::array<pollfd, 3> pipes{{{unsent.empty() ? -1 : *process_.input, POLLOUT, 0},
                                  {output.pipe, POLLIN, 0},
@@ -139,6 +142,7 @@ base::Result<base::CommandResult> RemoteShell::run(const base::Command& command)
     errors.read(marker);
     return process_.pid == 0 || (output.status && errors.status);
   };
+
   if (!TRY(base::wait_until({command.progress, command.timeout, {}}, has_ended))) {
     constexpr std::size_t kMaxShown = 300;
     auto last = base::trim(output.text);
@@ -149,6 +153,7 @@ base::Result<base::CommandResult> RemoteShell::run(const base::Command& command)
                                    last.empty() ? "" : "; last output: ",
                                    last));
   }
+
   is_complete_ = process_.pid != 0;
   // An early exit of the shell is always a failure. ssh reports a lost connection as 255.
   constexpr int kLost = 255;

@@ -67,6 +67,7 @@ Result<base::Descriptor> connect_tcp(const SocketAddresses& addresses, base::nan
       ::setsockopt(*socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
       return socket;
     }
+
     // A host without IPv6 may still resolve localhost to ::1.
     const bool lacks_family =
         at->ai_family == AF_INET6 && (error == EAFNOSUPPORT || error == EADDRNOTAVAIL);

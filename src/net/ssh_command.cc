@@ -51,6 +51,7 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection 
     result.emplace_back("-F");
     result.push_back(spec.ssh_config.string());
   }
+
   std::vector<std::string> settings = {
       "BatchMode=yes",          // fail instead of prompting
       "ConnectTimeout=10",      // seconds, as below
@@ -65,6 +66,7 @@ std::vector<std::string> ssh_command(const plan::ExecutorSpec& spec, Connection 
     settings.push_back("ControlPath=" + (directory / "%C").string());
     settings.push_back(std::string("ControlPersist=") + kConnectionPersistence);
   }
+
   for (auto& setting : settings) {
     result.emplace_back("-o");
     result.push_back(std::move(setting));

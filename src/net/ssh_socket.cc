@@ -69,6 +69,7 @@ Result<void> SshSocket::open() {
   if (ssh_ && ssh_->is_alive()) return {};
   ssh_.reset();
   if (local_path_.empty()) TRY(private_socket());  // reports why there is no path
+
   auto argv = ssh_command(spec_, Connection::separate);
   const auto forward = local_path_.string() + ":" + destination_;
   argv.insert(argv.end(),
@@ -81,6 +82,7 @@ Result<void> SshSocket::open() {
                "--",
                spec_.host,
                base::shell_line({"sh", "-c", remote_command(destination_)})});
+
   // Disable keep_alive, because renewing a lease may need this socket, whose mutex is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});
   auto started = base::ScopedProcess::start(argv, kSocketMarker, kOpenTimeout);
@@ -88,11 +90,13 @@ Result<void> SshSocket::open() {
     return started.error().code == ErrorCode::io ? ssh_error(spec_.host, started.error().what)
                                                  : std::move(started).error().in(spec_.host);
   }
+
   const auto& state = (*started)->answer();
   if (state == "open") {
     ssh_ = *std::move(started);
     return {};
   }
+
   if (state == "missing") {
     return Error(
         ErrorCode::refused,

@@ -80,8 +80,10 @@ Result<bool> TunnelProcess::is_ready() {
                                                                      : kRestartDelay);
     }
   }
+
   if (!process_ && failure_ && base::current_clock().now() < next_start_) return *failure_;
   if (!process_) TRY(start());
+
   std::array<char, 1024> buffer{};
   while (!has_announced()) {
     const auto count = ::read(*process_->output, buffer.data(), buffer.size());
@@ -100,6 +102,7 @@ Result<plan::fs::path> TunnelProcess::open() {
   const auto timeout = std::max<base::nanoseconds>(
       kRestartTimeout, is_first ? *first_start_ + kFirstStartTimeout - now : kRestartTimeout);
   lock.unlock();
+
   plan::fs::path socket;
   const auto poll = [&] {
     const std::lock_guard guard(mutex_);

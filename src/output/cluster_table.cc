@@ -12,7 +12,7 @@ namespace output {
 
 namespace {
 
-std::string name_of(const nats::RoutePeer& peer, const cluster::Snapshot& snapshot) {
+std::string route_peer_name(const nats::RoutePeer& peer, const cluster::Snapshot& snapshot) {
   if (peer.remote_name && !peer.remote_name->empty()) return *peer.remote_name;
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.varz && sample.varz->server_id == peer.remote_id) return node;
@@ -20,11 +20,12 @@ std::string name_of(const nats::RoutePeer& peer, const cluster::Snapshot& snapsh
   return peer.remote_id.substr(0, 8);
 }
 
-std::set<std::string> remotes(const cluster::Sample& sample, const cluster::Snapshot& snapshot) {
+std::set<std::string> route_peer_names(const cluster::Sample& sample,
+                                       const cluster::Snapshot& snapshot) {
   std::set<std::string> names;
   if (!sample.routez) return names;
   for (const auto& peer : sample.routez->peers)
-    names.insert(name_of(peer, snapshot));
+    names.insert(route_peer_name(peer, snapshot));
   return names;
 }
 
@@ -38,7 +39,7 @@ std::string value_or(const std::map<std::string, std::string>& values,
   return entry == values.end() ? fallback : entry->second;
 }
 
-std::string count(const std::optional<std::int64_t>& number) {
+std::string format_count(const std::optional<std::int64_t>& number) {
   return number ? fmt::format("{}", *number) : "-";
 }
 
@@ -52,7 +53,7 @@ std::string color_state(const std::string& state, const Terminal& terminal) {
 }  // namespace
 
 std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& snapshot) {
-  const auto names = remotes(sample, snapshot);
+  const auto names = route_peer_names(sample, snapshot);
   return names.empty() ? "none" : base::join({names.begin(), names.end()}, ", ");
 }
 
@@ -66,6 +67,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
   // Insert from right to left, so that the column indexes stay valid.
   if (!drains.empty()) table.heads.insert(table.heads.begin() + kDrainColumn, "DRAIN");
   if (!notes.empty()) table.heads.insert(table.heads.begin() + kNoteColumn, "ROLLOUT");
+
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
     const auto state = cluster::state_of(sample);
@@ -76,14 +78,15 @@ Table cluster_table(const std::vector<std::string>& nodes,
       row = {node,
              varz.version,
              color_state(state, terminal),
-             count(cluster::client_count(*sample)),
-             count(varz.in_msgs),
-             count(varz.out_msgs),
+             format_count(cluster::client_count(*sample)),
+             format_count(varz.in_msgs),
+             format_count(varz.out_msgs),
              varz.uptime,
              routes_of(*sample, snapshot)};
     } else if (sample != nullptr && !sample->error.empty()) {
       row.back() = sample->error;
     }
+
     if (!drains.empty()) row.insert(row.begin() + kDrainColumn, value_or(drains, node, "-"));
     if (!notes.empty()) row.insert(row.begin() + kNoteColumn, value_or(notes, node, ""));
     table.rows.push_back(std::move(row));
@@ -122,7 +125,7 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
     auto json = base::Json::object({{"name", node}, {"state", cluster::state_of(sample)}});
     if (sample != nullptr && sample->varz) {
       const auto& varz = *sample->varz;
-      const auto names = remotes(*sample, snapshot);
+      const auto names = route_peer_names(*sample, snapshot);
       json.set("version", varz.version);
       json.set("server_id", varz.server_id);
       json.set("clients", cluster::client_count(*sample));

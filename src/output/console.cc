@@ -89,6 +89,7 @@ int ask_to_confirm(std::string question,
     print_error("cannot ask for confirmation without a terminal; pass --yes or --dry-run");
     return run::kUsageError;
   }
+
   const auto ask = [&] {
     print(question + (rehearse ? " [y/N/r] " : " [y/N] "));
     return console().read_reply();
@@ -99,6 +100,7 @@ int ask_to_confirm(std::string question,
     ::tcflush(STDIN_FILENO, TCIFLUSH);  // discard input typed during the rehearsal
     reply = ask();
   }
+
   if (!reply) print("\n");
   if (reply == "y" || reply == "Y" || reply == "yes") return run::kSuccess;
   print_line(with_reason("nothing was changed", run::Reason::declined));

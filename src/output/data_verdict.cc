@@ -114,6 +114,7 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
   const auto recorded = state.before.find(cluster::kWholeCluster);
   if (recorded == state.before.end() || !recorded->second.jetstream) return std::nullopt;
   const auto& start = *recorded->second.jetstream;
+
   DataVerdict verdict{.streams = start.streams.size()};
   for (const auto& [key, before] : start.streams) {
     verdict.messages_before += before.messages;
@@ -131,6 +132,7 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
       verdict.differences.push_back(fmt::format("stream {}{}", key, difference));
     }
   }
+
   // Streams that existed only on a removed peer are missing from the baseline.
   for (const auto& [key, now] : end.streams) {
     if (start.streams.contains(key) ||
@@ -139,6 +141,7 @@ std::optional<DataVerdict> compare_jetstream_data(const run::RunState& state,
     ++verdict.streams;
     verdict.differences.push_back(fmt::format("stream {} was recreated empty, or is new", key));
   }
+
   compare_consumers(verdict, state.accepted, start, end);
   verdict.is_verified = has_verified_data(state);
   return verdict;

@@ -66,16 +66,19 @@ std::string heading_of(const Block& block, const Terminal& terminal) {
       {Standing::accepted, {"accepted", Color::dim}},
       {Standing::risk, {"risk ", Color::yellow}},
       {Standing::error, {"error", Color::red}}};
+
   std::vector<std::string> subjects;
   for (const auto& variant : block.variants) {
     for (const auto& subject : variant.subjects) {
       if (!base::contains(subjects, subject)) subjects.push_back(subject);
     }
   }
+
   const auto& [label, color] = kLabels.at(block.standing);
   auto heading = terminal.paint(color, label) + " " +
                  terminal.paint(Color::bold, block.variants.front().finding.id);
   if (subjects.empty()) return heading + "\n";
+
   const auto with_subjects = [&](std::size_t count) {
     return heading + "  " + base::first_few(subjects, count);
   };
@@ -91,6 +94,7 @@ std::vector<std::string> sentences_of(const Block& block) {
   const auto add = [&](const std::string& sentence) {
     if (!sentence.empty() && !base::contains(sentences, sentence)) sentences.push_back(sentence);
   };
+
   const std::span shown(block.variants.data(), std::min(block.variants.size(), kMaxVariants));
   for (const auto& [finding, subjects] : shown) {
     const bool names_subjects = block.variants.size() > 1 && !subjects.empty();
@@ -100,6 +104,7 @@ std::vector<std::string> sentences_of(const Block& block) {
   if (shown.size() < block.variants.size())
     add(fmt::format("Use --output json to see {} more.", block.variants.size() - shown.size()));
   if (block.standing == Standing::accepted) return sentences;
+
   if (block.standing != Standing::note) add(shown.front().finding.why);
   for (const auto& variant : shown)
     add(variant.finding.remedy);
@@ -122,6 +127,7 @@ std::string findings_text(const findings::Findings& found,
       accepted_ids.push_back(block.variants.front().finding.id);
     }
   }
+
   if (accepted_ids.empty()) return text;
   return wrap_after(terminal.paint(Color::dim, "accepted "),
                     base::join(accepted_ids, ", "),

@@ -33,6 +33,7 @@ std::string jetstream_line(const cluster::Snapshot& snapshot) {
         return cluster::has_jetstream(at.second);
       });
   if (!has_jetstream) return {};
+
   std::size_t streams = 0;
   std::size_t consumers = 0;
   std::map<std::string, int> leader_counts;
@@ -44,6 +45,7 @@ std::string jetstream_line(const cluster::Snapshot& snapshot) {
     if (leader) ++leader_counts[leader->node];
     if (!leader) leaderless.push_back(group.name());
   }
+
   const auto meta = meta_leaders(snapshot);
   auto text = fmt::format("JetStream: {}; {}, {}",
                           meta.empty() ? "the meta group has no leader" : base::join(meta, ", "),

@@ -64,7 +64,7 @@ std::string finding_case(const findings::Finding& finding,
       escaped(to_line(finding)));
 }
 
-bool failed(const StepResult& step) {
+bool is_failed_step(const StepResult& step) {
   return step.end == StepStatus::failed || step.end == StepStatus::incomplete;
 }
 
@@ -102,9 +102,10 @@ std::string junit_report(const std::vector<run::Event>& events,
   const auto result = make_run_result(events);
   auto found = result.state.findings;
   findings::append(found, more);
+
   const bool has_traffic = result.traffic.has_value();
   const bool has_loss = !traffic_error(result).empty();
-  const auto failures = std::count_if(result.steps.begin(), result.steps.end(), failed) +
+  const auto failures = std::count_if(result.steps.begin(), result.steps.end(), is_failed_step) +
                         (has_loss ? 1 : 0) + std::ssize(blocking(found, result.state.accepted));
   const auto skipped =
       std::count_if(result.steps.begin(), result.steps.end(), [](const StepResult& step) {
@@ -116,6 +117,7 @@ std::string junit_report(const std::vector<run::Event>& events,
                   failures,
                   skipped,
                   base::to_seconds(result.took));
+
   std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
   text += fmt::format("<testsuites {}>\n  <testsuite name=\"{}\" {} timestamp=\"{}\">\n",
                       counts,

@@ -22,6 +22,7 @@ std::string markdown_summary(const std::vector<run::Event>& events,
                         base::markdown_text(finding.what));
   }
   if (events.empty()) return text;
+
   const bool done = result.state.succeeded();
   text += fmt::format("| upgrade to {} | {} {} |\n",
                       base::markdown_text(result.state.release),

@@ -101,6 +101,7 @@ std::optional<base::Json> notification_of(const run::Event& event, run::RunState
   if (event.is<run::HoldStarted>() && was_held) return std::nullopt;  // only the reason has changed
   const auto predicate = predicate_of(event, state);
   if (predicate.empty()) return std::nullopt;
+
   auto json = base::Json::object({{"text", for_chat(subject_of(state)) + " " + predicate},
                                   {"event", event.name()},
                                   {"run", event.run},

@@ -90,9 +90,11 @@ base::Result<void> Notifier::finish() {
                         timing_.finish,
                         kNotifierInterval};
   static_cast<void>(base::wait_until(wait, [this] { return is_done_.load(); }));
+
   thread_.request_stop();
   thread_.join();
   read_journal();
+
   const auto lost = dropped_ + waiting_.size();
   if (lost == 0) return {};
   return base::Error(base::ErrorCode::io,

@@ -60,7 +60,7 @@ Texts size_of_cluster(const plan::Plan& plan,
   return facts;
 }
 
-std::string order_of(const Texts& nodes, const plan::ClusterView& view) {
+std::string describe_node_order(const Texts& nodes, const plan::ClusterView& view) {
   Texts names;
   for (const auto& node : nodes)
     names.push_back(view.nodes.at(node).meta_leader ? node + " (meta leader)" : node);
@@ -140,6 +140,7 @@ std::string describe_undo(const run::RunRecord& record) {
         return playbook::action_type(action).removes_temp_node();
       }))
     changes.emplace_back("its temporary node is removed");
+
   std::map<int, Texts> streams;  // by their original replica count
   std::size_t consumers = 0;
   for (const auto& [key, original] : record.scaled) {
@@ -155,6 +156,7 @@ std::string describe_undo(const run::RunRecord& record) {
                                   names.size() == 1 ? "returns" : "return",
                                   base::count_of(static_cast<std::size_t>(replicas), "replica")));
   }
+
   if (consumers > 0)
     changes.push_back("the original replica count is restored for " +
                       base::count_of(consumers, "consumer"));
@@ -203,13 +205,14 @@ std::string overview_of_run(const plan::Plan& plan,
   for (const auto& skipped : preview.steps.skipped)  // a take-over may still verify such a node
     std::erase(nodes, skipped.node);
   auto facts = size_of_cluster(plan, view, now);
-  facts.push_back("about " +
-                  playbook::about(preview.chosen.total * details.releases.size() + details.pauses));
+  facts.push_back("about " + playbook::format_estimate(
+                                 preview.chosen.total * details.releases.size() + details.pauses));
   const auto from = other_releases(plan, now);
   const auto& earlier = details.predecessor;
   Texts skipped;
   for (const auto& node : preview.steps.skipped)
     skipped.push_back(node.reason);
+
   return first_line(name_clusters(plan),
                     (from.empty() ? "" : from + " → ") + details.releases.back() +
                         (is_downgrade(plan, now) ? " (a downgrade)" : ""),
@@ -218,7 +221,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
          row("path", path_text(from, details), terminal) +
-         row("order", order_of(nodes, view), terminal) +
+         row("order", describe_node_order(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("clients", describe_drains(preview.chosen), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
@@ -242,6 +245,7 @@ std::string overview_of_repair(const plan::Plan& plan,
                   details.paused_run ? describe_run(*details.paused_run) + " paused" : "",
                   terminal) +
               row("removes", base::join(details.peers, ", "), terminal);
+
   const auto& streams = details.streams;
   if (streams.empty()) return text;
   const auto shown = terminal.verbose ? streams.size() : std::min(streams.size(), kMaxHostChanges);
@@ -249,6 +253,7 @@ std::string overview_of_repair(const plan::Plan& plan,
     text += row(i == 0 ? "repairs" : "", streams[i].subject + ": " + streams[i].what, terminal);
   if (shown < streams.size())
     text += row("", fmt::format("and {} more (-v shows them)", streams.size() - shown), terminal);
+
   const auto temp = temporary_changes(plan, preview, {});
   return text +
          row("during",
@@ -277,10 +282,11 @@ std::string overview_of_replacement(const plan::Plan& plan,
                                  base::first_few(details.streams, kMaxListed),
                                  base::format_bytes(view.excluded_bytes),
                                  leaving);
+
   return first_line(name_clusters(plan),
                     successor.empty() ? leaving + (servers.ahead.empty() ? " leaves" : " leave")
                                       : leaving + " → " + successor,
-                    {"about " + playbook::about(preview.chosen.total)},
+                    {"about " + playbook::format_estimate(preview.chosen.total)},
                     terminal) +
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("moves", details.streams.empty() ? "the clients of " + leaving : moved, terminal) +
@@ -302,7 +308,8 @@ std::string overview_of_reload(const plan::Plan& plan,
   const auto& steps = preview.steps;
   const auto view = cluster::observe(plan, now);
   auto facts = size_of_cluster(plan, view, now);
-  facts.push_back("about " + playbook::about(preview.chosen.total));
+  facts.push_back("about " + playbook::format_estimate(preview.chosen.total));
+
   const auto reloaded = playbook::reloaded_nodes(steps);
   Texts restarted;
   for (const auto& step : steps.list) {
@@ -316,6 +323,7 @@ std::string overview_of_reload(const plan::Plan& plan,
     return text.empty() ? text : text + more;
   };
   const auto& earlier = details.predecessor;
+
   return first_line(name_clusters(plan),
                     source.restores.empty() ? "reload" : "rollback of a reload",
                     facts,
@@ -336,7 +344,7 @@ std::string overview_of_reload(const plan::Plan& plan,
                           : ""),
              terminal) +
          row("restarts",
-             followed(order_of(restarted, view),
+             followed(describe_node_order(restarted, view),
                       details.restart_reasons.empty()
                           ? ""
                           : ", because of " + base::first_few(details.restart_reasons, kMaxListed)),
@@ -365,6 +373,7 @@ std::string overview_of_rollback(const run::RunState& state,
   for (const auto& skipped : state.steps.skipped) {
     if (state.version_before(skipped.node) == state.release) staying.push_back(skipped.node);
   }
+
   std::string interrupted;
   for (const auto& node : nodes) {
     if (const auto* sample = now.find(node); sample && cluster::is_recovering_store(*sample))
@@ -373,6 +382,7 @@ std::string overview_of_rollback(const run::RunState& state,
               cluster::describe_store_recovery(*sample, now) + "; the rollback starts that over",
               terminal);
   }
+
   const auto to = previous.empty() ? "the previous version" : base::first_few(previous, kMaxListed);
   return first_line(state.cluster,
                     state.release + " → " + to,

@@ -22,7 +22,7 @@ base::nanoseconds whole_seconds(base::nanoseconds duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration);
 }
 
-std::string bar(std::size_t done, std::size_t all, std::size_t width) {
+std::string progress_bar(std::size_t done, std::size_t all, std::size_t width) {
   const auto full = all == 0 ? 0 : done * width / all;
   std::string result;
   for (std::size_t at = 0; at < width; ++at)
@@ -48,7 +48,7 @@ std::string time_line(const ProgressState& progress, base::WallTime now, const T
   const auto spent = base::format_duration(whole_seconds(now - state.started));
   const auto left = base::format_duration(whole_seconds(remaining_time(progress, now)));
   return fmt::format("{}  {} of {} steps, {} elapsed, about {} left",
-                     terminal.paint(Color::green, bar(done, all, 24)),
+                     terminal.paint(Color::green, progress_bar(done, all, 24)),
                      done,
                      all,
                      spent,
@@ -86,12 +86,14 @@ void add_step_lines(std::vector<std::string>& lines,
       lines.push_back(terminal.paint(Color::yellow, line));
     return;
   }
+
   const auto& current = progress.state.current;
   if (!current) {
     const auto node = progress.state.node_in_progress();
     lines.push_back(is_returning(progress.state.phase_of(node)) ? node + ": recovering" : "");
     return;
   }
+
   const auto spent = base::format_duration(whole_seconds(now - progress.step_started));
   lines.push_back(fmt::format(
       "{} {}  {}", terminal.paint(Color::blue, "▶"), *current, terminal.paint(Color::dim, spent)));
@@ -105,7 +107,7 @@ void add_step_lines(std::vector<std::string>& lines,
   }
 }
 
-Notes notes_of(const ProgressState& progress) {
+Notes rollout_notes(const ProgressState& progress) {
   Notes notes;
   const auto& state = progress.state;
   for (const auto& server : progress.servers) {
@@ -137,7 +139,7 @@ std::vector<std::string> shown_servers(const ProgressState& progress) {
 
 // Returns a key shared by steps that do the same work: the action for a cluster step, or the ID
 // without the node name for a node step.
-std::string kind_of(const playbook::Step& step) {
+std::string forecast_key(const playbook::Step& step) {
   return step.node.empty() ? step.action
                            : step.id.substr(std::min(step.id.find('/'), step.id.size()));
 }
@@ -148,19 +150,19 @@ std::string kind_of(const playbook::Step& step) {
 void correct_forecast(ProgressState& progress, const run::Event& finished) {
   const auto& state = progress.state;
   if (progress.is_step_skipped || state.request || !state.find(finished.step)) return;
-  const auto kind = kind_of(*state.find(finished.step));
+  const auto kind = forecast_key(*state.find(finished.step));
   const base::nanoseconds took = finished.time - progress.step_started;
   const auto own = progress.forecast[finished.step];
   const int weight = progress.measured.emplace(kind).second ? 1 : 2;
   for (const auto* step : state.remaining_steps()) {
     auto& takes = progress.forecast[step->id];
-    if (kind_of(*step) == kind)
+    if (forecast_key(*step) == kind)
       takes = std::max(takes + (took - own) / weight, base::nanoseconds{});
   }
 }
 
 // Shows a starting server as "not ready", since /healthz always fails until JetStream catches up.
-void excuse_starting_server(ProgressState& progress) {
+void mark_starting_server_not_ready(ProgressState& progress) {
   const auto* step =
       progress.state.current ? progress.state.find(*progress.state.current) : nullptr;
   if (step == nullptr || !step->type().starts_server()) return;
@@ -180,7 +182,7 @@ void ProgressState::apply(const run::Event& event) {
     forecast = {started->forecast.begin(), started->forecast.end()};
   } else if (const auto* sampled = event.as<run::ClusterSampled>()) {
     statuses = sampled->servers;
-    excuse_starting_server(*this);
+    mark_starting_server_not_ready(*this);
   } else if (const auto* waiting = event.as<run::StepWaiting>()) {
     wait_text = event.text;
     conditions = waiting->conditions;
@@ -216,6 +218,7 @@ std::string describe_server_to_approve(const ProgressState& progress) {
   if (at == progress.statuses.end()) return {};
   const auto& [node, status] = *at;
   if (status.version.empty()) return node + " is not responding.";
+
   auto text =
       fmt::format("{} runs {} and {}. It has {}",
                   node,
@@ -239,7 +242,7 @@ std::vector<std::string> render(const ProgressState& progress,
   add_step_lines(lines, progress, now, terminal);
   lines.emplace_back();
   const auto table =
-      rollout_table(shown_servers(progress), progress.statuses, notes_of(progress), terminal);
+      rollout_table(shown_servers(progress), progress.statuses, rollout_notes(progress), terminal);
   for (auto& line : format_table(table, terminal))
     lines.push_back(std::move(line));
   for (auto& line : lines)

@@ -44,6 +44,7 @@ void apply_event(RunResult& result, const run::Event& event) {
     for (const auto& [name, baseline] : ending->jetstream)
       result.jetstream = baseline.jetstream;
   }
+
   auto* step = event.step.empty() ? nullptr : find_last_attempt(result.steps, event.step);
   // Approval and hold events refer to the next step, so they must not update an earlier attempt.
   if (step == nullptr || event.is<run::ApprovalRequested>() || event.is<run::HoldStarted>()) return;
@@ -120,6 +121,7 @@ std::string jetstream_summary(const RunResult& result) {
   const auto data =
       result.jetstream ? compare_jetstream_data(result.state, *result.jetstream) : std::nullopt;
   if (!data) return {};
+
   std::set<std::string> names;
   for (const auto& [id, name] : result.jetstream->peers)
     names.insert(name);
@@ -130,6 +132,7 @@ std::string jetstream_summary(const RunResult& result) {
     parts.push_back(fmt::format("peers {} {}",
                                 base::join({names.begin(), names.end()}, ", "),
                                 has_same_peers ? "unchanged" : "changed"));
+
   parts.push_back(fmt::format("{} of {} and {} of {} remain, {} messages before and {} after",
                               data->remaining_streams,
                               base::count_of(data->streams, "stream"),

@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t kMaxTimedNodes = 10;
 constexpr std::size_t kMaxLinesOfCause = 10;
 
-std::string rounded(base::nanoseconds duration) {
+std::string format_whole_seconds(base::nanoseconds duration) {
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
 
@@ -32,6 +32,7 @@ std::string node_marks(const ProgressState& progress, const Terminal& terminal) 
   const auto& state = progress.state;
   const auto nodes = playbook::members_of(state.steps);
   if (nodes.size() > kMaxTimedNodes) return {};
+
   std::string text;
   std::string line;
   for (const auto& node : nodes) {
@@ -39,11 +40,12 @@ std::string node_marks(const ProgressState& progress, const Terminal& terminal) 
     const bool has_failed = failed != nullptr && failed->node == node;
     if (!has_failed && (state.has_steps_left(node) || !progress.time_by_node.contains(node)))
       continue;
-    const auto mark = has_failed ? terminal.paint(Color::red, "✗") + " " + node
-                                 : fmt::format("{} {} {}",
-                                               terminal.paint(Color::green, "✓"),
-                                               node,
-                                               rounded(progress.time_by_node.at(node)));
+    const auto mark = has_failed
+                          ? terminal.paint(Color::red, "✗") + " " + node
+                          : fmt::format("{} {} {}",
+                                        terminal.paint(Color::green, "✓"),
+                                        node,
+                                        format_whole_seconds(progress.time_by_node.at(node)));
     if (!line.empty() && std::cmp_greater(columns(line) + 3 + columns(mark), terminal.width))
       text += std::exchange(line, "") + "\n";
     line += (line.empty() ? "" : "   ") + mark;
@@ -56,6 +58,7 @@ std::string verified_streams(const run::RunState& state, const run::Ending& endi
   if (cluster == ending.jetstream.end() || !cluster->second.jetstream) return {};
   const auto data = compare_jetstream_data(state, *cluster->second.jetstream);
   if (!data || !data->is_verified || data->streams == 0) return {};
+
   auto text =
       fmt::format("{} of {} ", data->complete_streams, base::count_of(data->streams, "stream"));
   if (data->complete_streams < data->streams) {
@@ -70,7 +73,8 @@ std::string verified_streams(const run::RunState& state, const run::Ending& endi
                      base::count_of(data->consumers, "consumer"));
 }
 
-std::string returned_applications(const run::ApplicationCount& count, bool is_any_stalled) {
+std::string describe_reconnected_applications(const run::ApplicationCount& count,
+                                              bool is_any_stalled) {
   const auto part_of = [](std::int64_t part, std::int64_t all, const char* noun) {
     return fmt::format("{} of {}", part, base::count_of(static_cast<std::size_t>(all), noun));
   };
@@ -100,7 +104,8 @@ std::string cause_of_stop(const run::RunState& state,
 std::string describe_verification(const run::RunState& state, const run::Ending& ending) {
   std::vector<std::string> parts;
   if (ending.applications.expected > 0)
-    parts.push_back(returned_applications(ending.applications, !ending.readers.stalled.empty()));
+    parts.push_back(
+        describe_reconnected_applications(ending.applications, !ending.readers.stalled.empty()));
   if (auto streams = verified_streams(state, ending); !streams.empty())
     parts.push_back(std::move(streams));
   return base::join(parts, "; ");
@@ -114,7 +119,7 @@ std::string describe_consumer_impact(const run::ConsumerReport& readers) {
         fmt::format("stalled with a backlog: {}", base::first_few(readers.stalled, kMaxStalled)));
   if (readers.longest_pause >= std::chrono::seconds(1))
     parts.push_back(fmt::format("longest pause of a consumer: {} ({})",
-                                rounded(readers.longest_pause),
+                                format_whole_seconds(readers.longest_pause),
                                 readers.paused_consumer));
   if (!readers.disconnected.empty())
     parts.push_back(base::count_of(readers.disconnected.size(), "stalled client") + " reconnected");
@@ -129,11 +134,13 @@ std::string summary_text(const ProgressState& progress,
   for (const auto& line : ending.impact)
     text += wrap(terminal.paint(Color::bold, line), terminal.width);
   text += node_marks(progress, terminal);
+
   const auto add = [&](const std::string& line) {
     if (!line.empty()) text += wrap(line, terminal.width);
   };
   if (state.succeeded()) {
-    add(terminal.paint(Color::green, state.message) + ", " + rounded(state.ended - state.started));
+    add(terminal.paint(Color::green, state.message) + ", " +
+        format_whole_seconds(state.ended - state.started));
     add(describe_verification(state, ending));
     add(describe_consumer_impact(ending.readers));
     add(state.balance);
@@ -149,6 +156,7 @@ std::string summary_text(const ProgressState& progress,
     if (ending.impact.empty() || !ending.readers.stalled.empty())
       add(describe_consumer_impact(ending.readers));
   }
+
   auto canary = ending.canary;
   if (canary.size() > kMaxLinesOfCause && !terminal.verbose) {
     canary.resize(kMaxLinesOfCause - 1);
@@ -176,6 +184,7 @@ std::string recovery_options_text(const run::RunState& state, const Terminal& te
     width = std::max(width, way.purpose.size() + 2);
     longest = std::max(longest, columns(way.command));
   }
+
   // Commands are never wrapped, so that they can be copied.
   const bool fits = std::cmp_less_equal(width + longest, terminal.width);
   std::string text;

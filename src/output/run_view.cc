@@ -34,11 +34,13 @@ void RunView::add(const run::Event& event) {
 void RunView::show(const run::Event& event) {
   const auto health = health_to_approve();
   add(event);
+
   const bool asks = event.is<run::ApprovalRequested>();
   if (prompt_ && asks) prompt_->open();
   const bool has_news = event.is<run::ClusterSampled>() && !event.text.empty();
   if (prompt_ && !asks && (has_news || !event.is<run::ClusterSampled>())) prompt_->close();
   if (event.ending() != nullptr || asks) printer_.clear();
+
   switch (format_) {
     case Output::jsonl:
       printer_.print(to_json(event).dump());
@@ -50,6 +52,7 @@ void RunView::show(const run::Event& event) {
       print_text(event);
       break;
   }
+
   if (asks) print_server_to_approve();
   if (prompt_ && asks) print_question();
   if (prompt_ && has_news && progress_.state.question) prompt_->open();
@@ -137,14 +140,17 @@ base::Result<void> RunView::follow(run::JournalReader& reader,
                                                                        : std::nullopt;
     }
     if (is_last_read) return {};
+
     if (unsaid) unsaid->time = clock.wall();
     if (unsaid && format_ == Output::text && should_print(*unsaid))
       print_text(*std::exchange(unsaid, std::nullopt));
+
     if (interrupt_ != nullptr && interrupt_->take_acknowledgment()) {
       printer_.clear();
       if (prompt_) prompt_->close();
       print_error(describe_way_to_safe_point(state) + " " + base::Interrupt::kHowToStop);
     }
+
     if (prompt_) prompt_->poll();
     const bool is_asking = prompt_ && state.question;  // a redraw would erase the input
     if (format_ == Output::text && terminal.smart && !state.run.empty() && !state.reason &&
@@ -162,14 +168,17 @@ base::Json events_to_json(const std::vector<run::Event>& events) {
   document.set("text", state.message);
   document.set("impact", base::Json(state.impact));
   document.set("left", base::Json(state.left));
+
   auto commands = base::Json::array();
   for (const auto& way : run::recovery_options(state))
     commands.push(base::Json::object({{"purpose", way.purpose}, {"command", way.command}}));
   document.set("next", std::move(commands));
+
   auto found = base::Json::array();
   for (const auto& finding : state.findings)
     found.push(to_json(finding));
   document.set("findings", std::move(found));
+
   auto list = base::Json::array();
   for (const auto& event : events) {
     if (!event.is<run::ClusterSampled>()) list.push(to_json(event));

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kReset = "\x1b[0m";
 
-std::string_view sequence(Color color) {
+std::string_view color_sequence(Color color) {
   switch (color) {
     case Color::plain:
       return "";
@@ -46,13 +46,13 @@ bool is_dumb() {
 }
 
 // Returns the length of the paint() color sequence that starts at this position, or 0.
-std::size_t sequence_at(std::string_view text, std::size_t at) {
+std::size_t color_sequence_length(std::string_view text, std::size_t at) {
   if (text[at] != '\x1b') return 0;
   const auto rest = text.substr(at);
   if (rest.starts_with(kReset)) return kReset.size();
   for (const auto color :
        {Color::green, Color::red, Color::yellow, Color::blue, Color::dim, Color::bold}) {
-    if (rest.starts_with(sequence(color))) return sequence(color).size();
+    if (rest.starts_with(color_sequence(color))) return color_sequence(color).size();
   }
   return 0;
 }
@@ -84,7 +84,7 @@ int width_of(int descriptor) {
 }
 
 std::string Terminal::paint(Color text_color, std::string_view text) const {
-  const auto begin = sequence(text_color);
+  const auto begin = color_sequence(text_color);
   if (!color || begin.empty()) return std::string(text);
   return std::string(begin) + std::string(text) + std::string(kReset);
 }
@@ -94,7 +94,7 @@ std::string Terminal::escape(std::string_view text) const {
   std::string result;
   std::size_t from = 0;  // start of the text that is not copied yet
   for (auto at = text.find('\x1b'); at != std::string_view::npos; at = text.find('\x1b', at + 1)) {
-    const auto size = sequence_at(text, at);
+    const auto size = color_sequence_length(text, at);
     if (size == 0) continue;
     result += base::printable(text.substr(from, at - from));
     result += text.substr(at, size);
@@ -106,7 +106,7 @@ std::string Terminal::escape(std::string_view text) const {
 std::size_t columns(std::string_view text) {
   std::size_t count = 0;
   for (std::size_t at = 0; at < text.size();) {
-    if (const auto skip = sequence_at(text, at); skip > 0) {
+    if (const auto skip = color_sequence_length(text, at); skip > 0) {
       at += skip;
       continue;
     }
@@ -119,11 +119,12 @@ std::size_t columns(std::string_view text) {
 std::string clip(std::string_view text, int width) {
   const auto max_columns = static_cast<std::size_t>(width > 0 ? width : 0);
   if (columns(text) <= max_columns) return std::string(text);
+
   std::string result;
   std::size_t used = 0;
   bool has_color = false;
   for (std::size_t at = 0; at < text.size();) {
-    if (const auto skip = sequence_at(text, at); skip > 0) {
+    if (const auto skip = color_sequence_length(text, at); skip > 0) {
       has_color = true;
       result += text.substr(at, skip);
       at += skip;
@@ -132,6 +133,7 @@ std::string clip(std::string_view text, int width) {
     if (!is_utf8_continuation(text[at]) && ++used >= max_columns) break;
     result += text[at++];
   }
+
   if (max_columns > 0) result += "…";
   if (has_color) result += kReset;
   return result;

@@ -11,12 +11,13 @@ namespace output {
 
 namespace {
 
-std::string head(const RunResult& result, int width) {
+std::string report_header(const RunResult& result, int width) {
   const auto& state = result.state;
   std::string text;
   const auto add = [&](std::string_view label, std::string_view value) {
     if (!value.empty()) text += wrap_after(fmt::format("{:<9} ", label), value, width);
   };
+
   add("run", state.run);
   add("cluster", state.cluster);
   add("release", state.release);
@@ -29,6 +30,7 @@ std::string head(const RunResult& result, int width) {
   add("traffic", traffic_sentence(result.traffic));
   add("consumers", describe_consumer_impact(result.readers));
   add("jetstream", jetstream_summary(result));
+
   for (const auto& line : state.canary)
     add("canary", line);
   for (const auto& change : state.changes)
@@ -52,6 +54,7 @@ std::string step_rows(const RunResult& result, int width) {
                           has_started ? base::format_seconds(step.took) : "",
                           step.gate});
   }
+
   const auto lines = format_table(table, {.width = width});
   auto text = lines.front() + "\n";
   for (std::size_t i = 0; i < result.steps.size(); ++i) {
@@ -62,7 +65,7 @@ std::string step_rows(const RunResult& result, int width) {
   return text;
 }
 
-std::string tail(const run::RunState& state, int width) {
+std::string report_footer(const run::RunState& state, int width) {
   std::string text;
   if (!state.succeeded()) text += wrap(run::describe_servers(state), width);
   if (state.has_temp_node() && state.reason) text += "The temporary node is still running.\n";
@@ -74,7 +77,8 @@ std::string tail(const run::RunState& state, int width) {
 
 std::string text_report(const std::vector<run::Event>& events, int width) {
   const auto result = make_run_result(events);
-  return head(result, width) + "\n" + step_rows(result, width) + tail(result.state, width);
+  return report_header(result, width) + "\n" + step_rows(result, width) +
+         report_footer(result.state, width);
 }
 
 }  // namespace output

@@ -43,6 +43,7 @@ MapSchema<Auth> make_auth_schema() {
                 "nats CLI context that supplies any values not set here"),
       key<Auth>("user", &Auth::user, text_value(), "User name that natsctl connects as"),
   };
+
   add_secret(schema, "password", &Auth::password, "the password");
   add_secret(schema, "token", &Auth::token, "the token");
   add_secret(schema, "nkey", &Auth::nkey, "the user's NKey seed");
@@ -51,6 +52,7 @@ MapSchema<Auth> make_auth_schema() {
                              path_value(),
                              "Credentials file containing a JWT and seed, or a directory with one "
                              "*.creds file per account"));
+
   schema.push_back(
       key<Auth>("ca", &Auth::ca, path_value(), "CA certificates used to verify the servers (PEM)"));
   schema.push_back(key<Auth>(

@@ -16,7 +16,7 @@ base::Json schema_of(const char* type) {
 }
 
 // The inverse of Source::text(). Doubles a trailing newline, because the YAML reader drops one.
-base::Json literal(const std::string& text) {
+base::Json escaped_text(const std::string& text) {
   return escape_variables(text.ends_with('\n') ? text + '\n' : text);
 }
 
@@ -47,7 +47,7 @@ Codec<std::string> text_value() {
   return {
       schema_of("string"),
       [](std::string& value, const base::Yaml& yaml, Source& source) { value = source.text(yaml); },
-      [](const std::string& value, const fs::path&) { return literal(value); }};
+      [](const std::string& value, const fs::path&) { return escaped_text(value); }};
 }
 
 Codec<std::string> argument_value() {
@@ -121,7 +121,7 @@ Codec<std::vector<std::string>> texts_value() {
           [](const Texts& value, const fs::path&) {
             auto list = base::Json::array();
             for (const auto& text : value)
-              list.push(literal(text));
+              list.push(escaped_text(text));
             return list;
           }};
 }
@@ -143,7 +143,7 @@ Codec<fs::path> path_value() {
             value = (source.directory / text).lexically_normal();
           },
           [](const fs::path& value, const fs::path& directory) {
-            return literal(written_path(value, directory));
+            return escaped_text(written_path(value, directory));
           }};
 }
 
@@ -163,7 +163,7 @@ Codec<Address> address_value() {
             if (!address->host.empty()) value.host = address->host;
             value.port = address->port;
           },
-          [](const Address& value, const fs::path&) { return literal(value.text()); }};
+          [](const Address& value, const fs::path&) { return escaped_text(value.text()); }};
 }
 
 Codec<base::nanoseconds> duration_value() {

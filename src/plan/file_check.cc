@@ -44,6 +44,7 @@ class FileCheck {
                  fmt::format("{} is not executable", file.string()),
                  fmt::format("chmod +x {}", file.string()));
     }
+
     if (sha256.empty()) return;
     const auto digest = base::sha256_of_file(file);
     if (!digest) return add(path, digest.error().what, "");
@@ -62,7 +63,7 @@ class FileCheck {
   base::Problems& problems_;
 };
 
-void check_files_of(const Auth& auth, const std::string& where, FileCheck& check) {
+void check_auth_files(const Auth& auth, const std::string& where, FileCheck& check) {
   const std::string hint = "natsctl needs this file to connect to the servers";
   check.file(where + ".password_file", auth.password.file, hint);
   check.file(where + ".token_file", auth.token.file, hint);
@@ -91,9 +92,11 @@ base::Problems check_files(const Plan& plan, const FieldLocations& locations) {
              plan.release.image_archive,
              "create the archive with `docker save IMAGE -o FILE`");
   if (plan.temp_node) check.binary("temp_node.binary", plan.temp_node->binary, "");
-  check_files_of(plan.auth, "auth", check);
-  if (plan.system_auth) check_files_of(*plan.system_auth, "system_auth", check);
-  if (plan.probe) check_files_of(plan.probe->auth, "probe.auth", check);
+
+  check_auth_files(plan.auth, "auth", check);
+  if (plan.system_auth) check_auth_files(*plan.system_auth, "system_auth", check);
+  if (plan.probe) check_auth_files(plan.probe->auth, "probe.auth", check);
+
   const fs::path playbook = plan.policy.playbook;
   if (playbook.is_absolute())
     check.file("policy.playbook", playbook, "or specify the name of a built-in playbook");

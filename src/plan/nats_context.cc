@@ -22,14 +22,14 @@ using base::Result;
 // Context fields that change how to connect and that natsctl does not support.
 constexpr std::array<const char*, 3> kUnsupportedFields = {"nsc", "socks_proxy", "user_jwt"};
 
-std::string home_of(const Environment& environment) {
+std::string home_directory(const Environment& environment) {
   return environment("HOME").value_or("");
 }
 
 fs::path context_directory(const Environment& environment) {
   const auto config = environment("XDG_CONFIG_HOME");
-  const auto base =
-      config && !config->empty() ? fs::path(*config) : fs::path(home_of(environment)) / ".config";
+  const auto base = config && !config->empty() ? fs::path(*config)
+                                               : fs::path(home_directory(environment)) / ".config";
   return base / "nats" / "context";
 }
 
@@ -45,16 +45,16 @@ std::vector<std::string> context_names(const fs::path& directory) {
 
 // Reads a path and expands "~" and "$HOME". A relative path starts at the working directory, as in
 // the nats CLI.
-fs::path path_in(const base::Json& json, const char* key, const Environment& environment) {
+fs::path read_path_field(const base::Json& json, const char* key, const Environment& environment) {
   auto text = json[key].text();
-  const auto home = home_of(environment);
+  const auto home = home_directory(environment);
   for (const std::string start : {"~/", "$HOME/", "${HOME}/"}) {
     if (text.starts_with(start)) text = home + "/" + text.substr(start.size());
   }
   return text.empty() ? fs::path() : fs::absolute(text);
 }
 
-Secret secret_in(const base::Json& json, const char* key, const fs::path& file) {
+Secret read_secret_field(const base::Json& json, const char* key, const fs::path& file) {
   if (json[key].text().empty()) return {};
   return {.file = file, .field = key};
 }
@@ -79,6 +79,7 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
                              names.empty() ? "the directory has no contexts"
                                            : "known contexts: " + base::join(names, ", ")));
   }
+
   const auto text = TRY(base::read_file(file));
   auto json = base::Json::parse(text);
   if (!json) return std::move(json).error().in(file.string());
@@ -90,19 +91,20 @@ Result<NatsContext> read_nats_context(const std::string& name, const Environment
         fmt::format(
             "{}: `{}` is not supported; use creds, nkey or user instead", file.string(), key));
   }
+
   NatsContext context;
   const auto url = (*json)["url"].text();
   for (const auto& piece : base::split(url, ',')) {
     if (!base::trim(piece).empty()) context.urls.emplace_back(base::trim(piece));
   }
   context.auth = {.user = (*json)["user"].text(),
-                  .password = secret_in(*json, "password", file),
-                  .token = secret_in(*json, "token", file),
-                  .nkey = {.file = path_in(*json, "nkey", environment)},
-                  .creds = path_in(*json, "creds", environment),
-                  .ca = path_in(*json, "ca", environment),
-                  .cert = path_in(*json, "cert", environment),
-                  .key = path_in(*json, "key", environment)};
+                  .password = read_secret_field(*json, "password", file),
+                  .token = read_secret_field(*json, "token", file),
+                  .nkey = {.file = read_path_field(*json, "nkey", environment)},
+                  .creds = read_path_field(*json, "creds", environment),
+                  .ca = read_path_field(*json, "ca", environment),
+                  .cert = read_path_field(*json, "cert", environment),
+                  .key = read_path_field(*json, "key", environment)};
   return context;
 }
 
@@ -111,6 +113,7 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   const auto context = TRY(read_nats_context(auth.context, environment)).auth;
   Auth result = auth;
   result.context.clear();
+
   // An authentication method in `auth` overrides the context's; the two are never combined.
   const bool logs_in =
       !auth.user.empty() || !auth.token.empty() || !auth.nkey.empty() || !auth.creds.empty();
@@ -123,6 +126,7 @@ Result<Auth> with_context(const Auth& auth, const Environment& environment) {
   } else if (auth.user == context.user) {
     set_if_empty(result.password, context.password);
   }
+
   set_if_empty(result.ca, context.ca);
   if (result.cert.empty()) {
     result.cert = context.cert;

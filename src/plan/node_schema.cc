@@ -99,7 +99,7 @@ const MapSchema<ExecutorSpec>& executor_map() {
   return shape;
 }
 
-base::Yaml field_of(const base::Yaml& yaml, const std::string& name) {
+base::Yaml find_field(const base::Yaml& yaml, const std::string& name) {
   if (yaml.kind() != base::Yaml::Kind::map) return {};
   for (const auto& [key, field] : yaml.fields()) {
     if (key == name) return field;
@@ -119,9 +119,10 @@ Codec<ExecutorSpec> executor_value() {
     properties.set("type", type);
     return properties;
   }());
+
   const auto read = codec.read;
   codec.read = [read](ExecutorSpec& spec, const base::Yaml& yaml, Source& source) {
-    const auto type = field_of(yaml, "type");
+    const auto type = find_field(yaml, "type");
     const auto word = type ? type.text() : spec.type;
     if (base::contains(kTypes, word)) return read(spec, yaml, source);
     type.add_problem(
@@ -170,7 +171,7 @@ std::string temporary_pod_name(const std::string& node) {
 // Completes a temporary node that runs in its own Pod, with its config in the directory `dir`.
 void complete_temporary_pod(Node& node, const base::Yaml& executor) {
   auto& spec = node.executor;
-  if (!field_of(executor, "dir")) spec.dir = kTemporaryPodDirectory;
+  if (!find_field(executor, "dir")) spec.dir = kTemporaryPodDirectory;
   if (spec.pod.empty()) spec.pod = temporary_pod_name(node.name);
   if (is_stateful_set_pod(spec.pod))
     executor.add_problem(fmt::format("'{}' looks like the name of a StatefulSet Pod", spec.pod),
@@ -180,8 +181,9 @@ void complete_temporary_pod(Node& node, const base::Yaml& executor) {
 // Reports contradictory fields after `defaults` are merged in.
 void check_executor(const Node& node, const base::Yaml& yaml) {
   const auto& spec = node.executor;
-  const auto own = field_of(yaml, "executor");
+  const auto own = find_field(yaml, "executor");
   const auto& at = own ? own : yaml;
+
   if (spec.is_remote() && spec.host.empty()) {
     at.add_problem("executor 'ssh' requires `host`", "add host: user@h1 to executor");
   }
@@ -193,6 +195,7 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
     at.add_problem("executor.service cannot be combined with start, stop or install",
                    "use either a systemd unit or custom commands");
   }
+
   if (!spec.is_pod() && spec.is_container() == spec.container.empty()) {
     at.add_problem(spec.is_container()
                        ? fmt::format("executor '{}' requires `container`", spec.type)
@@ -206,6 +209,7 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
         "container runtime",
         "remove them");
   }
+
   check_pod(node, at);
   if (spec.start.empty() && (!spec.stop.empty() || !spec.install.empty())) {
     at.add_problem("executor.stop and executor.install require executor.start");
@@ -213,7 +217,7 @@ void check_executor(const Node& node, const base::Yaml& yaml) {
 }
 
 // Derives omitted fields from other fields of the node: hosts, and natsctl's directory.
-void complete(Node& node, const Source& source) {
+void fill_derived_fields(Node& node, const Source& source) {
   if (node.route && node.route.host.empty()) node.route.host = node.client.host;
   if (node.executor.is_pod()) {
     if (node.executor.pod.empty()) node.executor.pod = node.name;
@@ -227,13 +231,13 @@ void complete(Node& node, const Source& source) {
 
 // Sets the variable {node}, which `defaults` may use.
 void set_node_variable(const base::Yaml& yaml, Source& source) {
-  const auto name = field_of(yaml, "name");
+  const auto name = find_field(yaml, "name");
   source.variables.values["node"] = name.kind() == base::Yaml::Kind::scalar ? name.text() : "";
 }
 
 void require_host(const Node& node, const base::Yaml& yaml) {
   if (!node.client || !node.client.host.empty()) return;
-  field_of(yaml, "client")
+  find_field(yaml, "client")
       .add_problem("expected HOST:PORT, got only a port", "for example 127.0.0.1:4222");
 }
 
@@ -242,6 +246,7 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
   if (source.defaults) read_map(defaults_map(), node, source.defaults, source);
   read_map(node_map(), node, yaml, source);
   node.line = yaml.place().line;
+
   if (yaml.kind() == base::Yaml::Kind::map) {
     for (const auto& row : node_map()) {
       if (row.need == Need::here_or_in_defaults &&
@@ -250,15 +255,18 @@ void read_node(Node& node, const base::Yaml& yaml, Source& source) {
       }
     }
   }
+
   require_host(node, yaml);
   check_executor(node, yaml);
+
   if (node.monitor && node.monitor.host.empty()) node.monitor.host = node.client.host;
-  complete(node, source);
+  fill_derived_fields(node, source);
   source.variables.values.erase("node");
 }
 
 void read_temp_node(TempNode& temp, const base::Yaml& yaml, Source& source) {
   set_node_variable(yaml, source);
+
   // A temporary node inherits only the host access from `defaults`. It has no config, args or PID
   // file of its own, and the members' monitoring port is often in use on its host.
   if (source.defaults) {
@@ -282,9 +290,11 @@ void read_temp_node(TempNode& temp, const base::Yaml& yaml, Source& source) {
       temp.node.executor.host.clear();
     }
   }
+
   read_map(temp_node_map(), temp, yaml, source);
   temp.node.line = yaml.place().line;
-  const auto executor = field_of(yaml, "executor");
+
+  const auto executor = find_field(yaml, "executor");
   if (temp.node.executor.is_container()) {
     executor.add_problem("the temporary node must be a process or a Pod, not a container",
                          "use type: process, on a host that can reach the containers' networks");
@@ -295,7 +305,8 @@ void read_temp_node(TempNode& temp, const base::Yaml& yaml, Source& source) {
   } else {
     check_executor(temp.node, yaml);
   }
-  complete(temp.node, source);
+
+  fill_derived_fields(temp.node, source);
   source.variables.values.erase("node");
 }
 
@@ -373,6 +384,7 @@ const MapSchema<TempNode>& temp_node_map() {
             "clients or to let natsctl query the servers; always: start it and let it serve "
             "clients; never: do not start it"),
     };
+
     for (auto& row : lifted<TempNode>(node_map(), &TempNode::node)) {
       if (row.name == "cluster" || row.name == "config" || row.name == "args" ||
           row.name == "pid_file" || row.name.starts_with("monitor_"))
@@ -391,6 +403,7 @@ const MapSchema<TempNode>& temp_node_map() {
             "none if that node has no monitoring port";
       result.push_back(std::move(row));
     }
+
     result.push_back(key<TempNode>("copy_from",
                                    &TempNode::copy_from,
                                    name_value(),

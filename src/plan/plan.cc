@@ -27,14 +27,17 @@ base::Result<Address> parse_address(std::string_view text) {
         base::ErrorCode::invalid,
         fmt::format("invalid address '{}'; expected HOST:PORT, for example 127.0.0.1:4222", text));
   };
+
   const auto colon = text.rfind(':');
   auto host = colon == std::string_view::npos ? std::string_view() : text.substr(0, colon);
   const auto port =
       base::parse_int(colon == std::string_view::npos ? text : text.substr(colon + 1));
   if (!port || *port < 1 || *port > 65535) return bad();
+
   const bool bracketed = host.starts_with('[') && host.ends_with(']');
   if (bracketed) host = host.substr(1, host.size() - 2);
   if (!bracketed && host.find(':') != std::string_view::npos) return bad();
+
   // Restrict the characters: addresses reported by servers end up in ssh and shell commands.
   const auto is_allowed = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == ':' || c == '%';

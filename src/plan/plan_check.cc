@@ -35,7 +35,7 @@ bool is_wildcard(const std::string& host) {
   return host == "0.0.0.0" || host == "::" || host == "*";
 }
 
-bool conflict(const Port& a, const Port& b) {
+bool ports_conflict(const Port& a, const Port& b) {
   if (a.address.port != b.address.port) return false;
   return a.host_key == b.host_key || is_wildcard(a.host_key) || is_wildcard(b.host_key);
 }
@@ -60,7 +60,7 @@ void check_ports(const Plan& plan, const FieldLocations& locations, Problems& pr
   if (plan.temp_node) add_ports(plan.temp_node->node, "temp_node", ports);
   for (std::size_t i = 0; i < ports.size(); ++i) {
     for (std::size_t j = 0; j < i; ++j) {
-      if (!conflict(ports[i], ports[j])) continue;
+      if (!ports_conflict(ports[i], ports[j])) continue;
       problems.push_back(locations.problem(
           ports[i].path,
           fmt::format("{} is already used by {}", ports[i].address.text(), ports[j].what),
@@ -90,12 +90,14 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
   for (const auto& node : plan.nodes)
     members.push_back(node.name);
   const auto is_member = [&](const std::string& name) { return base::contains(members, name); };
+
   if (!temp.node.name.empty() && is_member(temp.node.name)) {
     problems.push_back(
         locations.problem("temp_node.name",
                           fmt::format("'{}' is already the name of a node", temp.node.name),
                           "the temporary node is an additional server and needs a unique name"));
   }
+
   if (is_member(temp.copy_from) && plan.excludes(temp.copy_from)) {
     problems.push_back(
         locations.problem("temp_node.copy_from",
@@ -110,6 +112,7 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
                                              ? "known nodes: " + base::join(members, ", ")
                                              : fmt::format("did you mean '{}'?", suggestion)));
   }
+
   if (temp.node.executor.is_pod() && !temp.node.executor.is_temporary_pod() &&
       (temp.copy_from.empty() || is_member(temp.copy_from))) {
     problems.push_back(locations.problem(
@@ -122,6 +125,7 @@ void check_temp_node(const Plan& plan, const FieldLocations& locations, Problems
                                          "a Pod runs an image, not a local binary",
                                          "remove the key; the Pod runs release.image"));
   }
+
   for (const auto& [key, is_set] : {std::pair("name", !temp.node.name.empty()),
                                     std::pair("client", bool(temp.node.client)),
                                     std::pair("route", bool(temp.node.route))}) {
@@ -168,6 +172,7 @@ void check_monitoring(const Plan& plan, const FieldLocations& locations, Problem
     paths.push_back(path);
     names.push_back(node.name);
   }
+
   for (const auto& path : paths) {
     problems.push_back(locations.problem(
         path,
@@ -189,6 +194,7 @@ void check_policy(const Plan& plan, const FieldLocations& locations, Problems& p
         "these values correspond to lame_duck_duration and lame_duck_grace_period, and nats-server "
         "rejects this combination"));
   }
+
   if (policy.gates.stable_for >= policy.gates.timeout) {
     problems.push_back(locations.problem(
         locations.contains("policy.gates.stable_for") ? "policy.gates.stable_for"
@@ -241,7 +247,7 @@ void check_auth(const Auth& auth,
 }
 
 // Checks the system account credentials, which must not be empty.
-void check_system(const Plan& plan, const FieldLocations& locations, Problems& problems) {
+void check_system_auth(const Plan& plan, const FieldLocations& locations, Problems& problems) {
   if (!plan.system_auth) return;
   check_auth(*plan.system_auth, "system_auth", locations, problems);
   if (plan.system_auth->empty()) {
@@ -265,6 +271,7 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
   if (!plan.nodes.empty() && !has_upgrades)
     problems.push_back(locations.problem(
         "excluded_servers", "every node is excluded", "leave at least one node to upgrade"));
+
   check_names(plan, locations, problems);
   check_ports(plan, locations, problems);
   check_temp_node(plan, locations, problems);
@@ -274,7 +281,7 @@ base::Problems check_plan(const Plan& plan, const FieldLocations& locations) {
   check_policy(plan, locations, problems);
   check_secret(plan.notify, "notify", "url", locations, problems);
   check_auth(plan.auth, "auth", locations, problems);
-  check_system(plan, locations, problems);
+  check_system_auth(plan, locations, problems);
   if (plan.probe) check_auth(plan.probe->auth, "probe.auth", locations, problems);
   return problems;
 }

@@ -50,7 +50,7 @@ bool is_other_document(const base::Yaml& yaml) {
 }
 
 // Returns "client" for "nodes[1].client: …" and for "defaults.client: …".
-std::string field_of(const base::Problem& problem) {
+std::string problem_field_name(const base::Problem& problem) {
   const auto path = problem.what.substr(0, problem.what.find(": "));
   return path.substr(path.find_last_of('.') + 1);
 }
@@ -64,7 +64,7 @@ void check_after_reading(const Plan& plan,
     const bool is_reported =
         std::any_of(unreadable.begin(), unreadable.end(), [&](const base::Problem& p) {
           return p.line == problem.line && p.column == problem.column &&
-                 field_of(p) == field_of(problem);
+                 problem_field_name(p) == problem_field_name(problem);
         });
     if (!is_reported) problems.push_back(std::move(problem));
   }
@@ -136,10 +136,10 @@ void separate_excluded_nodes(Plan& plan) {
   plan.nodes.erase(first, plan.nodes.end());
 }
 
-ReadPlan read_text(const fs::path& file,
-                   const std::string& text,
-                   base::Problems& problems,
-                   const Environment& environment) {
+ReadPlan parse_plan_text(const fs::path& file,
+                         const std::string& text,
+                         base::Problems& problems,
+                         const Environment& environment) {
   ReadPlan result{std::nullopt, FieldLocations(file.string())};
   const auto yaml = base::Yaml::read(file.string(), text, problems);
   if (!yaml || is_other_document(yaml)) return result;
@@ -159,7 +159,7 @@ std::optional<Plan> parse_plan(const fs::path& file,
                                const std::string& text,
                                base::Problems& problems,
                                const Environment& environment) {
-  auto result = read_text(file, text, problems, environment);
+  auto result = parse_plan_text(file, text, problems, environment);
   sort_and_deduplicate(problems);
   if (!problems.empty()) return std::nullopt;
   return std::move(result.plan);
@@ -173,7 +173,8 @@ std::optional<Plan> read_plan(const fs::path& file,
     problems.push_back({"", 0, 0, text.error().what, "create a plan with natsctl discover"});
     return std::nullopt;
   }
-  auto result = read_text(file, *text, problems, environment);
+
+  auto result = parse_plan_text(file, *text, problems, environment);
   if (result.plan) {
     const auto read_problems = problems;
     for (auto& problem : check_files(*result.plan, result.locations)) {
@@ -185,6 +186,7 @@ std::optional<Plan> read_plan(const fs::path& file,
       if (!is_consequence) problems.push_back(std::move(problem));
     }
   }
+
   sort_and_deduplicate(problems);
   if (!problems.empty()) return std::nullopt;
   return std::move(result.plan);

@@ -55,7 +55,9 @@ Codec<std::string> digest_value() {
 }
 
 // A key with a constant value.
-Key<Plan> fixed(const std::string& name, const std::string& value, const std::string& description) {
+Key<Plan> constant_key(const std::string& name,
+                       const std::string& value,
+                       const std::string& description) {
   return {name,
           description,
           Need::required,
@@ -148,8 +150,8 @@ const MapSchema<Release>& release_map() {
 const MapSchema<Plan>& plan_map() {
   // In reading order: definitions used by later rows ({release.version}, defaults) come first.
   static const MapSchema<Plan> shape{
-      fixed("apiVersion", "natsctl/v1", "Version of the file format"),
-      fixed("kind", "ClusterPlan", "Type of this file"),
+      constant_key("apiVersion", "natsctl/v1", "Version of the file format"),
+      constant_key("kind", "ClusterPlan", "Type of this file"),
       key<Plan>("cluster",
                 &Plan::cluster,
                 text_value(),

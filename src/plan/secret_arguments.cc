@@ -68,6 +68,7 @@ base::Result<std::vector<std::string>> with_secrets(std::vector<std::string> arg
   const auto original = args;
   for (std::size_t i = 0; i < args.size(); ++i) {
     if (!is_redacted(args[i])) continue;
+
     // A redacted value is ambiguous by itself, so also match the preceding flag.
     const bool is_value = i > 0 && original[i] == kSecret;
     std::size_t at = is_value ? 1 : 0;
@@ -83,6 +84,7 @@ base::Result<std::vector<std::string>> with_secrets(std::vector<std::string> arg
               kSecret,
               is_value ? original[i - 1] + " " + original[i] : original[i]));
     }
+
     args[i] = running[at];
   }
   return args;

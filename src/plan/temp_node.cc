@@ -9,7 +9,7 @@ namespace {
 
 constexpr int kTempPortOffset = 100;
 
-bool has_port(const Plan& plan, int port) {
+bool is_port_in_plan(const Plan& plan, int port) {
   const auto uses_it = [&](const Node& node) {
     return node.client.port == port || node.route.port == port || node.monitor.port == port;
   };
@@ -25,7 +25,7 @@ void place_process(const Plan& plan, Node& temp, const Node& model) {
   temp.executor.dir = model.executor.dir.parent_path() / temp.name;
   const auto next_to = [&](const Address& address) {
     int port = address.port + kTempPortOffset;
-    while (has_port(plan, port))
+    while (is_port_in_plan(plan, port))
       ++port;
     return Address{address.is_loopback() ? address.host : model.route.host, port};
   };
@@ -59,6 +59,7 @@ bool place_temp_node(Plan& plan) {
     return named.empty() ? !plan.excludes(node.name) : node.name == named;
   });
   if (model == plan.nodes.end() || !model->route || model->executor.is_container()) return false;
+
   std::string name = kTempNodeName;
   while (plan.find(name) != nullptr)
     name += "-node";
@@ -66,6 +67,7 @@ bool place_temp_node(Plan& plan) {
   if (temp.node.name.empty()) temp.node.name = name;
   temp.copy_from = model->name;
   temp.node.monitor_tls = model->monitor_tls;
+
   if (model->executor.is_pod()) {
     place_pod(temp.node, *model);
   } else {

@@ -11,7 +11,7 @@ namespace plan {
 
 namespace {
 
-bool is_word(std::string_view text) {
+bool is_variable_name(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
            c == '.';
@@ -24,10 +24,10 @@ std::string_view braced_word(std::string_view text) {
   const auto end = text.find('}');
   if (end == std::string_view::npos) return {};
   const auto word = text.substr(1, end - 1);
-  return is_word(word) ? word : std::string_view();
+  return is_variable_name(word) ? word : std::string_view();
 }
 
-base::Result<std::string> value_of(const std::string& name, const Variables& variables) {
+base::Result<std::string> look_up_variable(const std::string& name, const Variables& variables) {
   const auto at = variables.values.find(name);
   if (at != variables.values.end()) return at->second;
   std::vector<std::string> known;
@@ -69,7 +69,7 @@ base::Result<std::string> expand(std::string_view text, const Variables& variabl
       text.remove_prefix(name.size() + 3);
     } else if (!text.starts_with("${") && !braced_word(text).empty()) {
       const std::string name(braced_word(text));
-      result += TRY(value_of(name, variables));
+      result += TRY(look_up_variable(name, variables));
       text.remove_prefix(name.size() + 2);
     } else {
       // Skips both characters of an unexpanded "${", so that its brace is not parsed as {name}.

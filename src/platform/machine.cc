@@ -21,9 +21,9 @@ const findings::Kind kCannotReboot(
 
 namespace {
 
-base::Result<HostResponse> ask_machine(const plan::Node& node,
-                                       const std::vector<std::string>& arguments,
-                                       const base::Command& options = {}) {
+base::Result<HostResponse> run_machine_verb(const plan::Node& node,
+                                            const std::vector<std::string>& arguments,
+                                            const base::Command& options = {}) {
   const auto& spec = node.executor;
   const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
   return run_host_script(*transport, spec, arguments, options);
@@ -49,7 +49,7 @@ base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
                                                  const std::string& command,
                                                  base::nanoseconds timeout) {
   const auto response =
-      TRY(ask_machine(node, {"maintain", command}, {.argv = {}, .timeout = timeout}));
+      TRY(run_machine_verb(node, {"maintain", command}, {.argv = {}, .timeout = timeout}));
   return base::CommandResult{
       .status = static_cast<int>(TRY(base::parse_int(response.value("status")))),
       .output = base::join(response.values("output"), "\n")};
@@ -57,12 +57,13 @@ base::Result<base::CommandResult> run_on_machine(const plan::Node& node,
 
 base::Result<std::string> installed_version(const plan::Node& node) {
   if (!has_own_unit(node)) return std::string();
-  return TRY(ask_machine(node, {"installed", node.executor.dir.string(), node.executor.service}))
+  return TRY(run_machine_verb(node,
+                              {"installed", node.executor.dir.string(), node.executor.service}))
       .value("version");
 }
 
 base::Result<Boot> read_boot(const plan::Node& node) {
-  const auto response = TRY(ask_machine(node, {"boot", "", ""}));
+  const auto response = TRY(run_machine_verb(node, {"boot", "", ""}));
   return Boot{.id = response.value("id"), .is_requested = response.is_set("requested")};
 }
 
@@ -73,13 +74,16 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
     found.push_back(kCannotReboot.at(node.name, what, remedy));
     return found;
   };
+
   if (spec.runs_image())
     return add("The server runs in a container or a Pod.",
                "Pass your own drain command to --run-local instead.");
-  const auto boot = TRY(ask_machine(node, {"boot", spec.service, store.string()}));
+
+  const auto boot = TRY(run_machine_verb(node, {"boot", spec.service, store.string()}));
   if (boot.value("id") == base::trim(base::read_or_empty("/proc/sys/kernel/random/boot_id")))
     return add("natsctl itself is running on the server's host.",
                "Run natsctl from another machine, using --ssh.");
+
   const auto state = boot.value("UnitFileState");
   if (spec.service.empty() || spec.user_unit) {
     add("The server has no system-wide systemd unit to start it at boot.",
@@ -89,6 +93,7 @@ base::Result<findings::Findings> audit_reboot(const plan::Node& node, const plan
     add("The server's unit would not start at boot.",
         "Run `systemctl enable " + spec.service + "` on the host.");
   }
+
   if (!store.empty() && is_volatile(boot))
     add(fmt::format("The store {} would not survive a reboot.", store.string()),
         "Move the JetStream store to a persistent disk, outside /tmp.");
@@ -101,12 +106,12 @@ std::string find_retirement_blocker(const plan::Node& node) {
 }
 
 base::Result<void> retire_unit(const plan::Node& node) {
-  if (has_own_unit(node)) TRY(ask_machine(node, {"retire", node.executor.service}));
+  if (has_own_unit(node)) TRY(run_machine_verb(node, {"retire", node.executor.service}));
   return {};
 }
 
 base::Result<void> reinstate_unit(const plan::Node& node) {
-  if (has_own_unit(node)) TRY(ask_machine(node, {"reinstate", node.executor.service}));
+  if (has_own_unit(node)) TRY(run_machine_verb(node, {"reinstate", node.executor.service}));
   return {};
 }
 

@@ -19,7 +19,7 @@ void add_routes(const plan::Node& node) {
     if (!address) continue;
     auto route = platform_of(node.executor).route(node.executor, address.host);
     if (!route.id.empty())
-      net::add_route(net::qualified(address, node.executor).host, std::move(route));
+      net::add_route(net::with_host_zone(address, node.executor).host, std::move(route));
   }
 }
 

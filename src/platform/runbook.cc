@@ -32,6 +32,7 @@ std::string Runbook::request(const std::string& path) const {
                base::shell_word(node_.monitor.text()),
                base::shell_word(spec().host));
   }
+
   auto endpoint = path.substr(1);
   std::transform(endpoint.begin(), endpoint.end(), endpoint.begin(), [](unsigned char c) {
     return static_cast<char>(std::toupper(c));

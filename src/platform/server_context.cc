@@ -70,6 +70,7 @@ std::string pass_other_variables(const std::map<std::string, std::string>& envir
     names.push_back(name);
   }
   if (names.empty()) return {};
+
   // Do not report exported bash functions as lost, because only bash uses them.
   std::erase_if(names, [](const auto& name) { return name.starts_with("BASH_FUNC_"); });
   const auto fallback =
@@ -98,6 +99,7 @@ std::string open_outputs(const ServerContext& context, Output output, Opener ope
     if (output == Output::inherited || context.attribute(name).empty() ||
         is_granted != (opener == Opener::root))
       continue;
+
     const auto path = base::shell_word(file ? file->path.string() : "");
     script += fmt::format("[ -w {0} ] && [ ! -p {0} ] && command exec 3>>{0}", path);
     if (file && !is_granted) {
@@ -128,6 +130,7 @@ std::string unprivileged_script(const ServerContext& context,
         output == Output::tried ? "&& echo 'lost access'" : "");
   }
   script += open_outputs(context, output, Opener::server);
+
   // From here on, the server's variables replace those of the script.
   script += "set --\n" + pass_other_variables(context.environment);
   for (const auto* name : {"PWD", "OLDPWD", "SHLVL"}) {  // set by the shell itself
@@ -161,6 +164,7 @@ ServerContext ServerContext::read(const std::string& text) {
       }
       break;
     }
+
     const auto field = line.substr(0, line.find('\n'));
     if (field.starts_with(kDirectory)) {
       context.directory = decode_field(field.substr(kDirectory.size()));

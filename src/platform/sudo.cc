@@ -34,7 +34,7 @@ Result<bool> asks_for_password(net::Transport& transport) {
 }
 
 // Returns the last line of sudo's error output, or an empty string if the password is accepted.
-Result<std::string> refusal_of(net::Transport& transport, const std::string& password) {
+Result<std::string> check_sudo_password(net::Transport& transport, const std::string& password) {
   const auto script =
       std::string(sudo_script()) + "read_sudo_password; export LC_ALL=C; as_root true";
   const auto result = TRY(transport.run(
@@ -79,7 +79,7 @@ class SudoPasswords {
         --attempts;
         TRY(read_next(transport.host()));
       }
-      const auto said = TRY(refusal_of(transport, latest_));
+      const auto said = TRY(check_sudo_password(transport, latest_));
       if (said.empty()) return {};
       latest_.clear();
       const bool is_wrong = said.find("incorrect") != std::string::npos;

@@ -52,6 +52,7 @@ class StepListBuilder {
     steps_.skipped = node_order_.skipped;
     steps_.order = playbook_.order;
     steps_.toggles_jetstream = view_.toggles_jetstream;
+
     for (const auto& phase : playbook_.phases) {
       if (phase.each_node) {
         if (!view_.reloads_together) add_nodes(phase);
@@ -60,11 +61,12 @@ class StepListBuilder {
       }
     }
     if (final_step_) add(*std::move(final_step_));
+
     for (const auto& node : node_order_.nodes) {
       auto& list = steps_.recovery[node];
       for (const auto& step : playbook_.recover) {
         if (!is_enabled(step, node)) continue;
-        auto recovery_step = make(step, node);
+        auto recovery_step = make_step(step, node);
         recovery_step.id = kUndoPrefix + recovery_step.id;
         list.push_back(std::move(recovery_step));
       }
@@ -104,6 +106,7 @@ class StepListBuilder {
       return false;
     if (step.when == kWhenReload && needs_restart(node)) return false;
     if (step.when == kWhenTogether && !view_.reloads_together) return false;
+
     if (step.type().effect == Effect::balances_clients && !plan_.policy.rebalance) return false;
     const auto& jetstream = plan_.policy.jetstream;
     if (step.type().effect == Effect::balances_leaders && !jetstream.rebalance_leaders)
@@ -111,6 +114,7 @@ class StepListBuilder {
     if (step.type().effect == Effect::backs_up_streams && jetstream.backup.empty()) return false;
     if (step.type().effect == Effect::reads_replicas && jetstream.verify_content.empty())
       return false;
+
     if (step.type().effect == Effect::removes_peers) return !step.args.empty();
     if (step.type().changes_replicas())
       return left_over_.has_added_replicas || has_effect(steps_, Effect::rebuilds_replicas) ||
@@ -126,9 +130,9 @@ class StepListBuilder {
       // If every member is up to date, a temporary node that still runs is only removed.
       const bool is_needed = !is_up_to_date() || left_over_.has_added_replicas ||
                              (is_temp_node_running_ && step.type().removes_temp_node());
-      if (uses_temp_node_ && is_needed) add_temp_step(make(step, plan_.temp_node->node.name));
+      if (uses_temp_node_ && is_needed) add_temp_step(make_step(step, plan_.temp_node->node.name));
     } else if (!is_up_to_date() || !is_part_of_change(step)) {
-      auto made = make(step, "");
+      auto made = make_step(step, "");
       if (is_about_configs(step)) made.args[kNodes] = base::join(node_order_.nodes, ",");
       add(std::move(made));
     }
@@ -154,7 +158,7 @@ class StepListBuilder {
         restart == phase.steps.end())
       return;
     for (auto step = std::next(restart); step != phase.steps.end(); ++step) {
-      if (is_enabled(*step, node)) add(make(*step, node));
+      if (is_enabled(*step, node)) add(make_step(*step, node));
     }
     add_hooks(plan_.hooks.after_node, node, "after");
   }
@@ -172,6 +176,7 @@ class StepListBuilder {
                               seen->second.version == plan_.release.version;
     if (step.type().effect == Effect::selects_release && runs_release && maintains(playbook_))
       return;
+
     if (!step.type().maintains_host) return add(std::move(step));
     const auto host = host_of(step.node);
     const bool is_last_on_host =
@@ -195,7 +200,7 @@ class StepListBuilder {
       const auto& node = node_order_.nodes[i];
       add_hooks(plan_.hooks.before_node, node, "before");
       for (const auto& step : phase.steps) {
-        if (is_enabled(step, node)) add_step_of_turn(make(step, node), i);
+        if (is_enabled(step, node)) add_step_of_turn(make_step(step, node), i);
       }
       add_hooks(plan_.hooks.after_node, node, "after");
       if (i + 1 == canary && canary < node_order_.nodes.size()) add_canary_steps();
@@ -208,7 +213,7 @@ class StepListBuilder {
     if (playbook_.canary.empty()) return add_soak();
     for (const auto& from : playbook_.canary) {
       if (!is_enabled(from)) continue;
-      auto step = make(from, "");
+      auto step = make_step(from, "");
       if (step.gate) {
         step.gate->stable_for = plan_.policy.canary.soak.value_or(step.gate->stable_for);
         step.gate->timeout =
@@ -240,7 +245,7 @@ class StepListBuilder {
          .gate = {}});
   }
 
-  Step make(const StepTemplate& from, const std::string& node) const {
+  Step make_step(const StepTemplate& from, const std::string& node) const {
     Step step{.id = step_id(node, from.action),
               .action = from.action,
               .node = node,

@@ -75,7 +75,7 @@ int leader_rounds(const std::string& version, std::size_t groups) {
 }
 
 // Each scaled group gets up to two more replicas.
-std::int64_t groups_of(const plan::ClusterView& view, const plan::NodeView& node) {
+std::int64_t raft_group_count(const plan::ClusterView& view, const plan::NodeView& node) {
   return static_cast<std::int64_t>(node.groups) +
          2 * std::ssize(view.replication.names) / std::ssize(view.nodes);
 }
@@ -85,15 +85,15 @@ nanoseconds time_to_stop_jetstream(const plan::ClusterView& view, const std::str
   if (at == view.nodes.end() || !at->second.jetstream) return {};
   if (!rules::kSlowShutdown.is_in(at->second.version)) return kLeaderTransfer;
   const auto streams = static_cast<std::int64_t>(at->second.streams);
-  return kLeaderTransfer + shutdown_time(groups_of(view, at->second) - streams);
+  return kLeaderTransfer + shutdown_time(raft_group_count(view, at->second) - streams);
 }
 
 // Returns the part of a step's duration that depends on the platform and on the data of JetStream.
 // The servers run `version` at that time.
-nanoseconds time_for_size(const plan::Plan& plan,
-                          const plan::ClusterView& view,
-                          const Step& step,
-                          const std::string& version) {
+nanoseconds size_dependent_time(const plan::Plan& plan,
+                                const plan::ClusterView& view,
+                                const Step& step,
+                                const std::string& version) {
   const auto scaled = std::ssize(view.replication.names);
   switch (step.type().effect) {
     case Effect::adds_replicas:
@@ -120,6 +120,7 @@ nanoseconds time_for_size(const plan::Plan& plan,
     default:
       return {};
   }
+
   // The temporary node runs on the platform of the member that it copies.
   const bool is_member = step.type().restarts_member() || !plan.temp_node;
   const auto at = view.nodes.find(is_member ? step.node : plan.temp_node->copy_from);
@@ -127,7 +128,7 @@ nanoseconds time_for_size(const plan::Plan& plan,
   const auto& node = at->second;
   if (!is_member || !node.jetstream) return node.restart_time;
   return time_to_stop_jetstream(view, step.node) + node.restart_time + kRaftContact +
-         kRestartPerGroup * groups_of(view, node) +
+         kRestartPerGroup * raft_group_count(view, node) +
          transfer_time(node.stored, kLoadedBytesPerSecond);
 }
 
@@ -151,15 +152,16 @@ class Simulation {
     const auto& type = step.type();
     ForecastRow row{.step = step.id,
                     .takes = type.duration + soak_time(step) +
-                             time_for_size(plan_, view_, step, running_version_)};
+                             size_dependent_time(plan_, view_, step, running_version_)};
     if (type.restarts_member()) running_version_ = plan_.release.version;
+
     if (is_access_only(step)) {
       has_access_ = true;
     } else if (type.adds_temp_node()) {
       load_.try_emplace(step.node, 0.0);
       has_access_ = has_access_ || view_.can_share_temp_node;
     } else if (type.effect == Effect::drains_server) {
-      if (method_of(step.node) != DrainMethod::lame_duck_mode) drain(step.node, row);
+      if (drain_method_for(step.node) != DrainMethod::lame_duck_mode) drain(step.node, row);
     } else if (type.stops_server()) {
       if (drained_ != step.node) drain(step.node, row);
       if (type.restarts_member()) load_.try_emplace(step.node, 0.0);
@@ -173,9 +175,11 @@ class Simulation {
         row.moved += rebalance(cluster, step);
       if (row.moved >= 0.5) row.takes += rebalance_time(row.moved);
     }
+
     if (type.needs_leases()) stable_for_ = {};
     if (step.gate && step.gate->stable_for > stable_for_)
       row.takes += step.gate->stable_for - std::exchange(stable_for_, step.gate->stable_for);
+
     row.clients = load_;
     update_max_clients();
     result_.moved += row.moved;
@@ -189,7 +193,7 @@ class Simulation {
   }
 
  private:
-  DrainMethod method_of(const std::string& node) const {
+  DrainMethod drain_method_for(const std::string& node) const {
     const bool can_move = has_access_ && !not_advertising_.contains(node);
     return can_drain_in_batches(plan_.policy.drain, can_move, version_of(node))
                ? choose_drain_method(total_clients_, view_.has_costly_authentication)
@@ -207,7 +211,7 @@ class Simulation {
   void drain(const std::string& node, ForecastRow& row) {
     const auto at = load_.find(node);
     const double clients = (at == load_.end() ? 0.0 : at->second) + clients_of_probe(plan_);
-    row.method = method_of(node);
+    row.method = drain_method_for(node);
     row.takes += drain_time(plan_.policy.drain, row.method, clients);
     row.drained = drained_ = node;
     row.moved = stop_server(node);
@@ -249,8 +253,10 @@ class Simulation {
       sum += count;
       max = std::max(max, count);
     }
+
     const double mean = sum / std::max(1.0, static_cast<double>(counts.size()));
     if (max <= client_limit(step, mean)) return 0;
+
     const double target = rebalance_target(step, mean);
     double moved = 0;
     double room = 0;

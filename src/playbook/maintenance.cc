@@ -7,7 +7,7 @@ namespace playbook {
 
 namespace {
 
-void add_to_turn(std::vector<StepTemplate>& steps, const MaintenanceOptions& options) {
+void add_maintenance_steps(std::vector<StepTemplate>& steps, const MaintenanceOptions& options) {
   using Reboot = MaintenanceOptions::Reboot;
   for (auto& step : steps) {
     if (!step.type().restarts_member() || options.reboot == Reboot::never) continue;
@@ -32,7 +32,7 @@ bool add_maintenance(Playbook& playbook, const MaintenanceOptions& options) {
       return step.type().restarts_member() && step.when != kWhenRestart;
     });
   });
-  if (turn != playbook.phases.end()) add_to_turn(turn->steps, options);
+  if (turn != playbook.phases.end()) add_maintenance_steps(turn->steps, options);
   return turn != playbook.phases.end();
 }
 

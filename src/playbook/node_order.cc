@@ -28,7 +28,7 @@ std::map<std::string, int> rank_clusters(const plan::Plan& plan, const plan::Clu
 }
 
 // Nodes with a lower rank come first.
-int rank(const std::string& word, const NodeView& node) {
+int rank_node(const std::string& word, const NodeView& node) {
   if (word == "unhealthy-first") return node.reachable && node.healthy ? 1 : 0;
   if (word == "meta-leader-last") return node.meta_leader ? 1 : 0;
   if (word == "fewest-clients-first") return node.clients;
@@ -47,6 +47,7 @@ NodeOrder order_nodes(const plan::Plan& plan,
     const auto at = view.nodes.find(name);
     return at == view.nodes.end() ? NodeView{} : at->second;
   };
+
   for (const auto& node : plan.nodes) {
     const auto node_view = view_of(node.name);
     if (!plan.is_selected(node.name)) {
@@ -65,10 +66,11 @@ NodeOrder order_nodes(const plan::Plan& plan,
   }
   for (const auto& server : plan.excluded_servers)
     result.skipped.push_back({server, "excluded by the plan"});
+
   const auto cluster_ranks = rank_clusters(plan, view);
   const auto rank_of = [&](const std::string& word, const std::string& name) {
     return word == "cluster-by-cluster" ? cluster_ranks.at(plan.cluster_of(name))
-                                        : rank(word, view_of(name));
+                                        : rank_node(word, view_of(name));
   };
   // "plan-order" is a total order, so later criteria have no effect.
   const auto words =

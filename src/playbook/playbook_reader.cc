@@ -73,9 +73,10 @@ class Reader {
   Playbook read(const base::Yaml& yaml) {
     base::Problems none;  // a test verifies these gates
     read_gates(base::Yaml::read("playbooks/common/gates.yaml", std::string(common_gates()), none));
+
     base::YamlMap map(yaml);
-    fixed(map.required("apiVersion"), "natsctl/v1");
-    fixed(map.required("kind"), "Playbook");
+    expect_constant(map.required("apiVersion"), "natsctl/v1");
+    expect_constant(map.required("kind"), "Playbook");
     playbook_.name = map.required("name").text();
     playbook_.summary = map.optional("summary").text();
     if (const auto order = map.optional("order")) read_order(order);
@@ -85,12 +86,13 @@ class Reader {
     read_list(map.optional("canary"), Position::cluster, playbook_.canary);
     read_list(map.optional("recover"), Position::recover, playbook_.recover);
     map.finish();
+
     add_mandatory_steps(playbook_.phases);
     return std::move(playbook_);
   }
 
  private:
-  static void fixed(const base::Yaml& yaml, const std::string& expected) {
+  static void expect_constant(const base::Yaml& yaml, const std::string& expected) {
     if (yaml && yaml.text() != expected) yaml.add_problem(fmt::format("expected '{}'", expected));
   }
 
@@ -133,10 +135,12 @@ class Reader {
           all.add_problem("a gate requires at least one condition");
         }
       }
+
       if (const auto stable_for = map.optional("stable_for"))
         gate.stable_for = stable_for.duration();
       if (const auto timeout = map.optional("timeout")) gate.timeout = timeout.duration();
       map.finish();
+
       if (gate.timeout > base::nanoseconds(0) && gate.stable_for >= gate.timeout) {
         field.add_problem("stable_for must be shorter than timeout",
                           "otherwise the health gate will always time out");
@@ -184,6 +188,7 @@ class Reader {
       step.action = item.text();
       if (item.kind() != base::Yaml::Kind::scalar) return std::nullopt;
     }
+
     const auto& at = settings ? settings : item;
     if (step.action == "each-node") {
       at.add_problem("each-node is only allowed at the top level of `steps`",
@@ -195,6 +200,7 @@ class Reader {
       report_unknown(at, "action", step.action, names_of(action_types()));
       return std::nullopt;
     }
+
     check_position(at, type, position);
     if (settings && settings.kind() != base::Yaml::Kind::null) read_settings(settings, step);
     return step;
@@ -219,11 +225,13 @@ class Reader {
         known.push_back(name);
       if (!playbook_.gates.contains(step.gate)) report_unknown(gate, "gate", step.gate, known);
     }
+
     if (const auto when = map.optional("when")) {
       step.when = when.text();
       const std::vector<std::string> known(std::begin(kWhenWords), std::end(kWhenWords));
       if (!base::contains(known, step.when)) report_unknown(when, "condition", step.when, known);
     }
+
     for (const auto& argument : step.type().arguments) {
       const auto value = map.optional(argument);
       if (!value) continue;
@@ -279,6 +287,7 @@ std::optional<Playbook> load_playbook(const std::string& name_or_file,
     }
     names.emplace_back(name);
   }
+
   if (!std::filesystem::path(name_or_file).is_absolute()) {
     const auto suggestion = base::nearest(name_or_file, names);
     problems.push_back(
@@ -291,6 +300,7 @@ std::optional<Playbook> load_playbook(const std::string& name_or_file,
                      base::join(names, ", "))});
     return std::nullopt;
   }
+
   const auto text = base::read_file(name_or_file);
   if (!text) {
     problems.push_back({"", 0, 0, text.error().what, "specified by --playbook or policy.playbook"});

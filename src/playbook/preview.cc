@@ -43,6 +43,7 @@ Preview make_preview(const plan::Plan& plan,
   result.steps = compile(plan, playbook, view, access_only ? Temp::access_only : Temp::without);
   result.last = explain_last_node(result.steps, view);
   result.chosen = forecast(plan, result.steps, view);
+
   if (!temp_step || (!may_take_clients && !access_only)) return result;
   if (!plan.temp_node) {
     result.steps.temp_node = "no temporary node in the plan";
@@ -58,6 +59,7 @@ Preview make_preview(const plan::Plan& plan,
                              " serves no clients; it gives natsctl access to the system account";
     return result;
   }
+
   if (!may_take_clients) return result;
   auto with = compile(
       plan, playbook, view, is_needed_for_balance(plan, view) ? Temp::with_access : Temp::with);
@@ -68,6 +70,7 @@ Preview make_preview(const plan::Plan& plan,
     result.with_temp = with_temp;
     result.without_temp = result.chosen;
   }
+
   if (choice.use) {
     result.steps = std::move(with);
     result.chosen = std::move(with_temp);

@@ -13,7 +13,7 @@ namespace playbook {
 namespace {
 
 // Returns the reasons for skipped nodes and for the use of the temporary node.
-std::vector<std::string> reasons(const Preview& preview) {
+std::vector<std::string> describe_decisions(const Preview& preview) {
   std::vector<std::string> sentences;
   for (const auto& skipped : preview.steps.skipped)
     sentences.push_back("skipped: " + skipped.reason);
@@ -52,11 +52,11 @@ base::Json to_json(const Forecast& forecast) {
   auto rows = base::Json::array();
   for (const auto& row : forecast.rows) {
     rows.push(base::Json::object({{"step", row.step},
-                                  {"takes", about(row.takes)},
+                                  {"takes", format_estimate(row.takes)},
                                   {"moved", std::round(row.moved * 10) / 10},
                                   {"clients", to_json(row.clients)}}));
   }
-  return base::Json::object({{"total", about(forecast.total)},
+  return base::Json::object({{"total", format_estimate(forecast.total)},
                              {"moved", std::round(forecast.moved * 10) / 10},
                              {"peak_clients", std::round(forecast.peak_clients * 10) / 10},
                              {"peak_node", forecast.peak_node},
@@ -69,7 +69,7 @@ base::Json to_json(const Forecast& forecast) {
 
 std::string to_text(const plan::Plan& plan, const Preview& preview, int width) {
   auto text = headline(plan, preview) + "\n";
-  for (const auto& sentence : reasons(preview))
+  for (const auto& sentence : describe_decisions(preview))
     text += sentence + "\n";
   text += "\n" + fit_step_table(step_table(plan, preview), width) + "\n";
   for (const auto& sentence : forecast_summary(plan, preview))

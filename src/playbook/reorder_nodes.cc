@@ -67,6 +67,7 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
     remaining.push_back(node_steps.node);
   }
   if (remaining.empty()) return std::nullopt;
+
   auto nodes = remaining;
   if (is_ordered_by(steps, "meta-leader-last")) {
     const bool stays_in_cluster = is_ordered_by(steps, "cluster-by-cluster");
@@ -83,6 +84,7 @@ std::optional<NewOrder> reorder_remaining(const Steps& steps,
       return NewOrder{nodes, node + " is now the JetStream meta leader and is upgraded last"};
     }
   }
+
   if (is_ordered_by(steps, "fewest-clients-first") && put_fewest_clients_first(nodes, view))
     return NewOrder{nodes, nodes.front() + " now has the fewest clients and is upgraded next"};
   return std::nullopt;

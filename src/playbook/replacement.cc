@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kSuccessorArgument = "successor";
 constexpr const char* kAheadArgument = "ahead";
 
-std::vector<std::string> list_of(const std::string& names) {
+std::vector<std::string> split_names(const std::string& names) {
   auto list = base::split(names, ',');
   std::erase(list, "");
   return list;
@@ -32,7 +32,7 @@ std::string Replacement::names() const {
 }
 
 void set_leaving_servers(Replacement& replacement, const std::string& names) {
-  auto list = list_of(names);
+  auto list = split_names(names);
   // Sort Pods by descending ordinal. Their names are otherwise identical.
   std::ranges::sort(
       list, std::greater(), [](const auto& name) { return std::pair(name.size(), name); });
@@ -58,7 +58,7 @@ void add_arguments(Playbook& playbook, const Replacement& replacement) {
 Replacement replacement_of(const Step& step) {
   return {step.argument(kLeaving),
           step.argument(kSuccessorArgument),
-          list_of(step.argument(kAheadArgument))};
+          split_names(step.argument(kAheadArgument))};
 }
 
 Replacement replacement_of(const Steps& steps) {

@@ -34,6 +34,7 @@ constexpr const char* kEndpoint = "xendpointx";  // placeholder for the argument
 std::string describe_purpose(const RunbookInput& input) {
   const auto servers = members_of(input.preview.steps);
   if (servers.empty()) return "No servers need to be changed.";
+
   Texts before;
   for (const auto& server : servers) {
     const auto& version = input.view.nodes.at(server).version;
@@ -47,6 +48,7 @@ std::string describe_purpose(const RunbookInput& input) {
   auto text = fmt::format("{} Servers are changed one at a time, in this order: {}.",
                           change,
                           base::first_few(servers, kMaxNamedInRunbook));
+
   if (!input.preview.last.empty()) text += " " + input.preview.last + ".";
   if (!input.later_releases.empty()) {
     text += fmt::format(
@@ -54,6 +56,7 @@ std::string describe_purpose(const RunbookInput& input) {
         "previous upgrade.",
         base::join(input.later_releases, ", then "));
   }
+
   Texts skipped;
   for (const auto& server : input.preview.steps.skipped)
     skipped.push_back(server.reason);
@@ -66,13 +69,14 @@ std::string describe_duration(const RunbookInput& input) {
   const auto& steps = input.preview.steps.list;
   const auto drains =
       std::ranges::count_if(steps, [](const Step& step) { return step.type().restarts_member(); });
-  auto text = fmt::format("About {} with `natsctl upgrade`.", about(input.preview.chosen.total));
+  auto text =
+      fmt::format("About {} with `natsctl upgrade`.", format_estimate(input.preview.chosen.total));
   if (drains == 0) return text;
   return text + fmt::format(
                     " For a manual upgrade, allow up to {} more, because each server takes up to "
                     "{} to drain.",
-                    about(drains * input.plan.policy.drain.duration),
-                    about(input.plan.policy.drain.duration));
+                    format_estimate(drains * input.plan.policy.drain.duration),
+                    format_estimate(input.plan.policy.drain.duration));
 }
 
 // Findings with one ID share a line.
@@ -81,16 +85,19 @@ std::string list_risks(const RunbookInput& input) {
   const auto& steps = input.preview.steps.list;
   if (std::ranges::any_of(steps, [](const Step& step) { return step.type().stops_server(); }))
     text = "- Every client is disconnected at least once and must reconnect automatically.\n";
+
   Texts ids;
   for (const auto& finding : input.findings) {
     if (finding.severity == findings::Severity::note || base::contains(ids, finding.id)) continue;
     ids.push_back(finding.id);
+
     Texts subjects;
     for (const auto& same : findings::with_id(input.findings, finding.id)) {
       if (!same.subject.empty() && same.subject != finding.subject &&
           !base::contains(subjects, same.subject))
         subjects.push_back(same.subject);
     }
+
     const auto* label = finding.severity == findings::Severity::error ? "Resolve this first"
                         : blocks(finding, input.plan.policy.accept)   ? "Risk"
                                                                       : "Accepted risk";
@@ -172,7 +179,7 @@ healthy() {{
 
 )sh";
 
-std::vector<ScriptMerger::Variable> variables_of(const RunbookInput& input) {
+std::vector<ScriptMerger::Variable> server_variables(const RunbookInput& input) {
   std::vector<ScriptMerger::Variable> variables;
   for (const auto& node : input.plan.nodes) {
     const auto& spec = node.executor;
@@ -195,6 +202,7 @@ std::vector<ScriptMerger::Variable> variables_of(const RunbookInput& input) {
         {"PEERS", std::to_string(peers)},
         {"1", kEndpoint},
         {"1^^", "XENDPOINTX"}};
+
     variables.resize(values.size());
     for (std::size_t i = 0; i < values.size(); ++i) {
       variables[i].name = values[i].first;
@@ -205,7 +213,7 @@ std::vector<ScriptMerger::Variable> variables_of(const RunbookInput& input) {
   return variables;
 }
 
-std::string title_of(const Step& step) {
+std::string step_title(const Step& step) {
   static const std::map<std::string, std::string> kTitles = {
       {"preflight", "Test the config"},
       {"stage-release", "Stage the new release alongside the current release"},
@@ -223,6 +231,7 @@ std::string title_of(const Step& step) {
       {"run-command", "Run the custom command from the plan"},
       {"soak", "Monitor the cluster before continuing"},
       {"verify", "Verify the result"}};
+
   if (step.type().adds_temp_node() && is_access_only(step))
     return "Add a temporary node so that you can manage streams in all accounts";
   const auto title = kTitles.find(step.action);
@@ -231,7 +240,7 @@ std::string title_of(const Step& step) {
 
 // Returns where the commands take effect: "on `$HOST`", "on this host". Ignores read-only checks
 // and indented continuation lines.
-std::string hosts_of(const std::string& script) {
+std::string describe_hosts(const std::string& script) {
   static const std::regex remote(R"(^(?:ssh |\w+ --host ssh://)([^ ]+))");
   static const std::regex neutral(R"(^(await |ID=|sleep |case |esac|;;|[^ ]+\)$|#| |fi$))");
   Texts hosts;
@@ -245,7 +254,7 @@ std::string hosts_of(const std::string& script) {
 }
 
 // Wraps the script in a Markdown code fence that is longer than any run of backticks inside it.
-std::string fenced(const std::string& script) {
+std::string code_block(const std::string& script) {
   std::string fence = "```";
   while (script.find(fence) != std::string::npos)
     fence += '`';
@@ -254,18 +263,21 @@ std::string fenced(const std::string& script) {
 
 // Only a response with a new server ID proves a restart, because a running server may just be
 // unreachable. A failed server may not respond before its restart.
-Texts script_of(const Step& step, const RunbookInput& input) {
+Texts step_script(const Step& step, const RunbookInput& input) {
   const auto& type = step.type();
   if (is_access_only(step) && !input.needs_access) return {};
+
   auto lines = input.commands(step);
   if (type.restarts_member()) {
     const bool answers = !step.is_undo() && input.view.nodes.at(step.node).reachable;
     lines.insert(lines.begin(), answers ? "await identify" : "ID=$(field varz .server_id)");
     lines.emplace_back("await replaced");
   }
+
   const auto version = base::shell_word(input.plan.release.version);
   if (step.action == kVerify && release_change_of(input.preview.steps) != ReleaseChange::none)
     lines.push_back("await each runs " + version);
+
   if (!step.gate && step.action != kVerify) return lines;
   const auto has = [&](const std::string& condition) {
     return step.gate && input.plan.is_member(step.node) &&
@@ -290,12 +302,13 @@ struct Part {
 
 // Splits the steps into parts, one for each pass over the servers. A cluster step between two
 // servers, such as the canary soak, is grouped with the preceding server.
-std::vector<Part> parts_of(const RunbookInput& input) {
+std::vector<Part> split_into_parts(const RunbookInput& input) {
   const auto& steps = input.preview.steps;
   const auto is_of_member = [&](const Step& step) { return input.plan.is_member(step.node); };
   std::vector<Part> parts = {{"Prepare each server"}, {"Before the first server", {{"", {}}}}};
   for (const auto& server : members_of(steps))
     parts[0].turns.emplace_back(server, std::vector<Step>());
+
   for (auto step = steps.list.begin(); step != steps.list.end(); ++step) {
     const bool is_preparation =
         step->action == kPreflight || step->type().effect == Effect::stages_release;
@@ -304,6 +317,7 @@ std::vector<Part> parts_of(const RunbookInput& input) {
         own.insert(own.begin(), *step)->node = server;  // staging must precede the config test
       continue;
     }
+
     const auto next = std::find_if(step, steps.list.end(), is_of_member);
     const auto& turns = parts.back().turns;
     const bool is_in_pass = !turns.back().first.empty();
@@ -319,6 +333,7 @@ std::vector<Part> parts_of(const RunbookInput& input) {
     }
     parts.back().turns.back().second.push_back(*step);
   }
+
   if (release_change_of(steps) == ReleaseChange::none) return parts;
   parts.push_back({kRollbackHeading});
   for (const auto& server : members_of(steps)) {
@@ -330,7 +345,7 @@ std::vector<Part> parts_of(const RunbookInput& input) {
 
 class Procedure {
  public:
-  explicit Procedure(const RunbookInput& input) : input_(input), merger_(variables_of(input)) {}
+  explicit Procedure(const RunbookInput& input) : input_(input), merger_(server_variables(input)) {}
 
   std::string text() {
     std::string steps;
@@ -338,9 +353,9 @@ class Procedure {
       steps = fmt::format(
           "## Save the plan\n\n{}. On this host, write the plan file that later steps need:\n{}\n",
           ++number_,
-          fenced(base::printable(input_.save_plan)));
+          code_block(base::printable(input_.save_plan)));
     }
-    for (const auto& part : parts_of(input_))
+    for (const auto& part : split_into_parts(input_))
       steps += section(part);
     if (!omitted_.empty()) {
       steps += fmt::format(
@@ -371,6 +386,7 @@ class Procedure {
     ScriptMerger::Scripts none;
     for (const auto& turn : part.turns)
       none[index_of(turn.first)];
+
     std::vector<MergedStep> merged;
     for (const auto& [server, steps] : part.turns) {
       auto at = merged.begin();
@@ -379,7 +395,7 @@ class Procedure {
           return name_of(known.step) == name_of(step);
         });
         at = same != merged.end() ? same : merged.insert(at, {step, none});
-        at->scripts[index_of(server)] = base::join(script_of(step, input_), "\n");
+        at->scripts[index_of(server)] = base::join(step_script(step, input_), "\n");
         ++at;
       }
     }
@@ -391,14 +407,18 @@ class Procedure {
     for (const auto& [step, scripts] : merge_turns(part)) {
       const auto script = merger_.merge(scripts);
       if (!script.empty()) {
-        text += fmt::format(
-            "{}. {}, {}:\n{}\n", ++number_, title_of(step), hosts_of(script), fenced(script));
+        text += fmt::format("{}. {}, {}:\n{}\n",
+                            ++number_,
+                            step_title(step),
+                            describe_hosts(script),
+                            code_block(script));
       } else if (!step.type().changes() && step.action != kPreflight &&
                  !base::contains(omitted_, step.action)) {
         omitted_.push_back(step.action);
       }
     }
     if (text.empty()) return {};
+
     Texts selections;
     for (const auto& turn : part.turns) {
       if (!turn.first.empty())
@@ -427,6 +447,7 @@ class Procedure {
                                   members,
                                   plan.nodes_of_cluster(plan.cluster_of(node.name)).size() - 1);
     auto check = R"(is healthz '.status == "ok"' && is routez )" + base::shell_word(mesh);
+
     if (!input_.view.nodes.at(node.name).jetstream) return check;
     // Followers of 2.15 list the peers, but do not know whether these are current.
     const auto peers =
@@ -449,10 +470,12 @@ class Procedure {
         ssh =
             fmt::format("ssh() {{ command ssh -F {} \"$@\"; }}\n", base::shell_word(file.string()));
     }
+
     const auto request = merger_.merge(requests);
     const auto check = merger_.merge(checks);
     const auto table = merger_.table();
     const auto timeout = std::max(plan.policy.gates.timeout, 2 * plan.policy.drain.duration);
+
     return fmt::format(
         kSetup,
         fmt::arg("system",

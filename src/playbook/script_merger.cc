@@ -34,7 +34,7 @@ bool starts_with_alnum(std::string_view text) {
 
 // Returns whether the variable can replace the start of every remaining script. Its values must not
 // need quoting, so that they are valid both inside and outside quotes.
-bool starts_all(const Variable& variable, const Group& group, const Rests& rests) {
+bool is_prefix_of_all(const Variable& variable, const Group& group, const Rests& rests) {
   bool differs = variable.is_parameter;
   for (std::size_t i = 0; i < group.size(); ++i) {
     const auto& value = variable.values[group[i]];
@@ -53,7 +53,7 @@ Variable* find_variable(std::vector<Variable>& variables, const Group& group, co
   for (auto& variable : variables) {
     const bool is_longer =
         best == nullptr || variable.values[first].size() > best->values[first].size();
-    if (is_longer && starts_all(variable, group, rests)) best = &variable;
+    if (is_longer && is_prefix_of_all(variable, group, rests)) best = &variable;
   }
   return best;
 }
@@ -77,12 +77,13 @@ std::string_view next_token(std::string_view text) {
 
 // Merges the group's scripts into one, with variables where they differ. Returns nullopt if they
 // cannot be merged.
-std::optional<std::string> common_text(const ScriptMerger::Scripts& scripts,
-                                       const Group& group,
-                                       std::vector<Variable>& variables) {
+std::optional<std::string> merge_scripts(const ScriptMerger::Scripts& scripts,
+                                         const Group& group,
+                                         std::vector<Variable>& variables) {
   Rests rests;
   for (const auto server : group)
     rests.emplace_back(scripts.at(server));
+
   std::string text;
   bool has_document = false;  // a here-document may disable expansion
   while (!std::ranges::all_of(rests, &std::string_view::empty)) {
@@ -96,6 +97,7 @@ std::optional<std::string> common_text(const ScriptMerger::Scripts& scripts,
       variable = can_expand ? add_variable(variables, group, rests) : nullptr;
       if (variable == nullptr) return std::nullopt;
     }
+
     if (variable != nullptr) variable->is_used = true;
     text += variable != nullptr ? kNameStart + variable->name + kNameEnd : std::string(token);
     for (std::size_t i = 0; i < group.size(); ++i)
@@ -113,7 +115,7 @@ std::string requote(const std::string& content) {
   return "'" + std::regex_replace(content, name, "'\"$&\"'") + "'";
 }
 
-std::string with_expansions(const std::string& text) {
+std::string expand_markers(const std::string& text) {
   std::string result;
   std::string open;  // stack of open double quotes and parentheses
   for (std::size_t at = 0, end = 0; at < text.size(); at = end) {
@@ -135,6 +137,7 @@ std::string with_expansions(const std::string& text) {
     }
     result += text.substr(at, end - at);
   }
+
   static const std::regex plain("\x01(\\w+)\x02(?!\\w)");
   static const std::regex braced("\x01([^\x02]*)\x02");
   return std::regex_replace(std::regex_replace(result, plain, "$$$1"), braced, "$${$1}");
@@ -149,7 +152,7 @@ std::vector<Group> group_servers(const ScriptMerger::Scripts& scripts,
     const auto fitting = std::ranges::find_if(groups, [&](Group group) {
       group.push_back(server);
       auto scratch = variables;
-      return common_text(scripts, group, scratch).has_value();
+      return merge_scripts(scripts, group, scratch).has_value();
     });
     (fitting == groups.end() ? groups.emplace_back() : *fitting).push_back(server);
   }
@@ -164,7 +167,7 @@ std::string ScriptMerger::merge(const Scripts& raw_scripts) {
     scripts[server] = base::printable(script);  // so that no value can contain kNameStart
   std::string branches;
   for (const auto& group : group_servers(scripts, variables_)) {
-    auto script = with_expansions(*common_text(scripts, group, variables_));
+    auto script = expand_markers(*merge_scripts(scripts, group, variables_));
     if (group.size() == scripts.size()) return script;
     std::vector<std::string> names;
     for (const auto server : group)

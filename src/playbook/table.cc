@@ -13,7 +13,7 @@ namespace playbook {
 
 namespace {
 
-std::vector<std::string> servers_of(const plan::Plan& plan, const Preview& preview) {
+std::vector<std::string> server_columns(const plan::Plan& plan, const Preview& preview) {
   std::vector<std::string> names;
   for (const auto& node : plan.nodes)
     names.push_back(node.name);
@@ -54,7 +54,7 @@ std::string describe_forecast(const Forecast& forecast) {
       base::count_of(static_cast<std::size_t>(std::lround(forecast.moved)), "reconnect"),
       base::count_of(static_cast<std::size_t>(std::lround(forecast.peak_clients)), "client"),
       forecast.peak_node,
-      about(forecast.total));
+      format_estimate(forecast.total));
 }
 
 // Describes the limits of the drains, and the method for each node.
@@ -96,7 +96,7 @@ std::string to_columns(const std::vector<Cells>& rows) {
   return text;
 }
 
-std::string about(base::nanoseconds duration) {
+std::string format_estimate(base::nanoseconds duration) {
   if (duration < std::chrono::seconds(1)) return base::format_duration(duration);
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
@@ -109,22 +109,23 @@ std::string headline(const plan::Plan& plan, const Preview& preview) {
                      keeps_release ? "stays at" : "to",
                      plan.release.version,
                      base::count_of(preview.steps.list.size(), "step"),
-                     about(preview.chosen.total));
+                     format_estimate(preview.chosen.total));
 }
 
 std::vector<Cells> step_table(const plan::Plan& plan, const Preview& preview) {
-  const auto servers = servers_of(plan, preview);
+  const auto servers = server_columns(plan, preview);
   Cells heading = {"", "STEP", "GATE", "DURATION"};
   Cells before = {"", "(now)", "", ""};
   for (const auto& server : servers) {
     heading.push_back(server);
     before.push_back(clients_text(preview.chosen.before, server));
   }
+
   std::vector<Cells> rows = {std::move(heading), std::move(before)};
   for (std::size_t i = 0; i < preview.steps.list.size(); ++i) {
     const auto& step = preview.steps.list[i];
     const auto& row = preview.chosen.rows[i];
-    Cells cells = {std::to_string(i + 1), step.id, gate_text(step), about(row.takes)};
+    Cells cells = {std::to_string(i + 1), step.id, gate_text(step), format_estimate(row.takes)};
     for (const auto& server : servers)
       cells.push_back(clients_text(row.clients, server));
     rows.push_back(std::move(cells));

@@ -27,6 +27,6 @@ std::vector<Cells> step_table(const plan::Plan& plan, const Preview& preview);
 std::vector<std::string> forecast_summary(const plan::Plan& plan, const Preview& preview);
 
 // Formats a duration rounded to seconds, or to milliseconds if it is less than one second.
-std::string about(base::nanoseconds duration);
+std::string format_estimate(base::nanoseconds duration);
 
 }  // namespace playbook

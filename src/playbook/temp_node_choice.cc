@@ -65,6 +65,7 @@ bool only_gives_access(const plan::Plan& plan,
   if (temp.use != plan::TempNode::Use::automatic ||
       plan.nodes_of_cluster(plan.cluster_of(temp.node.name)).size() == 1)
     return false;
+
   // If the node cannot both take clients and provide system account access, prefer access, which
   // enables gradual drains and rebalancing.
   if (may_take_clients && choose_temp_node(plan, view).use &&
@@ -90,6 +91,7 @@ TempNodeChoice choose_temp_node(const plan::Plan& plan, const plan::ClusterView&
   if (plan.has_unmonitored_servers()) {
     return {false, name + " is not used: its routes to excluded servers cannot be verified"};
   }
+
   if (plan.temp_node->use == Use::always)
     return {true, name + " is used: temp_node.use is set to always"};
   if (plan.temp_node->use == Use::never)

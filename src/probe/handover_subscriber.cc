@@ -82,6 +82,7 @@ void HandoverSubscriber::maintain() {
   } else if (!is_subscribed_on(selector_.home())) {
     if (auto link = selector_.connect_home()) static_cast<void>(subscribe_on(*std::move(link)));
   }
+
   const auto is_spare = [this](const Listener& listener) {
     return !listener.link.is_usable() || listener.link.server != selector_.home();
   };
@@ -96,6 +97,7 @@ void HandoverSubscriber::maintain() {
       replaced = std::find_if(listeners_.begin(), listeners_.end(), is_spare);
     if (replaced != listeners_.end()) retire(replaced);
   }
+
   std::erase_if(retired_, [&](const Listener& listener) {
     return clock_.now() - listener.retired_at > kRetiredReadTime;
   });

@@ -36,7 +36,7 @@ Json to_json(const ReceptionStats& reception) {
                        {"slowest_ns", std::int64_t{reception.slowest.count()}}});
 }
 
-ReceptionStats reception_from(const Json& json) {
+ReceptionStats reception_from_json(const Json& json) {
   return {static_cast<int>(json["subscribers"].integer()),
           json["received"].integer(),
           json["lost"].integer(),
@@ -85,8 +85,8 @@ ProbeResult ProbeResult::from_json(const Json& json) {
   result.sent = json["sent"].integer();
   result.confirmed = json["confirmed"].integer();
   result.resent = json["resent"].integer();
-  result.handover = reception_from(json["handover"]);
-  result.plain = reception_from(json["plain"]);
+  result.handover = reception_from_json(json["handover"]);
+  result.plain = reception_from_json(json["plain"]);
   for (const auto& number : json["lost_numbers"].items())
     result.lost_numbers.push_back(number.integer());
   return result;
@@ -123,9 +123,11 @@ void MessageLedger::received(int subscriber, int connection, std::int64_t number
   const std::lock_guard lock(mutex_);
   if (number < 0 || number >= static_cast<std::int64_t>(sent_messages_.size()))
     return;  // not a message of this probe
+
   auto& receiver = subscribers_[static_cast<std::size_t>(subscriber)];
   if (!mark(receiver.by_connection[connection], number)) ++receiver.duplicated;
   if (!mark(receiver.has, number)) return;
+
   const auto& first = sent_messages_[static_cast<std::size_t>(receiver.from)];
   if (++receiver.received == 1) receiver.last = first.sent;
   const auto gap = overlaps_outage(receiver.last, now) ? base::nanoseconds{} : now - receiver.last;
@@ -174,6 +176,7 @@ ProbeResult MessageLedger::result(base::Time now, bool final) const {
   result.sent = static_cast<std::int64_t>(sent_messages_.size());
   result.confirmed = confirmed_;
   result.resent = resent_;
+
   for (const auto& subscriber : subscribers_) {
     auto& reception = subscriber.kind == Kind::handover ? result.handover : result.plain;
     ++reception.subscribers;
@@ -185,6 +188,7 @@ ProbeResult MessageLedger::result(base::Time now, bool final) const {
       reception.gap_start = subscriber.gap_start - sent_messages_.front().sent;
     }
     reception.slowest = std::max(reception.slowest, subscriber.slowest);
+
     for (auto number = static_cast<std::size_t>(subscriber.from); number < sent_messages_.size();
          ++number) {
       const auto& sending = sent_messages_[number];

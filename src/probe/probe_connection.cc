@@ -9,6 +9,7 @@ base::Result<ProbeConnection> open_probe_connection(const ServerList& servers,
   ProbeConnection link;
   link.server = server;
   link.leaving = std::make_shared<std::atomic<bool>>(false);
+
   net::ConnectSettings settings;
   settings.servers = {servers.urls[server]};
   settings.name = name;
@@ -19,6 +20,7 @@ base::Result<ProbeConnection> open_probe_connection(const ServerList& servers,
   settings.events.lame_duck = leave;
   settings.events.disconnected = leave;
   settings.events.closed = leave;
+
   link.connection = TRY(net::NatsConnection::open(settings));
   return link;
 }

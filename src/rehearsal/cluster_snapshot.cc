@@ -111,18 +111,18 @@ bool contains(const Names& names, std::string_view name) {
 }
 
 // Rounds to one significant digit: 17,812 -> 20,000.
-std::int64_t rounded(std::int64_t value) {
+std::int64_t round_to_one_digit(std::int64_t value) {
   if (value < 10) return value;
   const auto unit = std::pow(10.0, std::floor(std::log10(static_cast<double>(value))));
   return static_cast<std::int64_t>(std::round(static_cast<double>(value) / unit) * unit);
 }
 
 // Removes volatile fields and rounds counters. `name` is the key of the value or of its list.
-Json stable(const Json& value, const std::string& name = {}) {
+Json without_volatile_data(const Json& value, const std::string& name = {}) {
   if (value.is_array()) {
     auto list = Json::array();
     for (const auto& item : value.items())
-      list.push(stable(item, name));
+      list.push(without_volatile_data(item, name));
     return list;
   }
   if (!value.is_object()) return value;
@@ -131,7 +131,8 @@ Json stable(const Json& value, const std::string& name = {}) {
     if (contains(kVolatile, key) || contains(kVolatileIn, fmt::format("{}.{}", name, key)))
       continue;
     const bool rounds = contains(kRounded, key) && field.is_number();
-    map.set(key, rounds ? Json(rounded(field.integer())) : stable(field, key));
+    map.set(key,
+            rounds ? Json(round_to_one_digit(field.integer())) : without_volatile_data(field, key));
   }
   return map;
 }
@@ -205,6 +206,7 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
   for (const auto& file : snapshot.config.certificate_files()) {
     if (auto pem = read(file)) snapshot.certificates[file] = *std::move(pem);
   }
+
   for (const auto& [name, endpoint] : kEndpoints) {
     auto answer = poller.request(node.name, endpoint, request_options(endpoint));
     if (answer)
@@ -212,6 +214,7 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
     else if (endpoint == MonitoringEndpoint::varz)
       return std::move(answer).error();
   }
+
   if (const auto facts = executor.facts()) {
     snapshot.os = facts->os;
     snapshot.arch = facts->arch;
@@ -221,7 +224,7 @@ Result<NodeSnapshot> read_node(const plan::Node& node,
 }
 
 // Returns the redacted config as an array of lines, so that snapshots have readable diffs.
-Json lines_of(config::ServerConfig config) {
+Json redacted_config_lines(config::ServerConfig config) {
   config::ConfigEditor(config).remove_secrets();
   const auto text = config.text();
   return Json(base::split(base::trim(text), '\n'));
@@ -230,23 +233,26 @@ Json lines_of(config::ServerConfig config) {
 Json to_json(const NodeSnapshot& node) {
   auto monitoring = Json::object();
   for (const auto& [name, answer] : node.monitoring) {
-    auto kept = with_sorted_lists(stable(answer));
+    auto kept = with_sorted_lists(without_volatile_data(answer));
     if (name == "connz") {
-      kept = Json::object(
-          {{"server_id", answer["server_id"]}, {"total", rounded(answer["total"].integer())}});
+      kept = Json::object({{"server_id", answer["server_id"]},
+                           {"total", round_to_one_digit(answer["total"].integer())}});
     }
     monitoring.set(name, std::move(kept));
   }
+
   auto certificates = Json::object();
   for (const auto& [file, pem] : node.certificates)
     certificates.set(file, only_certificates(pem));
+
   return Json::object(
       {{"name", node.name},
        {"host",
-        Json::object({{"os", node.os},
-                      {"arch", node.arch},
-                      {"free_bytes", rounded(static_cast<std::int64_t>(node.free_bytes))}})},
-       {"config", lines_of(node.config)},
+        Json::object(
+            {{"os", node.os},
+             {"arch", node.arch},
+             {"free_bytes", round_to_one_digit(static_cast<std::int64_t>(node.free_bytes))}})},
+       {"config", redacted_config_lines(node.config)},
        {"certificates", std::move(certificates)},
        {"monitoring", std::move(monitoring)}});
 }
@@ -261,6 +267,7 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
   };
   node.config = config::ServerConfig(
       TRY(nats::parse_config(text, node.name + ".conf", no_variable, no_file)));
+
   for (const auto& [file, pem] : json["certificates"].fields())
     node.certificates[file] = pem.text();
   for (const auto& [name, answer] : json["monitoring"].fields())
@@ -326,7 +333,7 @@ std::string to_text(const ClusterSnapshot& snapshot) {
     nodes.push(to_json(node));
   auto streams = Json::array();
   for (const auto& stream : snapshot.streams)
-    streams.push(stable(stream.to_json()));
+    streams.push(without_volatile_data(stream.to_json()));
   const auto taken = std::chrono::floor<std::chrono::seconds>(snapshot.taken);
   return Json::object({{"apiVersion", kFormat},
                        {"kind", kKind},
@@ -347,6 +354,7 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
                  fmt::format("{}: not a snapshot; create one with natsctl discover --snapshot",
                              file.string()));
   }
+
   ClusterSnapshot snapshot{.natsctl = (*json)["natsctl"].text()};
   const auto writer = nats::Version::parse(snapshot.natsctl);
   if ((*json)["apiVersion"].text() != kFormat ||
@@ -358,6 +366,7 @@ Result<ClusterSnapshot> read_snapshot(const std::filesystem::path& file) {
                              snapshot.natsctl,
                              base::kNatsctlVersion));
   }
+
   if (const auto taken = base::parse_time((*json)["taken"].text())) snapshot.taken = *taken;
   for (const auto& node : (*json)["nodes"].items()) {
     auto read = node_from_json(node);

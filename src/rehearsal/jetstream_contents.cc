@@ -26,7 +26,7 @@ std::vector<std::string> domain_members(const cluster::Sample& of, const cluster
   return nodes;
 }
 
-std::uint64_t number(const Json& json) {
+std::uint64_t read_unsigned(const Json& json) {
   return json.unsigned_integer(static_cast<std::uint64_t>(json.integer()));
 }
 
@@ -61,8 +61,8 @@ StreamModel StreamModel::from_json(const Json& json) {
   return {.nodes = json["nodes"].texts(),
           .account = json["account"].text(),
           .config = json["config"],
-          .messages = number(json["messages"]),
-          .bytes = number(json["bytes"]),
+          .messages = read_unsigned(json["messages"]),
+          .bytes = read_unsigned(json["bytes"]),
           .consumers = json["consumers"].items()};
 }
 
@@ -80,13 +80,14 @@ std::vector<StreamModel> merge_streams(const std::vector<JetStreamPage>& pages) 
           stream.nodes = page.nodes;
           stream.account = id;
           stream.config = detail["config"];
-          stream.messages = number(detail["state"]["messages"]);
-          stream.bytes = number(detail["state"]["bytes"]);
+          stream.messages = read_unsigned(detail["state"]["messages"]);
+          stream.bytes = read_unsigned(detail["state"]["bytes"]);
         }
         add_consumers(stream, detail["consumer_detail"]);
       }
     }
   }
+
   std::vector<StreamModel> merged;
   for (auto& [key, stream] : streams) {
     std::sort(stream.consumers.begin(), stream.consumers.end(), [](const auto& a, const auto& b) {
@@ -111,6 +112,7 @@ Result<std::vector<StreamModel>> read_streams(const cluster::Poller& poller,
                                          {"limit", kAccountsAPage}});
       auto answer = poller.request(node, cluster::MonitoringEndpoint::jsz, options);
       if (!answer) return std::move(answer).error().in(node + ": cannot list the streams");
+
       const auto accounts = static_cast<std::int64_t>((*answer)["account_details"].items().size());
       pages.push_back({.server_name = sample.varz->server_name,
                        .nodes = domain_members(sample, now),

@@ -116,6 +116,7 @@ struct Stream {
   void record(std::uint64_t number, const Json& acknowledgment) {
     const auto write = pending.extract(number);
     if (write.empty()) return;
+
     const auto sequence = as_count(acknowledgment["seq"]);
     const auto subject = writes.subjects().subject(number);
     const auto due = base::wall_now() + write.mapped().delay + kTimerMargin;
@@ -148,7 +149,9 @@ struct Stream {
 
 // Returns whether a stream, or this consumer of it, is only in the memory of one server, and the
 // plan accepts its loss.
-bool may_lose(const plan::Plan& plan, const StreamModel& stream, const Json& consumer = {}) {
+bool is_loss_accepted(const plan::Plan& plan,
+                      const StreamModel& stream,
+                      const Json& consumer = {}) {
   const auto& policy = plan.policy.jetstream;
   const auto in = [&](const std::vector<std::string>& patterns) {
     return plan::matches_asset(
@@ -183,7 +186,7 @@ struct Delivery {
   std::uint64_t sequence = 0;
 };
 
-std::optional<Delivery> delivery_in(const std::string& reply) {
+std::optional<Delivery> parse_ack_subject(const std::string& reply) {
   constexpr std::size_t kShort = 9;
   if (!reply.starts_with("$JS.ACK.")) return std::nullopt;
   const auto words = base::split(reply, '.');
@@ -259,6 +262,7 @@ struct JetStreamLoad::State {
     if (words.size() < 3) return;  // the end of a pull request
     const auto index = static_cast<std::size_t>(std::stoull(words[1]));
     const auto number = std::stoull(words[2]);
+
     const std::lock_guard lock(mutex);
     auto& stream = streams[index];
     if (words[0] == "stored") on_stored(stream, number, message);
@@ -275,11 +279,13 @@ struct JetStreamLoad::State {
   void on_message(const Client& client, const net::Message& message) {
     if (message.reply.starts_with("$JS.FC."))  // flow control of a push consumer
       return static_cast<void>(client.connection->publish(message.reply, ""));
-    const auto delivery = delivery_in(message.reply);
+
+    const auto delivery = parse_ack_subject(message.reply);
     if (!delivery) {
       if (message.subject.starts_with(client.inbox + ".")) on_answer(client, message);
       return;
     }
+
     const auto index = client.streams.find(delivery->stream);
     if (index == client.streams.end()) return;
     {
@@ -288,6 +294,7 @@ struct JetStreamLoad::State {
       ledger.delivered(delivery->consumer, delivery->sequence);
       ledger.acknowledged(delivery->consumer, delivery->sequence);
     }
+
     static_cast<void>(client.connection->publish(message.reply,
                                                  "+ACK",
                                                  fmt::format("{}.confirmed.{}.{}.{}",
@@ -303,16 +310,19 @@ struct JetStreamLoad::State {
     for (std::size_t i = 0; i < clients.size(); ++i) {
       if (clients[i].account == stream.account && clients[i].nodes == stream.nodes) return i;
     }
+
     const auto login = settings.credentials.find(stream.account);
     if (login == settings.credentials.end())
       return Error(ErrorCode::refused,
                    "account " + stream.account + " has no credentials in the sandbox");
+
     net::ConnectSettings connect;
     for (const auto& node : stream.nodes)
       connect.servers.push_back(net::client_url(sandbox.find(node)->client));
     connect.name = "natsctl rehearse";
     connect.auth = login->second;
     connect.reconnect = net::ConnectSettings::Reconnect::forever;
+
     auto& client = clients.emplace_back(Client{.account = stream.account, .nodes = stream.nodes});
     auto opened = net::NatsConnection::open(connect);
     if (!opened) return std::move(opened).error().in("account " + stream.account);
@@ -349,6 +359,7 @@ struct JetStreamLoad::State {
       if (is_final) return Error(ErrorCode::refused, cause);
       return false;
     };
+
     if (TRY(base::wait_until({.timeout = kApiRetryTimeout}, has_succeeded, {.stop = stop})))
       return json;
     return Error(ErrorCode::refused, cause);
@@ -361,6 +372,7 @@ struct JetStreamLoad::State {
         request(client, "STREAM.CREATE." + name, stream_to_create(stream.model.config), stop);
     if (!made)
       return std::move(made).error().in("the sandbox rejected stream " + stream.model.title());
+
     for (const auto& config : stream.model.consumers) {
       const auto consumer = config["durable_name"].text();
       stream.ledger.add_consumer(config);
@@ -379,7 +391,7 @@ struct JetStreamLoad::State {
     return {};
   }
 
-  // Chooses number and size of the messages of each stream.
+  // Sets each stream's message size and count, scaled down to `max_bytes` and kMaxMessages.
   void divide(std::uint64_t max_bytes) {
     double bytes = 0;
     double messages = 0;
@@ -391,6 +403,7 @@ struct JetStreamLoad::State {
     const auto share = std::min({1.0,
                                  static_cast<double>(max_bytes) / std::max(1.0, bytes),
                                  static_cast<double>(kMaxMessages) / std::max(1.0, messages)});
+
     for (auto& stream : streams) {
       if (!stream.is_publishable() || stream.model.messages == 0) continue;
       stream.size = std::clamp(stream.model.bytes / stream.model.messages, kMinSize, kMaxSize);
@@ -459,6 +472,7 @@ struct JetStreamLoad::State {
                stream.ledger.stored_count() + stream.sent - stream.answered < stream.wanted)
           publish(i, stream.writes.plain_write(stream.sent, stream.size));
       }
+
       pending_before_traffic = count_unconfirmed();
       if (!open) return {};
       if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
@@ -469,6 +483,7 @@ struct JetStreamLoad::State {
                                  open->model.title(),
                                  open->rejected));
       }
+
       if (steady_clock::now() - progress > kProgressTimeout) {
         for (auto& stream : streams)
           stream.answered = stream.sent;
@@ -550,6 +565,7 @@ struct JetStreamLoad::State {
                                      Json::object({{"seq", sequence}}).dump(),
                                      fmt::format("{}.read.{}.{}", client.inbox, index, sequence)));
     };
+
     std::map<std::string, std::vector<std::uint64_t>> wrong;  // sequences, by what is wrong
     std::set<std::uint64_t> pending;
     auto next = expected.begin();
@@ -557,11 +573,13 @@ struct JetStreamLoad::State {
     std::unique_lock lock(mutex);
     reading = index;
     read.clear();
+
     while (next != expected.end() || !pending.empty()) {
       for (; next != expected.end() && pending.size() < kWindow; ++next) {
         fetch(next->first);
         pending.insert(next->first);
       }
+
       changed.wait_for(lock, 100ms, [&] { return !read.empty(); });
       for (const auto& [sequence, answer] : std::exchange(read, {})) {
         const auto* message = answer.find("message");
@@ -575,12 +593,14 @@ struct JetStreamLoad::State {
         if (message && content && stream.content_of(*message) != content)
           wrong["confirmed messages were altered"].push_back(sequence);
       }
+
       if (stop.stop_requested()) return Error(ErrorCode::canceled, "interrupted");
       const auto silence = steady_clock::now() - progress;
       if (silence > kApiRetryTimeout)
         return Error(ErrorCode::timeout, "stream " + stream.model.title() + ": cannot be read");
       if (silence > kProgressTimeout) std::for_each(pending.begin(), pending.end(), fetch);
     }
+
     if (!stream.wrongly_stored.empty())
       wrong["duplicates or conflicting writes were stored"] = stream.wrongly_stored;
     std::vector<std::string> violations;
@@ -590,8 +610,8 @@ struct JetStreamLoad::State {
     return violations;
   }
 
-  std::map<std::uint64_t, std::optional<std::uint64_t>> expected_of(const Stream& stream,
-                                                                    const Json& state) {
+  std::map<std::uint64_t, std::optional<std::uint64_t>> expected_messages(const Stream& stream,
+                                                                          const Json& state) {
     const std::lock_guard lock(mutex);
     const auto stored = stream.ledger.expected(state, steady_clock::now() - started);
     std::map<std::uint64_t, std::optional<std::uint64_t>> expected(stored.begin(), stored.end());
@@ -611,6 +631,7 @@ struct JetStreamLoad::State {
     if (config["max_msgs"].integer() > 0 || config["max_bytes"].integer() > 0 ||
         config["max_age"].integer() > 0)
       return {};
+
     std::vector<std::uint64_t> missing;
     for (const auto& [number, due] : scheduled) {
       if (due >= base::wall_now()) continue;
@@ -620,6 +641,7 @@ struct JetStreamLoad::State {
           request(clients[stream.client], "STREAM.MSG.GET." + stream.model.name(), query, stop);
       if (!found || stream.content_of((*found)["message"]) != number) missing.push_back(number);
     }
+
     if (missing.empty()) return {};
     return {fmt::format(
         "{} scheduled messages are missing: {}", missing.size(), numbers_text(missing))};
@@ -636,8 +658,9 @@ struct JetStreamLoad::State {
     const auto origin = client.streams.find(sources.front()["name"].text());
     if (origin == client.streams.end() || !keeps_everything(stream.model.config) ||
         !keeps_everything(streams[origin->second].model.config) ||
-        may_lose(sandbox, streams[origin->second].model))
+        is_loss_accepted(sandbox, streams[origin->second].model))
       return violations;
+
     const auto count = [&](const std::string& name) -> Result<std::int64_t> {
       return TRY(request(client, "STREAM.INFO." + name, {}, stop))["state"]["messages"].integer();
     };
@@ -659,7 +682,7 @@ struct JetStreamLoad::State {
     const auto has_last_message = [&]() -> Result<bool> {
       const auto info =
           TRY(request(clients[stream.client], "STREAM.INFO." + stream.model.name(), {}, stop));
-      const auto expected = expected_of(stream, info["state"]);
+      const auto expected = expected_messages(stream, info["state"]);
       return expected.empty() || as_count(info["state"]["last_seq"]) >= expected.rbegin()->first;
     };
     TRY(base::wait_until({.timeout = kCatchUpTimeout}, has_last_message, {.stop = stop}));
@@ -672,27 +695,31 @@ struct JetStreamLoad::State {
     const auto name = stream.model.name();
     TRY(wait_for_mirror(stream, stop));
     const auto info = TRY(request(client, "STREAM.INFO." + name, {}, stop));
+
     std::vector<std::string> violations;
-    if (!may_lose(sandbox, stream.model)) {
-      violations = TRY(compare_messages(index, expected_of(stream, info["state"]), stop));
+    if (!is_loss_accepted(sandbox, stream.model)) {
+      violations = TRY(compare_messages(index, expected_messages(stream, info["state"]), stop));
       std::ranges::move(compare_schedules(stream, stop), std::back_inserter(violations));
       std::ranges::move(TRY(compare_with_source(stream, stop)), std::back_inserter(violations));
     }
+
     const auto replicas = info["config"]["num_replicas"].integer();
     const auto original = stream.model.config["num_replicas"].integer(1);
     if (replicas < original || (replicas > original && !may_have_more_replicas))
       violations.push_back(fmt::format("has {} replicas instead of {}", replicas, original));
+
     std::map<std::string, Json> consumers;
     for (const auto& config : stream.model.consumers) {
       const auto consumer = config["durable_name"].text();
       const auto what = fmt::format("CONSUMER.INFO.{}.{}", name, consumer);
       if (auto found = request(client, what, {}, stop)) consumers[consumer] = *std::move(found);
     }
+
     const std::lock_guard lock(mutex);
     for (auto& violation : stream.ledger.consumer_violations(consumers))
       violations.push_back(std::move(violation));
     for (const auto& config : stream.model.consumers) {
-      if (!may_lose(sandbox, stream.model, config)) continue;
+      if (!is_loss_accepted(sandbox, stream.model, config)) continue;
       const auto prefix = fmt::format("consumer {}:", config["durable_name"].text());
       std::erase_if(violations, [&](const auto& text) { return text.starts_with(prefix); });
     }
@@ -736,6 +763,7 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
       differences.push_back(group.name() + ": has no leader");
       continue;
     }
+
     const bool may_keep_more = cluster::may_keep_removed_messages(groups, group, {});
     for (const auto& copy : group.replicas) {
       if (matches_leader(*copy.stream, *leader->stream, may_keep_more)) continue;
@@ -746,6 +774,7 @@ std::vector<std::string> replica_differences(const cluster::Snapshot& now) {
                                         copy.node,
                                         state_text(copy.stream->state)));
     }
+
     const auto& mirror = leader->stream->mirror;
     if (mirror && mirror->lag > 0) {
       differences.push_back(fmt::format(
@@ -791,15 +820,18 @@ std::vector<std::string> wait_for_replicas(const plan::Plan& sandbox,
                                                                   "sources-followed"},
                                                    .stable_for = {},
                                                    .timeout = kCatchUpTimeout}};
+
   const cluster::Baseline nothing;
   base::Clock* const clock = &base::current_clock();
   gates::GateWaiter waiter(*clock, [&](const auto& freshness) { return poller.fetch(freshness); });
   const auto result = waiter.wait({.plan = sandbox, .step = step, .before = nothing, .stop = stop});
   if (result.end != gates::GateResult::End::passed) return {result.sentence(*step.gate)};
+
   // Wait for all mirror and source acks before comparing, as an ack may remove the wrong messages.
   static_cast<void>(base::wait_until({.timeout = kTimerMargin},
                                      [&] { return have_copies_acknowledged(poller.fetch()); },
                                      {.stop = stop}));
+
   std::vector<std::string> differences;
   const auto are_equal = [&] {
     differences = replica_differences(poller.fetch());
@@ -828,6 +860,7 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
   }
   for (const auto& client : state->clients)
     TRY(state->subscribe(client, client.inbox + ".>", {}));
+
   // Origins first, so that mirrors and sources find them.
   for (const bool copies : {false, true}) {
     for (auto& stream : state->streams) {
@@ -836,8 +869,10 @@ Result<std::unique_ptr<JetStreamLoad>> JetStreamLoad::start(const plan::Plan& sa
       if (is_copy == copies) TRY(state->create(stream, stop));
     }
   }
+
   state->divide(settings.max_bytes);
   TRY(state->fill(stop));
+
   std::unique_ptr<JetStreamLoad> load(new JetStreamLoad(std::move(state)));
   load->avoid(sandbox.policy.accept);
   load->resume();
@@ -871,6 +906,7 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
   state.traffic.request_stop();
   state.traffic.join();
   state.wait_for_answers();
+
   report.violations = wait_for_replicas(state.sandbox, poller, stop);
   state.copy_to_mirrors();
   for (auto& stream : state.streams) {
@@ -879,6 +915,7 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
       report.excused_repeats += stream.ledger.forget_repeats(from, until);
     if (state.confirms_early) report.early_repeats += stream.ledger.forget_last_acknowledgments();
   }
+
   for (std::size_t i = 0; i < state.streams.size(); ++i) {
     const auto& stream = state.streams[i];
     for (const auto& violation : TRY(state.compare_stream(i, stop)))
@@ -890,6 +927,7 @@ Result<DataReport> JetStreamLoad::finish(cluster::Poller& poller,
     report.acknowledgments += stream.ledger.confirmed_count();
     report.rejected_writes += stream.rightly_rejected;
   }
+
   const std::lock_guard lock(state.mutex);
   report.publishes = state.publishes;
   const auto unconfirmed = state.count_unconfirmed();

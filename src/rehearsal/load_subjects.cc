@@ -16,7 +16,7 @@ using base::Json;
 
 constexpr std::uint64_t kVariety = 100;
 
-Json without(const Json& config, std::initializer_list<std::string_view> keys) {
+Json without_keys(const Json& config, std::initializer_list<std::string_view> keys) {
   auto kept = Json::object();
   for (const auto& [key, value] : config.fields()) {
     if (std::find(keys.begin(), keys.end(), key) == keys.end()) kept.set(key, value);
@@ -25,7 +25,7 @@ Json without(const Json& config, std::initializer_list<std::string_view> keys) {
 }
 
 // Returns the subject filters of a consumer, mirror or source. Empty if it is unfiltered.
-std::vector<std::string> filters_in(const Json& reader) {
+std::vector<std::string> subject_filters(const Json& reader) {
   auto filters = reader["filter_subjects"].texts();
   filters.push_back(reader["filter_subject"].text());
   for (const auto& transform : reader["subject_transforms"].items())
@@ -45,14 +45,15 @@ StreamFilters find_stream_filters(const StreamModel& stream, const std::vector<S
       if (origin["name"].text() != stream.name() ||
           (other.account != stream.account && origin["external"].is_null()))
         continue;
-      const auto filters = filters_in(origin);
+      const auto filters = subject_filters(origin);
       readers.filters.insert(readers.filters.end(), filters.begin(), filters.end());
       if (filters.empty()) readers.copied.emplace_back(">");
     }
   }
   readers.copied.insert(readers.copied.end(), readers.filters.begin(), readers.filters.end());
+
   for (const auto& consumer : stream.consumers) {
-    for (const auto& filter : filters_in(consumer)) {
+    for (const auto& filter : subject_filters(consumer)) {
       if (!base::contains(readers.filters, filter)) readers.filters.push_back(filter);
     }
   }
@@ -60,13 +61,13 @@ StreamFilters find_stream_filters(const StreamModel& stream, const std::vector<S
 }
 
 Json stream_to_create(Json config) {
-  config = without(config, {"sealed", "first_seq"});
+  config = without_keys(config, {"sealed", "first_seq"});
   if (const auto* mirror = config.find("mirror"))
-    config.set("mirror", without(*mirror, {"opt_start_seq"}));
+    config.set("mirror", without_keys(*mirror, {"opt_start_seq"}));
   if (const auto* sources = config.find("sources")) {
     std::vector<Json> all;
     for (const auto& source : sources->items())
-      all.push_back(without(source, {"opt_start_seq"}));
+      all.push_back(without_keys(source, {"opt_start_seq"}));
     config.set("sources", Json(all));
   }
   return config;
@@ -74,7 +75,7 @@ Json stream_to_create(Json config) {
 
 Json consumer_to_create(Json config) {
   const bool from_sequence = config["deliver_policy"].text() == "by_start_sequence";
-  config = without(config, {"opt_start_seq", "pause_until"});
+  config = without_keys(config, {"opt_start_seq", "pause_until"});
   if (from_sequence) config.set("deliver_policy", "all");
   return config;
 }

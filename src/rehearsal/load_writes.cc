@@ -22,7 +22,7 @@ constexpr base::nanoseconds kMinMemoryOfStream = std::chrono::minutes(1);
 
 // Returns a batch of two messages. An atomic batch is controlled by headers. A fast batch uses the
 // reply subject: ID, flow, gap mode, sequence and operation.
-Write batch_of(Write::Message first, Write::Message last, const std::string& id, bool is_atomic) {
+Write make_batch(Write::Message first, Write::Message last, const std::string& id, bool is_atomic) {
   if (is_atomic) {
     first.headers = {{"Nats-Batch-Id", id}, {"Nats-Batch-Sequence", "1"}};
     last.headers = {
@@ -68,6 +68,7 @@ Write LoadWrites::write(std::uint64_t number, std::size_t size, base::WallTime n
     features.push_back(kDistantSchedule);
   if (features.empty() || number % kWritesPerFeature != 0 || config_["allow_msg_counter"].boolean())
     return plain_write(number, size);
+
   const auto feature = features[number / kWritesPerFeature % features.size()];
   Write::Message message{subjects_.subject(number), make_message(number, size)};
   if (feature == "allow_msg_ttl") {
@@ -78,6 +79,7 @@ Write LoadWrites::write(std::uint64_t number, std::size_t size, base::WallTime n
     message.headers = {{"Nats-TTL", fmt::format("{}s", ttl.count())}};
     return {.kind = Kind::expiring, .messages = {message}, .delay = ttl};
   }
+
   if (feature == "allow_msg_schedules" || feature == kDistantSchedule) {
     const auto delay = feature == kDistantSchedule ? kDistantDelay : kFeatureDelay;
     message.headers = {{"Nats-Schedule", "@at " + base::format_time(now + delay)},
@@ -85,10 +87,11 @@ Write LoadWrites::write(std::uint64_t number, std::size_t size, base::WallTime n
     if (feature == kDistantSchedule) return {.messages = {message}};
     return {.kind = Kind::scheduled, .messages = {message}, .delay = delay};
   }
-  return batch_of(std::move(message),
-                  {subjects_.subject(number + 1), make_message(number + 1, size)},
-                  fmt::format("batch{}", number),
-                  feature == "allow_atomic");
+
+  return make_batch(std::move(message),
+                    {subjects_.subject(number + 1), make_message(number + 1, size)},
+                    fmt::format("batch{}", number),
+                    feature == "allow_atomic");
 }
 
 Write LoadWrites::duplicate(std::uint64_t number, std::size_t size) const {

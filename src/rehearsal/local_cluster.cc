@@ -68,7 +68,7 @@ Result<void> start_member(LocalCluster& cluster, const plan::Node& node) {
 
 // Returns whether the server knows the leader of JetStream's meta group and is one of its current
 // peers.
-bool follows(const cluster::Sample& sample, const nats::MetaCluster& leading) {
+bool is_current_meta_peer(const cluster::Sample& sample, const nats::MetaCluster& leading) {
   const auto& meta = sample.jetstream->jsz.meta_cluster;
   if (!meta || meta->leader.empty()) return false;
   const auto& name = sample.varz->server_name;
@@ -94,12 +94,13 @@ const plan::Node* find_isolated_node(const LocalCluster& cluster, std::size_t at
     if (const auto* meta = cluster::led_meta_group(*sample))
       leading[cluster::domain_of(*sample)] = meta;
   }
+
   std::vector<const plan::Node*> leaderless;
   for (const auto& [node, sample] : members) {
     const auto leader = leading.find(cluster::domain_of(*sample));
     if (leader == leading.end()) {
       leaderless.push_back(node);
-    } else if (!follows(*sample, *leader->second)) {
+    } else if (!is_current_meta_peer(*sample, *leader->second)) {
       return node;
     }
   }
@@ -132,6 +133,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
                                             "meta-peers-current"},
                              .stable_for = {},
                              .timeout = kMeshTimeout};
+
   const cluster::Baseline no_baseline;
   gates::GateRequest request{
       .plan = cluster.plan, .step = step, .before = no_baseline, .stop = cluster.stop};
@@ -141,6 +143,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
   request.on_results = [&](const std::vector<gates::ConditionResult>& results) {
     without_route = find_node_without_route(cluster.plan, results);
   };
+
   for (std::size_t restarts = 0;; ++restarts) {
     const auto started = cluster.clock.now();
     const plan::Node* isolated = nullptr;
@@ -151,6 +154,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
     };
     const auto result = waiter.wait(request);
     if (!isolated) return result.status(*step.gate);
+
     cluster.report_progress(fmt::format("{}; restarting it", result.failure));
     LocalContext local(cluster, isolated->name);
     local.before[isolated->name] = cluster::node_baseline(isolated->name, cluster.poller.fetch());
@@ -161,12 +165,14 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
 Result<void> stop_server(LocalCluster& cluster, const plan::Node& node) {
   LocalContext local(cluster, node.name);
   auto* executor = TRY(actions::executor_of(local.context, node.name));
+
   // Finish any restart left pending by a killed run, or it would start the server again.
   if (const auto facts = TRY(executor->facts()); facts.is_restarting) {
     if (facts.running) TRY(actions::stop_with_escalation(local.context, node, facts.running->id));
     if (const auto next = executor->start(platform::start_spec(node)))
       TRY(actions::stop_with_escalation(local.context, node, *next));
   }
+
   local.before[node.name] = cluster::node_baseline(node.name, cluster.poller.fetch());
   const auto server = actions::verified_server(local.context, node);
   if (server) {

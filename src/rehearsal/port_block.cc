@@ -37,6 +37,7 @@ base::Result<std::vector<PortBlock>> PortBlock::reserve(std::size_t count) {
   std::set<int> used;
   for (const auto& listener : net::all_listeners())
     used.insert(listener.port);
+
   std::vector<PortBlock> blocks;
   for (int first = kFirstPort; first + kSize <= kLastPort && blocks.size() < count;
        first += kSize) {
@@ -46,6 +47,7 @@ base::Result<std::vector<PortBlock>> PortBlock::reserve(std::size_t count) {
       continue;
     if (auto lock = lock_port(first)) blocks.push_back(PortBlock(first, std::move(lock)));
   }
+
   if (blocks.size() == count) return blocks;
   return base::Error(
       base::ErrorCode::refused,

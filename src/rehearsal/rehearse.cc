@@ -100,11 +100,13 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
     if (!written) output::print_error(written.error().what);
     return static_cast<bool>(written);
   };
+
   auto listed = found;
   if (!verdict.verified.empty())
     listed.push_back(
         {.id = "JetStream", .severity = findings::Severity::note, .what = verdict.verified});
   findings::append(listed, findings::with_id(run::fold(run.events).findings, kPartNotRehearsed.id));
+
   const auto summary = output::markdown_summary(run.events, title, run.exit_code(), listed);
   const bool done = write(options.junit, output::junit_report(run.events, title, found)) &&
                     write(options.summary, summary);
@@ -112,7 +114,7 @@ int write_reports(const Options& options, const std::string& cluster, const Verd
 }
 
 // Reports why the upgrade of a sandbox cannot begin, and returns the exit code.
-int fail_to_begin(const Options& options, const plan::Plan& plan, const base::Error& error) {
+int report_start_failure(const Options& options, const plan::Plan& plan, const base::Error& error) {
   if (const int exit_code = output::fail_if_interrupted(output::Output::text)) return exit_code;
   output::print_error(
       output::with_reason("not rehearsed: " + error.what, run::Reason::not_rehearsed));
@@ -185,19 +187,21 @@ void report_untested_reload(Verdict& verdict) {
 }
 
 // Upgrades the sandbox to each release of the path. Returns the last run.
-upgrade::RunSummary run_path(upgrade::Session& session,
-                             const Options& options,
-                             const Model& model,
-                             const std::vector<std::string>& omitted,
-                             Progress progress) {
+upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
+                                     const Options& options,
+                                     const Model& model,
+                                     const std::vector<std::string>& omitted,
+                                     Progress progress) {
   upgrade::RunOptions run_options;
   run_options.is_quiet = progress == Progress::few_lines;
   run_options.deadline = options.deadline;
   run_options.html = options.html;
   run_options.keeps_run = false;
+
   findings::Findings omissions;
   for (const auto& part : omitted)
     omissions.push_back(kPartNotRehearsed.at({}, "The rehearsal does not exercise " + part + "."));
+
   upgrade::RunSummary last;
   for (const auto& release : model.releases.path) {
     session.plan = upgrade::with_release(session.plan, release);
@@ -232,13 +236,15 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
                                       .stop = settings.graceful(),
                                       .report_progress = print_progress});
   if (!started) return base::Error(started.error()).in("the sandbox did not start on this host");
+
   const auto& running = **started;
   const auto& plan = running.sandbox.plan;
   auto in_sandbox = settings;
   in_sandbox.state_dir = running.directory->path() / "natsctl";
   upgrade::Session session(in_sandbox, plan);
   const auto omitted = omitted_parts(model, running.sandbox);
-  Verdict verdict{.run = run_path(session, options, model, omitted, progress), .omitted = omitted};
+  Verdict verdict{.run = run_upgrade_path(session, options, model, omitted, progress),
+                  .omitted = omitted};
 
   // Skip the data comparison if the run was interrupted or refused.
   if (running.load && verdict.run.reason != run::Reason::interrupted &&
@@ -277,15 +283,18 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
   Input input{.session = std::move(opened.session), .failed = run::kUsageError};
   auto& session = *input.session;
   input.plan = session.plan;
+
   auto playbook = upgrade::load_playbook(session.plan);
   if (!playbook) return input;
   input.playbook = *std::move(playbook);
+
   const auto review = upgrade::review_cluster(session, input.playbook);
   input.path = review.path.releases;
   input.failed = output::fail_if_interrupted(settings.output);
   if (input.failed != run::kSuccess) return input;
   input.failed = report_findings(settings, options, review.plan, review.findings);
   if (input.failed != run::kSuccess) return input;
+
   auto cluster =
       read_cluster(review.plan, *session.poller, session.poller->latest(), session.executors);
   if (cluster)
@@ -303,16 +312,19 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
     output::print_error("--snapshot requires the plan file that the snapshot was taken with");
     return input;
   }
+
   auto plan = upgrade::load_plan(settings, options.source, upgrade::NamedFiles::unchecked).plan;
   auto cluster = read_snapshot(options.snapshot);
   if (!cluster) output::print_error(cluster.error().what);
   if (!plan || !cluster) return input;
   auto playbook = upgrade::load_playbook(*plan);
   if (!playbook) return input;
+
   input.plan = *std::move(plan);
   input.plan.policy.accept.add_all(settings.accept.entries);
   input.playbook = *std::move(playbook);
   input.cluster = *std::move(cluster);
+
   auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);
   input.path = path.releases;
   auto findings = std::move(path.findings);
@@ -320,6 +332,7 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
       findings,
       check_snapshot(
           upgrade::with_release(input.plan, input.path.front()), input.cluster, input.playbook));
+
   input.failed = report_findings(settings, options, input.plan, findings);
   if (input.failed == run::kSuccess && settings.output == output::Output::text)
     output::print_line(to_line(findings.back()));
@@ -331,11 +344,13 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   std::signal(SIGPIPE, SIG_IGN);
   if (!options.deadline.empty() && !upgrade::duration_option("--deadline", options.deadline))
     return run::kUsageError;
+
   auto input = options.snapshot.empty() ? read_running_cluster(settings, options)
                                         : read_recorded_cluster(settings, options);
   if (input.failed != run::kSuccess) return input.failed;
+
   const auto binaries = SandboxDirectory::create();
-  if (!binaries) return fail_to_begin(options, input.plan, binaries.error());
+  if (!binaries) return report_start_failure(options, input.plan, binaries.error());
   const platform::Executors none = {};
   const auto releases = find_releases(input.plan,
                                       input.path,
@@ -344,16 +359,18 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
                                        .executors = input.session ? input.session->executors : none,
                                        .download = upgrade::download_options(),
                                        .directory = (*binaries)->path()});
-  if (!releases) return fail_to_begin(options, input.plan, releases.error());
+  if (!releases) return report_start_failure(options, input.plan, releases.error());
   if (const int exit_code = report_findings(settings, options, input.plan, releases->risks))
     return exit_code;
+
   input.session.reset();  // stops polling the real cluster
   const Model model{.plan = input.plan,
                     .playbook = input.playbook,
                     .cluster = input.cluster,
                     .releases = *releases};
   const auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
-  if (!verdict) return fail_to_begin(options, input.plan, verdict.error());
+  if (!verdict) return report_start_failure(options, input.plan, verdict.error());
+
   if (settings.output == output::Output::text) print_verdict(*verdict);
   return write_reports(options, input.plan.cluster, *verdict);
 }
@@ -366,6 +383,7 @@ base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
   auto plan = review.plan;
   const auto cluster =
       TRY(read_cluster(plan, *session.poller, session.poller->fetch(), session.executors));
+
   const auto binaries = TRY(SandboxDirectory::create());
   const auto releases = TRY(find_releases(plan,
                                           review.path.releases,
@@ -375,10 +393,12 @@ base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
                                            .download = upgrade::download_options(),
                                            .directory = binaries->path()}));
   TRY(findings::refusal(releases.risks, plan.policy.accept));
+
   // The sandbox has binaries for this host, and no images.
   plan = upgrade::with_release(session.plan, releases.path.front());
   for (const auto& risk : findings::blocking(review.findings, plan.policy.accept))
     plan.policy.accept.add(risk.id);
+
   return rehearse_in_sandbox(
       session.settings,
       {},
@@ -411,6 +431,7 @@ upgrade::RehearsalResult summarize(const Verdict& verdict, const upgrade::Review
                                          : "No acked stream messages were lost or changed.",
                 base::first_few(verdict.omitted, 2))};
   }
+
   const auto cause = state.succeeded() && !verdict.damage.empty() ? verdict.damage : state.message;
   if (verdict.run.exit_code() <= run::kPaused || verdict.run.reason == run::Reason::not_rehearsed)
     return not_rehearsed(cause.empty() ? "the sandbox upgrade did not start" : cause);

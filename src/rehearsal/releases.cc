@@ -93,10 +93,10 @@ Result<fs::path> copy_binary(platform::Executor& executor,
   return file;
 }
 
-// Returns the release if the file is its binary and runs on this host.
-Result<plan::Release> release_in(const fs::path& file,
-                                 const std::string& version,
-                                 const std::string& sha256 = {}) {
+// Checks that `file` runs on this host and has the given version, and returns it as a release.
+Result<plan::Release> verify_release_binary(const fs::path& file,
+                                            const std::string& version,
+                                            const std::string& sha256 = {}) {
   std::error_code failure;
   if (!fs::exists(file, failure))
     return Error(ErrorCode::not_found, file.string() + ": file not found");
@@ -107,9 +107,9 @@ Result<plan::Release> release_in(const fs::path& file,
                fmt::format("{} has version {}, expected {}", file.string(), found, version));
 }
 
-Result<fs::path> download(const plan::Release& release,
-                          const plan::Plan& plan,
-                          const BinarySources& sources) {
+Result<fs::path> download_binary(const plan::Release& release,
+                                 const plan::Plan& plan,
+                                 const BinarySources& sources) {
   return TRY(release::with_download(
                  release, release::this_platform(), plan.policy.accept, sources.download))
       .binary;
@@ -124,18 +124,22 @@ Result<plan::Release> find_release(const plan::Plan& plan,
                                    findings::Findings& risks) {
   std::vector<std::string> causes;
   const auto use = [&](const Result<fs::path>& file) {
-    auto release = file ? release_in(*file, version) : Result<plan::Release>(file.error());
+    auto release =
+        file ? verify_release_binary(*file, version) : Result<plan::Release>(file.error());
     if (!release) causes.push_back(release.error().what);
     return release;
   };
+
   if (!sources.given.empty()) {
     if (auto release = use(fs::absolute(sources.given))) return release;
   }
-  const auto official =
-      download({.version = version, .binary = {}, .sha256 = {}, .mirror = plan.release.mirror},
-               plan,
-               sources);
+
+  const auto official = download_binary(
+      {.version = version, .binary = {}, .sha256 = {}, .mirror = plan.release.mirror},
+      plan,
+      sources);
   if (auto release = use(official)) return release;
+
   findings::Findings ways;
   if (!official && official.error().code == ErrorCode::refused)
     ways.push_back(release::download_failure(official.error()));
@@ -157,6 +161,7 @@ Result<plan::Release> find_release(const plan::Plan& plan,
       return release;
     }
   }
+
   TRY(base::check_canceled());
   if (!ways.empty()) {
     risks.push_back(ways.front());
@@ -184,6 +189,7 @@ Result<Releases> find_releases(const plan::Plan& plan,
       return Error(ErrorCode::not_found, node.name + ": the running version is unknown");
     nodes[version].push_back(&node);
   }
+
   if (!sources.given.empty()) {
     TRY(check_architecture(sources.given));
     const auto given = TRY(release::version_of(fs::absolute(sources.given)));
@@ -195,16 +201,18 @@ Result<Releases> find_releases(const plan::Plan& plan,
                                nodes.begin()->first));
     }
   }
+
   Releases releases{.before = {}, .path = path};
   for (auto& release : releases.path) {
-    auto file = release.binary.empty() ? download(release, plan, sources) : release.binary;
+    auto file = release.binary.empty() ? download_binary(release, plan, sources) : release.binary;
     if (!file && file.error().code == ErrorCode::refused) {
       releases.risks.push_back(release::download_failure(file.error()));
       return releases;
     }
     release.binary = TRY(std::move(file));
-    TRY(release_in(release.binary, release.version, release.sha256));
+    TRY(verify_release_binary(release.binary, release.version, release.sha256));
   }
+
   for (const auto& [version, its_nodes] : nodes) {
     const auto release = TRY(find_release(plan, version, its_nodes, sources, releases.risks));
     for (const auto* node : its_nodes)

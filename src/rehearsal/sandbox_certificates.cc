@@ -43,7 +43,7 @@ class Replacements {
   std::map<std::pair<std::string, std::string>, std::size_t> issued_;
 };
 
-Result<void> replace_in(SandboxServer& server, Replacements& replacements) {
+Result<void> replace_tls_files(SandboxServer& server, Replacements& replacements) {
   std::map<std::string, config::KeyPair> pairs;
   for (const auto& file : server.original_config.certificate_files()) {
     const auto issued =
@@ -56,7 +56,7 @@ Result<void> replace_in(SandboxServer& server, Replacements& replacements) {
   return {};
 }
 
-Result<void> replace_in(plan::Auth& auth, Replacements& replacements) {
+Result<void> replace_tls_files(plan::Auth& auth, Replacements& replacements) {
   if (!auth.ca.empty()) auth.ca = replacements.authority_file();
   auth.tls_name.clear();  // every certificate of the sandbox names its host
   if (auth.cert.empty()) return {};
@@ -78,11 +78,13 @@ Result<plan::Auth> replace_certificates(std::vector<SandboxServer>& servers,
   const auto own_certificate = authority.certificate();
   Replacements replacements(files, std::move(authority));
   TRY(base::write_file(replacements.authority_file(), own_certificate));
+
   for (auto& server : servers)
-    TRY(replace_in(server, replacements));
-  TRY(replace_in(plan.auth, replacements));
-  if (plan.system_auth) TRY(replace_in(*plan.system_auth, replacements));
-  if (plan.probe) TRY(replace_in(plan.probe->auth, replacements));
+    TRY(replace_tls_files(server, replacements));
+  TRY(replace_tls_files(plan.auth, replacements));
+  if (plan.system_auth) TRY(replace_tls_files(*plan.system_auth, replacements));
+  if (plan.probe) TRY(replace_tls_files(plan.probe->auth, replacements));
+
   plan::Auth own;
   const auto tls = servers.front().original_config.tls(config::Listener::clients);
   if (!tls) return own;

@@ -18,7 +18,7 @@ using config::Listener;
 // The minimum duration that nats-server accepts. Servers with few clients need less.
 constexpr config::LameDuck kShortLameDuck{std::chrono::seconds(30), std::chrono::seconds(1)};
 
-std::filesystem::path sandbox_of(const plan::Node& node) {
+std::filesystem::path sandbox_root(const plan::Node& node) {
   return node.executor.dir.parent_path().parent_path();
 }
 
@@ -44,6 +44,7 @@ class Relocation {
     editor_.set_name(own_.node.name);
     editor_.remove_outputs();
     editor_.monitor_on({kSandboxHost, own_.node.monitor.port});
+
     move_listener(Listener::clients, own_.node.client.port);
     move_listener(Listener::websocket, own_.websocket_port);
     move_listener(Listener::mqtt, own_.mqtt_port);
@@ -55,11 +56,13 @@ class Relocation {
       editor_.stop_listening(
           Listener::leafnodes);  // in case nats-server parses a port that natsctl missed
     editor_.redirect_leaf_remotes([this](const auto& hubs) { return find_hubs(hubs); });
+
     editor_.set_store(store_directory(own_.node).string(), own_.jetstream_limits);
     editor_.set_account_directory((own_.node.executor.dir / "accounts").string());
     editor_.remove_remote_resolver();  // a snapshot preloads its accounts
     editor_.set_lame_duck(kShortLameDuck);
-    const auto confined = editor_.confine(sandbox_of(own_.node), config::TlsFiles::remove);
+
+    const auto confined = editor_.confine(sandbox_root(own_.node), config::TlsFiles::remove);
     for (const auto& key : confined.removed_keys)
       left_out_.insert("the config key " + base::quoted(key));
     return config_;
@@ -129,7 +132,7 @@ std::vector<config::ServerConfig> make_sandbox_configs(const std::vector<Sandbox
 }
 
 std::filesystem::path store_directory(const plan::Node& node) {
-  return sandbox_of(node) / "jetstream" / node.name;
+  return sandbox_root(node) / "jetstream" / node.name;
 }
 
 }  // namespace rehearsal

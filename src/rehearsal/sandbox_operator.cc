@@ -25,7 +25,7 @@ using nats::NkeyPair;
 constexpr int kClaimsVersion = 2;
 
 // Source: github.com/nats-io/jwt/v2, claims.go.
-Result<std::string> sign(Json claims, const NkeyPair& signer) {
+Result<std::string> sign_jwt(Json claims, const NkeyPair& signer) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   claims.set("iat", std::chrono::duration_cast<std::chrono::seconds>(now).count());
   claims.set("iss", signer.public_key);
@@ -35,7 +35,7 @@ Result<std::string> sign(Json claims, const NkeyPair& signer) {
   return text + "." + base::to_base64url(TRY(nats::nkey_sign(signer.seed, text)));
 }
 
-Result<Json> claims_in(const std::string& jwt) {
+Result<Json> decode_claims(const std::string& jwt) {
   const auto parts = base::split(jwt, '.');
   if (parts.size() != 3) return Error(ErrorCode::invalid, "not a valid JWT");
   return Json::parse(TRY(base::from_base64(parts[1])));
@@ -45,19 +45,19 @@ Result<Json> claims_in(const std::string& jwt) {
 Result<std::string> adopt_account(const std::string& jwt,
                                   const NkeyPair& own_operator,
                                   const NkeyPair& signing_key) {
-  auto claims = TRY(claims_in(jwt));
+  auto claims = TRY(decode_claims(jwt));
   auto account = claims["nats"];
   auto keys = Json(account["signing_keys"].items());
   keys.push(signing_key.public_key);
   account.set("signing_keys", std::move(keys));
   claims.set("nats", std::move(account));
-  return sign(std::move(claims), own_operator);
+  return sign_jwt(std::move(claims), own_operator);
 }
 
 // Keeps the original system account, which may be set only in the operator JWT.
 Json operator_claims(const config::ServerConfig& config) {
   auto own = Json::object({{"type", "operator"}, {"version", kClaimsVersion}});
-  const auto claims = claims_in(config.operator_jwt());
+  const auto claims = decode_claims(config.operator_jwt());
   const auto system = claims ? (*claims)["nats"]["system_account"].text() : std::string();
   if (!system.empty()) own.set("system_account", system);
   return own;
@@ -65,18 +65,18 @@ Json operator_claims(const config::ServerConfig& config) {
 
 Result<std::string> make_creds_text(const std::string& account, const NkeyPair& signing_key) {
   const auto user = nats::make_nkey(NkeyKind::user);
-  const auto jwt = TRY(sign(Json::object({{"name", "natsctl"},
-                                          {"sub", user.public_key},
-                                          {"nats",
-                                           Json::object({{"type", "user"},
-                                                         {"version", kClaimsVersion},
-                                                         {"issuer_account", account},
-                                                         {"pub", Json::object()},
-                                                         {"sub", Json::object()},
-                                                         {"subs", -1},
-                                                         {"data", -1},
-                                                         {"payload", -1}})}}),
-                            signing_key));
+  const auto jwt = TRY(sign_jwt(Json::object({{"name", "natsctl"},
+                                              {"sub", user.public_key},
+                                              {"nats",
+                                               Json::object({{"type", "user"},
+                                                             {"version", kClaimsVersion},
+                                                             {"issuer_account", account},
+                                                             {"pub", Json::object()},
+                                                             {"sub", Json::object()},
+                                                             {"subs", -1},
+                                                             {"data", -1},
+                                                             {"payload", -1}})}}),
+                                signing_key));
   return fmt::format(
       "-----BEGIN NATS USER JWT-----\n{}\n------END NATS USER JWT------\n\n"
       "-----BEGIN USER NKEY SEED-----\n{}\n------END USER NKEY SEED------\n",
@@ -93,10 +93,11 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
   const auto own_operator = nats::make_nkey(NkeyKind::root);
   const auto signing_key = nats::make_nkey(NkeyKind::account);
   const auto operator_jwt =
-      TRY(sign(Json::object({{"name", "natsctl rehearse"},
-                             {"sub", own_operator.public_key},
-                             {"nats", operator_claims(servers.front().original_config)}}),
-               own_operator));
+      TRY(sign_jwt(Json::object({{"name", "natsctl rehearse"},
+                                 {"sub", own_operator.public_key},
+                                 {"nats", operator_claims(servers.front().original_config)}}),
+                   own_operator));
+
   std::map<std::string, std::string> adopted;  // by public key
   for (auto& server : servers) {
     config::ConfigEditor editor(server.original_config);
@@ -111,6 +112,7 @@ Result<std::map<std::string, plan::Auth>> replace_operator(std::vector<SandboxSe
       editor.preload_account(account, jwt);
     }
   }
+
   for (const auto& account : accounts) {
     if (!adopted.contains(account)) {
       return Error(ErrorCode::not_found,

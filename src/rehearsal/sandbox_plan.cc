@@ -49,7 +49,9 @@ Result<void> check_account_names(const NodeSnapshot& node) {
 }
 
 // Gives a server its addresses and its directory.
-SandboxServer place(const plan::Node& original, const fs::path& directory, const PortBlock& ports) {
+SandboxServer place_server(const plan::Node& original,
+                           const fs::path& directory,
+                           const PortBlock& ports) {
   SandboxServer server;
   server.original = original;
   server.node.name = original.name;
@@ -72,7 +74,7 @@ constexpr auto kMaxStableFor = std::chrono::seconds(2);
 
 constexpr auto kMaxGap = std::chrono::seconds(30);
 
-void shorten(plan::Policy& policy) {
+void shorten_waits(plan::Policy& policy) {
   policy.drain.duration = kDrain;
   policy.drain.grace = kGrace;
   policy.gates.stable_for = std::min<base::nanoseconds>(policy.gates.stable_for, kMaxStableFor);
@@ -94,9 +96,10 @@ Result<std::vector<SandboxServer>> place_servers(const SandboxSource& source,
   std::vector<SandboxServer> servers;
   for (const auto& node : source.plan.nodes) {
     TRY(check_file_name(node.name));
-    auto server = place(node, directory, ports[servers.size()]);
+    auto server = place_server(node, directory, ports[servers.size()]);
     server.node.config = directory / (node.name + ".conf");
     server.cluster = source.plan.cluster_of(node.name);
+
     const auto* original = source.cluster.find(node.name);
     if (!original) {
       return Error(ErrorCode::not_found,
@@ -124,6 +127,7 @@ Result<void> set_up_credentials(const SandboxSource& source,
     plan.probe->auth = {};
     if (plan.system_auth) plan.system_auth = plan::Auth();
   }
+
   const auto& config = servers.front().original_config;
   const bool has_operator = config.is_operator_mode();
   const auto client_account = config.client_account();
@@ -131,11 +135,13 @@ Result<void> set_up_credentials(const SandboxSource& source,
   // A token cannot be combined with the users that are added.
   const bool needs_login = (plan.auth.empty() && !config.has_no_auth_user()) || config.has_token();
   const bool needs_system_login = plan.system_auth && plan.system_auth->empty();
+
   std::set<std::string> accounts;
   for (const auto& stream : source.cluster.streams)
     accounts.insert(stream.account);
   if (needs_login) accounts.insert(client_account);
   if (needs_system_login) accounts.insert(system_account);
+
   const auto tls = TRY(replace_certificates(servers, plan, directory));
   sandbox.credentials = TRY(has_operator ? replace_operator(servers, accounts, directory)
                                          : add_users(servers, accounts, directory));
@@ -147,7 +153,7 @@ Result<void> set_up_credentials(const SandboxSource& source,
 }
 
 // Returns the processes of a sandbox: servers, and shells that are about to become one.
-std::vector<int> processes_of(const fs::path& directory) {
+std::vector<int> find_sandbox_processes(const fs::path& directory) {
   std::vector<int> found;
   std::error_code failure;
   const auto is_below = [&](const std::string& path) {
@@ -173,24 +179,29 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
   sandbox.plan = source.plan;
   sandbox.before = source.releases.before;
   sandbox.ports = std::move(ports);
+
   auto& plan = sandbox.plan;
   plan.file = directory / "plan.yaml";
   plan.release = source.releases.path.front();
   if (auto& backup = plan.policy.jetstream.backup; !backup.empty()) backup = directory / "backup";
   plan.excluded_servers.clear();
   plan.excluded_nodes.clear();
-  shorten(plan.policy);
+
+  shorten_waits(plan.policy);
   // This risk was checked for the real publishers. Sandbox publishers do not retry messages.
   plan.policy.accept.add("duplicate-messages");
   if (!plan.probe) plan.probe.emplace();
   // Relax the plan's limit, because all sandbox servers share one host.
   plan.probe->max_gap = std::max<base::nanoseconds>(plan.probe->max_gap, kMaxGap);
+
   for (std::size_t i = 0; i < servers.size(); ++i)
     plan.nodes[i] = servers[i].node;
   if (plan.temp_node) {
     TRY(check_file_name(plan.temp_node->node.name));
-    plan.temp_node->node = place(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
+    plan.temp_node->node =
+        place_server(source.plan.temp_node->node, directory, sandbox.ports.back()).node;
   }
+
   TRY(set_up_credentials(source, servers, sandbox, directory));
   const auto configs = make_sandbox_configs(servers, sandbox.left_out);
   for (std::size_t i = 0; i < servers.size(); ++i) {
@@ -202,7 +213,7 @@ Result<Sandbox> make_sandbox(const SandboxSource& source, const fs::path& direct
 void remove_sandbox(const fs::path& directory) {
   constexpr auto kPause = std::chrono::milliseconds(10);
   const auto are_gone = [&] {
-    const auto left = processes_of(directory);
+    const auto left = find_sandbox_processes(directory);
     for (const int pid : left)
       ::kill(pid, SIGKILL);
     return left.empty();

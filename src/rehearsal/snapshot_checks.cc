@@ -43,6 +43,7 @@ findings::Findings check_snapshot(const plan::Plan& plan,
     }
   }
   if (!found.empty()) return found;
+
   const auto now = monitoring_of(snapshot);
   const auto preview = playbook::make_preview(plan, playbook, cluster::observe(plan, now));
   platform::Executors none;
@@ -57,6 +58,7 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                               .hosts = hosts,
                               .executors = none,
                               .poller = nullptr});
+
   found.push_back(findings::kNotChecked.at(
       "",
       fmt::format("Only the snapshot taken at {} was checked.", base::format_time(snapshot.taken)),

@@ -172,6 +172,7 @@ std::map<std::uint64_t, std::uint64_t> StreamLedger::expected(const Json& state,
                             kNearLimit * static_cast<double>(max_bytes)) ||
       (max_age > 0 && age.count() >= max_age);
   const auto first = is_full ? static_cast<std::uint64_t>(state["first_seq"].integer()) : 0;
+
   std::map<std::uint64_t, std::uint64_t> expected;
   std::map<std::string, std::int64_t> newer;  // messages after this one, by subject
   for (auto at = messages_.rbegin(); at != messages_.rend(); ++at) {
@@ -194,6 +195,7 @@ std::vector<std::string> StreamLedger::consumer_violations(
                       consumer.repeated.size(),
                       numbers_text(consumer.repeated)));
     }
+
     const auto info = infos.find(name);
     if (info == infos.end() || !info->second["ack_floor"].is_object()) {
       violations.push_back(fmt::format("consumer {}: missing", name));

@@ -24,6 +24,7 @@ Result<std::string> version_of(const std::filesystem::path& binary, const std::s
                                sha256));
     }
   }
+
   const auto outcome = TRY(base::run_command({{binary.string(), "-v"}, std::chrono::seconds(10)}));
   const auto text = base::trim(outcome.output);
   const auto marker = text.rfind(": v");

@@ -106,12 +106,14 @@ Result<plan::Release> copy_from_image(platform::Executor& executor,
                                       const cluster::Snapshot& now) {
   const auto facts = TRY(executor.facts());
   if (!facts.running) return Error(ErrorCode::not_found, "no server is running");
+
   plan::Release release;
   release.binary = cached_binary_of_image(member.executor.host, facts.running->binary.string());
   std::error_code failed;
   plan::fs::create_directories(release.binary.parent_path(), failed);
   if (!plan::fs::exists(release.binary, failed))
     TRY(platform::copy_server_binary(executor, member, release.binary));
+
   if (!platform::traits_of(member.executor).is_behind_ssh) {
     release.version = TRY(version_of(release.binary));
     return release;
@@ -131,6 +133,7 @@ void complete_temp_binary(plan::Plan& plan,
       !plan.release_of(temp->node).binary.empty() ||
       platform::traits_of(temp->node.executor).uses_images)
     return;
+
   for (const auto& member : plan.nodes) {
     const auto traits = platform::traits_of(member.executor);
     if (!traits.uses_images || traits.has_ephemeral_address || !executors.contains(member.name))
@@ -213,6 +216,7 @@ findings::Findings complete_releases(plan::Plan& plan,
 
     if (!platform::traits_of(node->executor).inherits_release) inspected.push_back(node);
   }
+
   findings::Findings found;
   std::map<Platform, Download> downloads;
   std::mutex mutex;
@@ -224,6 +228,7 @@ findings::Findings complete_releases(plan::Plan& plan,
     const auto package =
         plan.release.sha256.empty() ? executor.find_package(plan.release.version) : std::string();
     const auto image = name_with_variant(executor, *facts);
+
     const std::lock_guard guard(mutex);
     auto& own = *incomplete.at(node.name);
     if (platform::traits_of(node.executor).uses_images) {
@@ -238,10 +243,12 @@ findings::Findings complete_releases(plan::Plan& plan,
     download.nodes.push_back(&own);
     download.is_needed |= !plan.release.sha256.empty() || !is_staged(*facts, plan.release.version);
   });
+
   for (auto& [name, node] : incomplete) {
     if (!platform::traits_of(node->executor).inherits_release) continue;
     if (const auto* model = plan.find(plan.temp_node->copy_from)) node->release = model->release;
   }
+
   for (const auto& [target, download] : downloads) {
     const auto release = with_download(plan.release, target, plan.policy.accept, options);
     for (auto* node : download.nodes) {

@@ -239,6 +239,7 @@ class Fetch {
       options_.on_progress(fmt::format(
           "downloading nats-server {} for {} from {}", version_, platform_.text(), url("")));
     }
+
     const auto checksums = TRY(get(kChecksums));
     const auto expected = digest_in(checksums, files_.archive);
     if (expected.empty()) {
@@ -247,6 +248,7 @@ class Fetch {
                                         url(kChecksums),
                                         platforms_in(checksums, files_.tag)));
     }
+
     const auto archive = TRY(get(files_.archive));
     if (const auto digest = base::sha256(archive); digest != expected) {
       return download_error(ErrorCode::invalid,
@@ -257,6 +259,7 @@ class Fetch {
                                         kChecksums,
                                         expected));
     }
+
     auto binary = TRY(unpack(archive));
     TRY(store(files_.directory / files_.archive, archive));
     TRY(store(files_.directory / kChecksums, checksums));
@@ -279,6 +282,7 @@ class Fetch {
     if (!binary)
       return download_error(ErrorCode::protocol,
                             url(files_.archive) + " does not contain " + files_.binary);
+
     const auto digest = base::sha256(binary->text);
     if (!is_wanted(digest)) {
       return Error(ErrorCode::invalid,
@@ -288,6 +292,7 @@ class Fetch {
                                digest,
                                options_.sha256));
     }
+
     const auto file = files_.directory / files_.binary;
     TRY(store(file, binary->text, base::FileMode::executable));
     if (auto checked = check_version(file); !checked) {
@@ -352,6 +357,7 @@ Result<std::string> resolve_version(const std::string& name, const DownloadOptio
         fmt::format("'{}' is not a version; expected a value such as 2.14.7, 2.14 or latest",
                     name));
   }
+
   const auto available = TRY(list_releases(options));
   const auto last = std::find_if(available.rbegin(), available.rend(), [&](const auto& version) {
     return !series || (version.major == series->major && version.minor == series->minor);

@@ -36,6 +36,7 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
                                      stream.removed,
                                      stream.is_in_doubt,
                                      stream.leader});
+
   Json::Object consumers;
   for (const auto& [name, consumer] : jetstream.consumers)
     consumers.emplace_back(name,
@@ -44,10 +45,12 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
                                        to_json(consumer.created),
                                        static_cast<int>(consumer.storage),
                                        consumer.expires});
+
   auto peers = Json::object();
   for (const auto& [id, name] : jetstream.peers)
     peers.set(id, name);
   const std::vector<std::string> followed(jetstream.followed.begin(), jetstream.followed.end());
+
   auto json = Json::object({{"taken", to_json(jetstream.taken)}, {"peers", std::move(peers)}});
   json.set("streams", Json(std::move(streams)));
   json.set("consumers", Json(std::move(consumers)));
@@ -61,7 +64,7 @@ Json to_json(const cluster::JetStreamBaseline& jetstream) {
 }
 
 // Returns null if the list is too short.
-Json item(const Json& list, std::size_t index) {
+Json item_or_null(const Json& list, std::size_t index) {
   return index < list.items().size() ? list.items()[index] : Json();
 }
 
@@ -70,29 +73,33 @@ cluster::JetStreamBaseline jetstream_from_json(const Json& json) {
   for (const auto& [id, name] : json["peers"].fields())
     jetstream.peers[id] = name.text();
   for (const auto& [name, list] : json["streams"].fields()) {
-    jetstream.streams[name] = {.messages = item(list, 0).unsigned_integer(),
-                               .first_seq = item(list, 1).unsigned_integer(),
-                               .last_seq = item(list, 2).unsigned_integer(),
-                               .last_time = time_from_json(item(list, 3)),
-                               .delivered = item(list, 4).unsigned_integer(),
-                               .created = time_from_json(item(list, 5)),
-                               .storage = static_cast<cluster::Storage>(item(list, 6).integer()),
-                               .standalone = item(list, 7).text(),
-                               .bytes = item(list, 8).unsigned_integer(),
-                               .first_time = time_from_json(item(list, 9)),
-                               .has_expiring_consumer = item(list, 10).boolean(),
-                               .may_have_dead_letters = item(list, 11).boolean(),
-                               .removed = item(list, 12).unsigned_integer(),
-                               .is_in_doubt = item(list, 13).boolean(),
-                               .leader = item(list, 14).text()};
+    jetstream.streams[name] = {
+        .messages = item_or_null(list, 0).unsigned_integer(),
+        .first_seq = item_or_null(list, 1).unsigned_integer(),
+        .last_seq = item_or_null(list, 2).unsigned_integer(),
+        .last_time = time_from_json(item_or_null(list, 3)),
+        .delivered = item_or_null(list, 4).unsigned_integer(),
+        .created = time_from_json(item_or_null(list, 5)),
+        .storage = static_cast<cluster::Storage>(item_or_null(list, 6).integer()),
+        .standalone = item_or_null(list, 7).text(),
+        .bytes = item_or_null(list, 8).unsigned_integer(),
+        .first_time = time_from_json(item_or_null(list, 9)),
+        .has_expiring_consumer = item_or_null(list, 10).boolean(),
+        .may_have_dead_letters = item_or_null(list, 11).boolean(),
+        .removed = item_or_null(list, 12).unsigned_integer(),
+        .is_in_doubt = item_or_null(list, 13).boolean(),
+        .leader = item_or_null(list, 14).text()};
   }
+
   for (const auto& [name, list] : json["consumers"].fields()) {
-    jetstream.consumers[name] = {.ack_floor = item(list, 0).unsigned_integer(),
-                                 .acknowledged = item(list, 1).unsigned_integer(),
-                                 .created = time_from_json(item(list, 2)),
-                                 .storage = static_cast<cluster::Storage>(item(list, 3).integer()),
-                                 .expires = item(list, 4).boolean()};
+    jetstream.consumers[name] = {
+        .ack_floor = item_or_null(list, 0).unsigned_integer(),
+        .acknowledged = item_or_null(list, 1).unsigned_integer(),
+        .created = time_from_json(item_or_null(list, 2)),
+        .storage = static_cast<cluster::Storage>(item_or_null(list, 3).integer()),
+        .expires = item_or_null(list, 4).boolean()};
   }
+
   for (const auto& source : json["followed"].texts())
     jetstream.followed.insert(source);
   for (const auto& [id, count] : json["requests"].fields())
@@ -110,6 +117,7 @@ Json to_json(const cluster::NodeBaseline& baseline) {
                             {"up", std::int64_t{baseline.up.count()}},
                             {"config_loaded", to_json(baseline.config_loaded)},
                             {"has_jetstream", baseline.has_jetstream}});
+
   const auto set_names = [&](const char* key, const std::set<std::string>& names) {
     if (!names.empty()) json.set(key, Json(std::vector(names.begin(), names.end())));
   };
@@ -139,6 +147,7 @@ cluster::NodeBaseline node_baseline_from_json(const Json& json) {
                                  .accepted_applications = names("accepted_applications"),
                                  .rejected_instances = names("rejected_instances"),
                                  .config_loaded = time_from_json(json["config_loaded"])};
+
   if (const auto* jetstream = json.find("jetstream"); jetstream != nullptr)
     baseline.jetstream = jetstream_from_json(*jetstream);
   if (const auto* at_stop = json.find("at_stop"); at_stop != nullptr)

@@ -20,7 +20,7 @@ bool have_same_states(const cluster::ServerStatuses& one, const cluster::ServerS
   });
 }
 
-std::string first_lines(std::vector<std::string> news) {
+std::string summarize_changes(std::vector<std::string> news) {
   constexpr std::size_t kMaxLines = 3;
   if (const auto count = news.size(); count > kMaxLines) {
     news.resize(kMaxLines - 1);
@@ -44,7 +44,7 @@ ClusterSampler::ClusterSampler(Journal& journal,
             while (clock.wait(kComparisonInterval, stop)) {
               const auto now = latest();
               auto servers = cluster::server_statuses(now);
-              auto news = first_lines(flows.observe(now, clock.now()));
+              auto news = summarize_changes(flows.observe(now, clock.now()));
               if (clock.now() < due && have_same_states(servers, written) && news.empty()) continue;
               if (!journal.append_sample({servers, take_gaps()}, std::move(news))) continue;
               due = clock.now() +

@@ -47,6 +47,7 @@ void ConsumerRecovery::work(const std::stop_token& stop) {
       now = poller_.fetch(paced);
     const auto time = clock_.now();
     watch_.observe(now, time);
+
     if (!may_get_access || !watch_.has_active_pulls(time) || (!is_urgent && time < due)) continue;
     if (take_census(now)) disconnect_stalled_clients(now);
     due = time +
@@ -65,6 +66,7 @@ bool ConsumerRecovery::take_census(const cluster::Snapshot& now) {
     census.misses_clients = census.misses_clients || cluster::has_leafs(sample) ||
                             (!sample.varz && !sample.refused && plan_.is_member(node));
   }
+
   const auto options = base::Json::object(
       {{"auth", true}, {"subscriptions_detail", true}, {"limit", kMaxClientsInCensus}});
   const auto servers = actions::responsive_servers(now);
@@ -73,6 +75,7 @@ bool ConsumerRecovery::take_census(const cluster::Snapshot& now) {
         return nats::Connz::from_json(
             TRY(poller_.request(node, cluster::MonitoringEndpoint::connz, options)));
       });
+
   for (std::size_t i = 0; i < servers.size(); ++i) {
     if (!lists[i]) return false;
     census.clients[servers[i]] = std::move(lists[i]->connections);
@@ -98,6 +101,7 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
         lost.size(),
         lost.front().consumer,
         stalled.size());
+
   for (const auto& client : stalled) {
     if (!system || !may_act_()) return;
     if (!is_due(client)) continue;
@@ -109,6 +113,7 @@ void ConsumerRecovery::disconnect_stalled_clients(const cluster::Snapshot& now) 
         client.name,
         client.node,
         kicked ? "done" : kicked.error().what);
+
     const std::lock_guard lock(mutex_);
     // Retrying after a timeout is safe: a client that has reconnected has a different ID.
     if (!kicked && kicked.error().code == base::ErrorCode::timeout) return;

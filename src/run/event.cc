@@ -286,7 +286,7 @@ struct JsonReader {
   }
 
   template <class Value>
-  void take(base::Result<Value> parsed, Value& value) {
+  void assign_or_record_error(base::Result<Value> parsed, Value& value) {
     if (parsed) {
       value = *std::move(parsed);
     } else {
@@ -295,10 +295,12 @@ struct JsonReader {
   }
 
   void read(const Json& json, playbook::Steps& value) {
-    take(playbook::steps_from_json(json), value);
+    assign_or_record_error(playbook::steps_from_json(json), value);
   }
 
-  void read(const Json& json, RunRecord& value) { take(record_from_json(json), value); }
+  void read(const Json& json, RunRecord& value) {
+    assign_or_record_error(record_from_json(json), value);
+  }
 
   static void read(const Json& json, findings::Finding& value) {
     value = findings::finding_from_json(json);
@@ -354,13 +356,13 @@ struct JsonReader {
 
 // Returns the alternative of EventData that has this name, with default values.
 template <std::size_t kIndex = 0>
-base::Result<EventData> data_named(std::string_view name) {
+base::Result<EventData> make_event_data(std::string_view name) {
   if constexpr (kIndex == std::variant_size_v<EventData>) {
     return base::Error(base::ErrorCode::invalid, fmt::format("unknown event '{}'", name));
   } else {
     using Data = std::variant_alternative_t<kIndex, EventData>;
     if (Data::kName == name) return EventData(Data());
-    return data_named<kIndex + 1>(name);
+    return make_event_data<kIndex + 1>(name);
   }
 }
 
@@ -395,7 +397,7 @@ base::Result<Event> event_from_json(const base::Json& json) {
               .step = json["step"].text(),
               .node = json["node"].text(),
               .text = json["text"].text()};
-  event.data = TRY(data_named(json["event"].text()));
+  event.data = TRY(make_event_data(json["event"].text()));
   event.time = TRY(base::parse_time(json["time"].text()));
   JsonReader reader;
   std::visit([&](auto& data) { reader.read(json["data"], data); }, event.data);

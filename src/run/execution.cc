@@ -68,7 +68,7 @@ std::map<std::string, std::uint64_t> find_server_pids(RunnerContext& context,
 }
 
 // Returns a suffix for the result that names the applications of these findings.
-std::string describe_missing(const findings::Findings& missing) {
+std::string describe_missing_clients(const findings::Findings& missing) {
   constexpr std::size_t kMaxNames = 5;
   std::vector<std::string> names;
   for (const auto& finding : missing) {
@@ -118,6 +118,7 @@ Result<std::vector<std::string>> Execution::release_lease(const Outcome& outcome
     record->failed_step.clear();
     if (record->scaled.empty()) record.reset();
   }
+
   if (has_begun_change_ && leases.is_held()) {
     TRY(for_each_member(context, [](platform::Deployment& deployment) {
       deployment.end_change();
@@ -175,7 +176,7 @@ bool Execution::may_move_leaders(const Step& step) const {
 
 actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
   if (!has_restarted_ || !may_move_leaders(step)) return {};
-  auto streams = actions::find_silent_copies(state().before, context.poller.latest());
+  auto streams = actions::find_stalled_sourcing_streams(state().before, context.poller.latest());
   std::erase_if(streams, [&](const auto& key) { return resumed_copies_.contains(key); });
   return streams;
 }
@@ -195,12 +196,14 @@ void Execution::observe_canary(const Step& step) {
   // the temporary node is removed, because natsctl's own connections would delay that.
   const bool is_needed =
       (begins || context.canary != nullptr) && !step.is_undo() && !step.type().removes_temp_node();
+
   if (begins && context.canary == nullptr) {
     for (const auto& finding : run.findings) {
       if (finding.id == canary::kRegression.id || finding.id == canary::kInconclusive.id)
         canary_.analysis.assume_worked(finding.subject);
     }
   }
+
   context.canary = is_needed ? &canary_ : nullptr;
   if (!is_needed) return canary_.unsubscribe();
   canary_.subscribe(step.node);
@@ -279,6 +282,7 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
     return false;
   };
   TRY(base::wait_until({.interval = kWatchInterval}, is_online));
+
   auto tunnels = net::tunnel_status(context.plan.nodes);
   if (!tunnels.is_used) return was_offline;
   base::Wait wait{.timeout = net::TunnelStatus::kPatience};
@@ -296,6 +300,7 @@ Result<void> Execution::run_with_retries(const Step& step,
                                          const Work& work) {
   for (int attempt = 1;; ++attempt) {
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
+
     // If a restart may be in progress, continue even if the temporary node is not ready or fails.
     const bool is_restarting = state().phase_of(step.node) == NodePhase::restarting;
     Result<void> done;
@@ -308,8 +313,10 @@ Result<void> Execution::run_with_retries(const Step& step,
           platform::traits_of(context.plan.nodes.front().executor).starts_from_template)
         done = Error(ErrorCode::inconclusive, done.error().what);
     }
+
     observe_canary(step);
     if (done) done = end_stalls(step, stop);
+
     const bool may_repeat = done && attempt < kMaxDisturbances;
     std::stop_source source;
     if (done || is_restarting) {
@@ -319,6 +326,7 @@ Result<void> Execution::run_with_retries(const Step& step,
       done = work(source.get_token());
       disturbance_ = std::stop_source(std::nostopstate);
     }
+
     if (done || stop.stop_requested() || leases.conflict()) return done;
     const bool has_reconnected = TRY(wait_for_connection(step, interruptions));
     const bool was_disturbed =
@@ -336,6 +344,7 @@ Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
     // Clearing consumer stalls requires the access that the temporary node provides.
     if (step.type().removes_temp_node() || step.action == playbook::kVerify)
       TRY(wait_for_consumers(step, token));
+
     if (step.type().effect == playbook::Effect::none || step.type().changes_only_files())
       return steps.execute(step, token);
     context.flows->begin_step(step.id);
@@ -445,6 +454,7 @@ Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
       !state().before.contains(cluster::kWholeCluster) && check_complete(snapshot);
   const auto pids = find_server_pids(context, nodes);
   TRY(base::check_canceled());  // the snapshot may be old, and PIDs may be missing
+
   cluster::Baseline baseline;
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
@@ -454,6 +464,7 @@ Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
     if (!version.empty()) before.version = version;
     if (const auto pid = pids.find(node); pid != pids.end()) before.server_pid = pid->second;
   }
+
   for (const auto& node : nodes) {
     if (!baseline.contains(node) || !baseline[node].jetstream) continue;
     if (is_first) baseline[cluster::kWholeCluster].jetstream = baseline[node].jetstream;
@@ -467,7 +478,8 @@ Result<Outcome> Execution::finish_unless_clients_missing(Reason reason, const st
   if (!found.empty()) TRY(recorder.record({.data = FindingsRecorded{found}}));
   const auto missing = findings::blocking(found, context.plan.policy.accept);
   if (missing.empty()) return Outcome::finished(reason, text);
-  auto outcome = Outcome::finished(Reason::clients_missing, text + describe_missing(missing));
+  auto outcome =
+      Outcome::finished(Reason::clients_missing, text + describe_missing_clients(missing));
   for (const auto& finding : missing)
     outcome.risks.push_back(findings::entry_for(finding));
   return outcome;

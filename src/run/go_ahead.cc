@@ -40,7 +40,7 @@ std::string node_to_approve(const RunState& state, const plan::Plan& plan) {
   return state.approved.contains(node) ? std::string() : node;
 }
 
-std::string question_about(const std::string& done, const Execution& run) {
+std::string approval_question(const std::string& done, const Execution& run) {
   std::vector<std::string> nodes;
   for (const auto* step : run.state().remaining_steps()) {
     if (run.context.plan.is_member(step->node) && !base::contains(nodes, step->node))
@@ -73,6 +73,7 @@ std::string hold_reason(const Execution& run, const std::string& node) {
                                .timeout = kHoldTimeout,
                                .environment = {{"NATSCTL_NODE", node}},
                                .logged_as = "the --hold-while command"});
+
   if (!result && result.error().code == base::ErrorCode::timeout) {
     return "the --hold-while command did not finish within " + base::format_duration(kHoldTimeout);
   }
@@ -104,7 +105,7 @@ Result<GoAhead> wait_for_approval(Execution& run, const std::string& done, const
       {.data = ClusterSampled{cluster::server_statuses(run.context.poller.fetch())}}));
   TRY(run.recorder.record({.step = next.id,
                            .node = done,
-                           .text = question_about(done, run),
+                           .text = approval_question(done, run),
                            .data = ApprovalRequested{}}));
   const auto question = run.state().question->seq;
   const auto is_approved = [&]() -> Result<bool> {
@@ -134,6 +135,7 @@ Result<GoAhead> wait_while_held(Execution& run, const Step& next) {
     }
     return false;
   };
+
   if (!TRY(wait_unless_stopped(run, {.interval = kHoldInterval}, is_free)))
     return GoAhead::stop_requested;
   return has_waited ? GoAhead::after_waiting : GoAhead::at_once;
@@ -148,7 +150,7 @@ Result<GoAhead> wait_for_go_ahead(Execution& run, const Step& next) {
            state.find(id)->type().changes();
   };
   if (!run.context.plan.is_member(next.node) ||
-      std::ranges::any_of(state.turn_until(next.id), is_touched))
+      std::ranges::any_of(state.node_steps_through(next.id), is_touched))
     return GoAhead::at_once;
   if (const auto done = node_to_approve(state, run.context.plan); !done.empty())
     return wait_for_approval(run, done, next);

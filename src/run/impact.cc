@@ -51,7 +51,7 @@ bool has_member_to_restart(const RunState& state) {
 
 // Lists the subjects of the risks of this kind, as in "APP/ORDERS, APP/JOBS and 3 more". Returns an
 // empty string if there are none.
-std::string subjects_of(const ImpactEvidence& evidence, const findings::Kind& kind) {
+std::string list_risk_subjects(const ImpactEvidence& evidence, const findings::Kind& kind) {
   std::vector<std::string> subjects;
   for (const auto& risk : evidence.risks) {
     if (risk.starts_with(kind.id + ":")) subjects.push_back(risk.substr(kind.id.size() + 1));
@@ -73,6 +73,7 @@ std::string stall_advice(const RunState& state, const ImpactEvidence& evidence) 
            " to restore service.";
   if (stall.cause == cluster::Stall::Cause::no_leader && !find_accepted_split(state).empty())
     return "Resuming the run will fix this.";
+
   const auto* step = state.find(stall.step);
   if (step != nullptr && step->type().restarts_member() && !keeps_release(state.steps))
     return fmt::format("The stall began when {} was upgraded to {}. {}",
@@ -124,28 +125,28 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
       keeps_release(state.steps) || actions::may_apply_config_edits(state.steps, state.findings)
           ? "Check the recent config changes."
           : rollback_advice(evidence);
-  if (const auto subjects = subjects_of(evidence, canary::kRegression); !subjects.empty())
+  if (const auto subjects = list_risk_subjects(evidence, canary::kRegression); !subjects.empty())
     return {"The following worked before the run, but now fail on the updated servers: " +
                 subjects + ".",
             remedy};
-  if (const auto nodes = subjects_of(evidence, canary::kLoginRejected); !nodes.empty())
+  if (const auto nodes = list_risk_subjects(evidence, canary::kLoginRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
             remedy + " Resuming would lock these applications out of every server."};
-  if (const auto subjects = subjects_of(evidence, canary::kInconclusive); !subjects.empty())
+  if (const auto subjects = list_risk_subjects(evidence, canary::kInconclusive); !subjects.empty())
     return {"Traffic that worked earlier in the run keeps failing: " + subjects + ".",
             "natsctl could not prove the cause. Unless the application has changed, suspect the "
             "update."};
-  if (const auto lost = subjects_of(evidence, cluster::kDataLost); !lost.empty())
+  if (const auto lost = list_risk_subjects(evidence, cluster::kDataLost); !lost.empty())
     return {"Data was lost in " + lost + ".",
             "Resuming or rolling back won't recover the data. Restore it from a backup."};
-  if (const auto gone = subjects_of(evidence, clients::kMissingClients); !gone.empty())
+  if (const auto gone = list_risk_subjects(evidence, clients::kMissingClients); !gone.empty())
     return {"These applications have not reconnected: " + gone + ".",
             "Resuming or rolling back won't reconnect these applications. Restart them."};
   return {};
 }
 
 Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evidence) {
-  if (const auto damaged = subjects_of(evidence, cluster::kStreamDamaged); !damaged.empty())
+  if (const auto damaged = list_risk_subjects(evidence, cluster::kStreamDamaged); !damaged.empty())
     return {"Consumers of " + damaged + " may miss messages or receive duplicates.",
             "Resuming or rolling back won't fix this. Run `natsctl repair`."};
   // The subscription check also fails if a server is down, which says nothing about subscribers.
@@ -168,6 +169,7 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
       (reason == Reason::step_failed || reason == Reason::recovery_failed ||
        reason == Reason::clients_missing || reason == Reason::application_errors);
   if (auto lines = describe_loss(state, evidence); has_failed && !lines.empty()) return lines;
+
   // A stream without new messages is weak evidence, because its publishers may have exited.
   auto certain = evidence;
   std::erase_if(certain.stalls, [](const auto& stall) {
@@ -177,8 +179,10 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
   if (reason == Reason::failed_and_rolled_back && evidence.unresponsive_members.empty() &&
       (evidence.risks.empty() || canary::is_regression(evidence.risks.front())))
     return {"natsctl rolled back to the old version and sees no remaining application impact."};
+
   if (!has_failed) return {};
   if (auto lines = describe_possible_impact(state, evidence); !lines.empty()) return lines;
+
   // All other risks already describe their impact on applications.
   if (!evidence.risks.empty() || evidence.reason == Reason::clients_missing) return {};
   if (evidence.unresponsive_members.empty() && !evidence.stalls.empty())

@@ -94,6 +94,7 @@ Response decide_response(Execution& run, const base::Error& failure, MayWait may
                     .store = find_store_state(run.state(), now),
                     .is_rollback_requested = plan.policy.on_failure == plan::OnFailure::rollback ||
                                              run.state().request == ControlRequest::abort};
+
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == canary::kInconclusive.id) {
     incident.evidence = Evidence::inconclusive;
@@ -106,6 +107,7 @@ Response decide_response(Execution& run, const base::Error& failure, MayWait may
              (incident.store == StoreState::recovering || is_any_catching_up(plan, now))) {
     incident.evidence = Evidence::recovering;
   }
+
   base::log::info("decision: {}: {}",
                   describe_decision(incident),
                   base::redacted_output(failure.what.substr(0, failure.what.find('\n'))));

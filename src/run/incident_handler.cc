@@ -57,6 +57,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
         Reason::connection_lost,
         fmt::format("the tunnel was lost during step {}: {}", step.id, tunnels.failure));
   }
+
   TRY(run_.record_failure(step, failure));
   const auto& type = step.type();
   if (type.needs_leases() && !type.changes() && !changed_the_cluster(state))
@@ -66,6 +67,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
     const auto reason = failure.code == ErrorCode::refused ? Reason::findings : Reason::step_failed;
     return Outcome::finished(reason, failure.what).unless_accepted(failure.risks);
   }
+
   // A failed best-effort step has no impact, so it does not justify a recovery or a rollback (I29).
   if (type.is_best_effort() && !failure.risks.empty() && changed_the_cluster(state))
     return Outcome::paused(Reason::step_failed, failure.what).unless_accepted(failure.risks);
@@ -78,6 +80,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
   // A server whose start is still pending may look stopped.
   if (response == Response::pause && failure.code == ErrorCode::inconclusive)
     return pause_or_roll_back(failure, response);
+
   const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
   if (step.is_of_member()) {
     if (auto early = TRY(settle_node(run_, step.node, intent_of(response), cause)))
@@ -87,6 +90,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
   } else if (state.undo == std::vector{type.undo} && !step.node.empty()) {
     TRY(undo_effects());  // remove the new server, which failed to join
   }
+
   const bool loads_config =
       type.effect == playbook::Effect::reloads_config || type.restarts_member();
   if (loads_config && playbook::operation_of(state.steps).ends_on_failure &&
@@ -107,10 +111,12 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
       return Outcome::finished(Reason::locked, status->obstacle);
     return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
   }
+
   if (const auto change = find_external_change()) {
     return Outcome::paused(
         Reason::drift, cause.find(*change) == std::string::npos ? cause + "\n" + *change : cause);
   }
+
   // Pause if clients are missing, because a rollback would disconnect more of them.
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
   if (risk == clients::kMissingClients.id)
@@ -118,6 +124,7 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
   if (response != Response::roll_back || keeps_release(state.steps) ||
       risk == clients::kAuthCallout.id)
     return Outcome::paused(reason_to_pause(run_, failure), cause).unless_accepted(failure.risks);
+
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   // Updates the counts for the summary, which may date from when a server was down.
   actions::find_missing_clients(run_.context.poller, run_.recorder.directory());
@@ -140,10 +147,12 @@ Result<EarlyOutcome> IncidentHandler::resume() {
   if (auto early = take_lease()) return early;
   if (!unanswered.empty()) TRY(run_.record_approval(unanswered, run_.options.user));
   TRY(run_.record_acceptances());
+
   if (state.request != ControlRequest::abort) {
     if (auto early = stop_on_drift(run_.context.poller.fetch())) return early;
   }
   if (state.request) return EarlyOutcome(TRY(execute_request(*state.request)));
+
   // A failure is still unhandled only if natsctl was killed while handling it.
   if (!state.failed) return settle_nodes(Intent::resume, "the run was resumed");
   auto early = TRY(settle_nodes(Intent::abort, cause));
@@ -187,6 +196,7 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
   const auto request = received.request;
   const auto& context = run_.context;
   if (auto early = take_lease()) return *std::move(early);
+
   // An abort leaves pending nodes untouched, so it is allowed even after drift.
   if (request == ControlRequest::rollback) {
     auto requested = run_.state();
@@ -200,6 +210,7 @@ Result<Outcome> IncidentHandler::handle_request(const RequestReceived& received)
           .unless_accepted(checked.error().risks);
     }
   }
+
   TRY(record(received));
   TRY(run_.record_acceptances());
   return execute_request(request);
@@ -227,6 +238,7 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
     return Outcome::finished(is_from_elsewhere ? Reason::aborted_elsewhere : Reason::aborted,
                              cause);
   }
+
   if (auto early = TRY(roll_back_nodes("rollback requested"))) return *std::move(early);
   if (const auto* found = run_.state().find_action("wait-for-reconnects")) {
     const Step wait{.id = "recover/cluster/" + found->action, .action = found->action, .node = {}};
@@ -287,6 +299,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
     }
     if (auto early = TRY(settle_node(run_, node, Intent::roll_back, cause))) return early;
   }
+
   // Rebalancing is best effort, and may need the temporary node's access to the system account.
   if (const auto* found = state.find_action("rebalance-clients");
       found != nullptr && state.has_recovered_node) {
@@ -296,6 +309,7 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
     if (!done && done.error().code == ErrorCode::canceled) return done.error();
     if (!done) TRY(run_.record_failure(rebalance, done.error()));
   }
+
   TRY(undo_effects());
   return EarlyOutcome();
 }

@@ -48,7 +48,7 @@ std::string read_hash(std::string_view line) {
   return std::string(line.substr(line.size() - kHashDigits - 2, kHashDigits));
 }
 
-Result<Event> read_line(std::string_view line, const JournalPosition& before) {
+Result<Event> parse_journal_line(std::string_view line, const JournalPosition& before) {
   const auto body = without_hash(line);
   if (body.empty() || hash_of(body) != read_hash(line)) {
     return Error(ErrorCode::invalid, "damaged line: hash mismatch");
@@ -88,7 +88,7 @@ bool is_unsynced_end(std::string_view text) {
   return true;
 }
 
-Result<std::string> read_from(const fs::path& file, std::size_t offset) {
+Result<std::string> read_file_from_offset(const fs::path& file, std::size_t offset) {
   if (offset == 0) return base::read_file(file);
   const base::Descriptor open_file(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   std::string text;
@@ -121,12 +121,12 @@ void JournalPosition::advance(std::string_view line) {
 }
 
 Result<std::vector<Event>> JournalReader::read() {
-  const auto text = TRY(read_from(file_, position_.bytes));
+  const auto text = TRY(read_file_from_offset(file_, position_.bytes));
   std::vector<Event> events;
   std::string_view rest = text;
   for (auto end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
     const auto line = rest.substr(0, end);
-    auto event = read_line(line, position_);
+    auto event = parse_journal_line(line, position_);
     if (!event && is_unsynced_end(rest)) break;
     if (!event)
       return std::move(event).error().in(fmt::format("{}:{}", file_.string(), position_.seq + 1));
@@ -157,6 +157,7 @@ Result<Journal> Journal::reopen(const fs::path& file, const base::Clock& clock) 
   if (events.empty()) {
     return Error(ErrorCode::invalid, fmt::format("{}: the journal is empty", file.string()));
   }
+
   // Truncation also frees the reserved space, so a complete journal is left alone.
   std::error_code failure;
   if (const auto bytes = reader.position().bytes; bytes < fs::file_size(file, failure))
@@ -167,6 +168,7 @@ Result<Journal> Journal::reopen(const fs::path& file, const base::Clock& clock) 
         fmt::format(
             "{}: cannot remove the truncated last line: {}", file.string(), failure.message()));
   }
+
   Journal journal(file, TRY(base::AppendFile::open(file)), events.front().run, clock);
   journal.position_ = reader.position();
   std::erase_if(events, [](const Event& event) { return event.is<ClusterSampled>(); });

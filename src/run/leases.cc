@@ -23,12 +23,12 @@ constexpr std::int64_t kMaxGeneration = std::int64_t{1} << 53U;
 constexpr int kMaxSwapAttempts = 3;
 
 // Drops the keep-alive callback, so that lease commands do not trigger a recursive renewal.
-base::WaitContext without_callbacks() {
+base::WaitContext wait_context_without_callbacks() {
   const auto& outer = base::wait_context();
   return {.clock = outer.clock, .stop = outer.stop, .stop_cleanup = outer.stop_cleanup};
 }
 
-Json json_of(const std::optional<RunRecord>& record) {
+Json record_to_json(const std::optional<RunRecord>& record) {
   return record ? to_json(*record) : Json();
 }
 
@@ -63,7 +63,7 @@ Leases::Leases(const plan::Plan& plan,
 }
 
 void Leases::for_each_copy(const std::function<void(Copy&)>& work) {
-  const base::WaitScope scope(without_callbacks());
+  const base::WaitScope scope(wait_context_without_callbacks());
   std::vector<const plan::Node*> nodes;
   for (const auto& copy : copies_)
     nodes.push_back(copy.node);
@@ -85,6 +85,7 @@ Result<Leases::Status> Leases::read_unknown_copies() {
   });
   if (!copies_.empty() && std::ranges::all_of(copies_, [](auto& copy) { return !copy.revision; }))
     return *copies_.front().failure;
+
   Status status;
   const Json none;
   const auto* newest = &none;
@@ -95,6 +96,7 @@ Result<Leases::Status> Leases::read_unknown_copies() {
         (*copy.document)["generation"].integer() > (*newest)["generation"].integer())
       newest = &*copy.document;
   }
+
   generation_ = (*newest)["generation"].integer();
   if (const auto& record = (*newest)["record"]; !record.is_null())
     status.record = TRY(record_from_json(record));
@@ -109,6 +111,7 @@ std::string Leases::find_obstacle(const Copy& copy) const {
                        copy.store->name(),
                        copy.document.error().what);
   }
+
   const auto& lease = (*copy.document)["lease"];
   const auto expires = base::parse_time(lease["expires"].text());
   if (!expires || *expires <= clock_.wall() || is_lease_of(options_.self, lease)) return {};
@@ -140,9 +143,11 @@ std::optional<Conflict> Leases::find_conflict(const Status& status) const {
                     found ? "taken over by " + describe_run(*found)
                           : "taken over by another run, which has since ended"};
   }
+
   if (!status.obstacle.empty())
     return Conflict{renewed_ ? Reason::lease_lost : Reason::locked, status.obstacle};
-  if (!is_foreign || !found || json_of(found) == json_of(claim_.predecessor)) return std::nullopt;
+  if (!is_foreign || !found || record_to_json(found) == record_to_json(claim_.predecessor))
+    return std::nullopt;
   return Conflict{Reason::locked,
                   describe_run(*found) + " has changed these servers since the preflight checks"};
 }
@@ -154,8 +159,9 @@ bool Leases::write(Json lease, const std::optional<RunRecord>& record) {
                                             : Json::object({{"format", kRecordFormat},
                                                             {"generation", ++generation_},
                                                             {"lease", std::move(lease)},
-                                                            {"record", json_of(record)}});
+                                                            {"record", record_to_json(record)}});
   const auto text = document.is_null() ? "" : document.dump() + "\n";
+
   for_each_copy([&](Copy& copy) {
     const bool is_own = copy.document && is_lease_of(options_.self, (*copy.document)["lease"]);
     if (!copy.revision || (releases && !is_own)) return;
@@ -179,6 +185,7 @@ Result<void> Leases::renew() {
             ? Conflict{Reason::locked,
                        "another natsctl process is trying to lock the cluster at the same time"}
             : find_conflict(*status);
+
     const auto now = clock_.wall();
     auto lease = Json::object({{"run", self.run},
                                {"user", self.user},
@@ -187,6 +194,7 @@ Result<void> Leases::renew() {
                                {"expires", base::format_time(now + kDuration)}});
     if (conflict_ || !write(std::move(lease), claim_.record ? claim_.record : status->record))
       continue;
+
     renewed_ = now;
     const auto failed = std::ranges::find_if(copies_, [](auto& copy) { return !copy.revision; });
     are_copies_current_ = failed == copies_.end();
@@ -210,7 +218,7 @@ Result<Leases::Status> Leases::read() {
 Result<void> Leases::hold(Claim claim) {
   const std::lock_guard lock(mutex_);
   const bool is_current = are_copies_current_ && clock_.wall() - *renewed_ < kMaxAgeAtChange &&
-                          json_of(claim.record) == json_of(claim_.record);
+                          record_to_json(claim.record) == record_to_json(claim_.record);
   claim_ = std::move(claim);
   return is_current ? Result<void>() : renew();
 }
@@ -222,7 +230,7 @@ void Leases::keep() {
   if (clock_.wall() - *renewed_ >= kRenewInterval && !renew()) renewed_ = clock_.wall();
   const auto& temp = plan_.temp_node;
   if (!temp || conflict_ || clock_.wall() - kept_alive_ < temp->ttl / 8) return;
-  const base::WaitScope scope(without_callbacks());
+  const base::WaitScope scope(wait_context_without_callbacks());
   kept_alive_ = clock_.wall();
   static_cast<void>(executors_.at(temp->node.name)->keep_alive());  // restarted if it expires
 }

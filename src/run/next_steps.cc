@@ -35,6 +35,7 @@ Move next_move(NodePhase phase, const Observation& seen, Intent intent) {
     const bool would_stop_server = server == target || server == restarting || server == other;
     return would_stop_server ? Move::none : next_move(phase, seen, Intent::recover);
   }
+
   if (intent == Intent::roll_back) {
     // A server that never came up has no clients to drain, and would fail the gates before a stop.
     const bool has_failed =
@@ -43,10 +44,12 @@ Move next_move(NodePhase phase, const Observation& seen, Intent intent) {
     if (phase == NodePhase::pending) return Move::none;
     return server == original ? Move::deactivate : Move::recover;
   }
+
   if (is_changed(phase))
     return server == down && intent != Intent::recover ? Move::complete : Move::none;
   if (intent == Intent::resume && server == target && phase < NodePhase::activated)
     return Move::skip_ahead;
+
   if (phase == NodePhase::pending) return Move::none;
   if (server == previous) return Move::recover;  // the recovery skips the restart
   if (intent == Intent::resume && !is_returning(phase)) return Move::none;
@@ -71,6 +74,7 @@ std::vector<Step> steps_of(Move move, const RunState& state, const std::string& 
         effect != Effect::stages_release)
       steps.push_back(as_undo(step));
   }
+
   const bool returns = move == Move::deactivate || move == Move::recover || move == Move::roll_back;
   if (!returns || !state.steps.recovery.contains(node)) return steps;
   for (const auto& step : state.steps.recovery.at(node)) {

@@ -43,6 +43,7 @@ class Settlement {
               "{}\nThe host of {} cannot be reached: {}", cause_, node_, seen.error().what)));
     }
     if (!seen) return not_recovered(seen.error());
+
     const auto move = next_move(phase, *seen, intent);
     if (move == Move::none || is_left_to_operator(phase, *seen, intent)) return EarlyOutcome();
     if (move == Move::skip_ahead) return skip_ahead();
@@ -102,6 +103,7 @@ class Settlement {
       const auto done = execute(step);
       if (done) continue;
       if (done.error().code == ErrorCode::canceled) return done.error();
+
       TRY(run_.record_failure(step, done.error()));
       const auto response = decide_response(run_, done.error());
       const bool is_start_pending =
@@ -135,6 +137,7 @@ class Settlement {
     const bool restarts = move != Move::deactivate;
     if (restarts && steps(Move::recover).empty())
       return not_recovered(Error(ErrorCode::invalid, "the playbook has no recovery steps"));
+
     if (move == Move::roll_back) {
       const auto ready =
           run_.run_with_retries(list.front(), run_.options.immediate, [&](const auto& stop) {
@@ -142,6 +145,7 @@ class Settlement {
           });
       if (!ready) return not_rolled_back(ready.error());
     }
+
     TRY(run_.recorder.record(
         {.node = node_, .text = cause_, .data = RecoveryStarted{is_rollback}}));
     for (auto step : list) {
@@ -162,6 +166,7 @@ class Settlement {
       TRY(run_.record_failure(step, done.error()));
       return revert(Move::recover, true);
     }
+
     if (is_rollback) {
       if (auto early = TRY(compare_data())) return early;
     }
@@ -193,12 +198,14 @@ class Settlement {
         seen->server != ServerState::original &&
         reason_to_pause(run_, error) == Reason::no_progress)
       return EarlyOutcome(Outcome::paused(Reason::no_progress, cause_ + "\n" + error.what));
+
     for (auto step : steps(Move::recover)) {
       if (!seen || seen->server != ServerState::down || !step.type().restarts_member()) continue;
       step.gate.reset();
       if (execute(step)) error.what += "; the server was started with the installed version";
     }
     TRY(run_.recorder.record({.node = node_, .text = error.what, .data = RecoveryFinished{}}));
+
     if (move != Move::roll_back || !seen || seen->server != ServerState::target)
       return not_recovered(error);
     // The next start must use the version that is running now (I26).

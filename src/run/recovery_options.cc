@@ -30,7 +30,7 @@ using Arguments = std::vector<std::string>;
 
 constexpr std::size_t kMaxNamedServers = 4;
 
-Arguments with(Arguments arguments, const Arguments& more) {
+Arguments append_arguments(Arguments arguments, const Arguments& more) {
   arguments.insert(arguments.end(), more.begin(), more.end());
   return arguments;
 }
@@ -39,7 +39,7 @@ Arguments with(Arguments arguments, const Arguments& more) {
 Arguments with_sudo_password(const RunState& state, Arguments arguments) {
   const auto option = std::ranges::find(state.arguments, "--sudo-password-file");
   if (state.arguments.end() - option < 2 || base::contains(arguments, *option)) return arguments;
-  return with(std::move(arguments), {option, option + 2});
+  return append_arguments(std::move(arguments), {option, option + 2});
 }
 
 bool can_roll_back(const RunState& state) {
@@ -79,7 +79,7 @@ std::string continue_label(const RunState& state) {
   return state.request == ControlRequest::rollback ? "To continue the rollback" : "To continue";
 }
 
-bool has_ever(const RunState& state, bool (*is_meant)(const playbook::ActionType&)) {
+bool has_started_action(const RunState& state, bool (*is_meant)(const playbook::ActionType&)) {
   return std::ranges::any_of(state.steps.list, [&](const playbook::Step& step) {
     return is_meant(step.type()) && state.ever_touched.contains(step.id);
   });
@@ -89,7 +89,7 @@ std::string describe_unchanged_servers(const RunState& state) {
   const auto stages = [](const playbook::ActionType& type) {
     return type.effect == playbook::Effect::stages_release;
   };
-  if (!has_ever(state, stages)) return "No server was restarted.";
+  if (!has_started_action(state, stages)) return "No server was restarted.";
   return "No server was restarted. The staged files remain on the hosts, unused.";
 }
 
@@ -102,12 +102,12 @@ std::string describe_moves(const RunState& state) {
     return !type.needs_leases() && type.effect != playbook::Effect::backs_up_streams;
   };
   std::string text;
-  if (has_ever(state, moves_clients)) text += " Clients may have moved to other servers.";
-  if (has_ever(state, moves_leaders)) text += " JetStream leaders may have moved.";
+  if (has_started_action(state, moves_clients)) text += " Clients may have moved to other servers.";
+  if (has_started_action(state, moves_leaders)) text += " JetStream leaders may have moved.";
   return text;
 }
 
-std::string state_of(const RunState& state, const std::string& node) {
+std::string describe_node_state(const RunState& state, const std::string& node) {
   const auto phase = state.phase_of(node);
   if (phase == NodePhase::restarting && state.reason == Reason::no_progress)
     return "starting " + state.release;
@@ -121,7 +121,7 @@ std::string state_of(const RunState& state, const std::string& node) {
 }  // namespace
 
 std::string command_line(const std::string& state_dir, Arguments arguments) {
-  if (!state_dir.empty()) arguments = with(arguments, {"--state-dir", state_dir});
+  if (!state_dir.empty()) arguments = append_arguments(arguments, {"--state-dir", state_dir});
   return "natsctl " + base::shell_line(arguments);
 }
 
@@ -149,26 +149,32 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
         {std::move(purpose),
          command_line(state.state_dir, with_sudo_password(state, std::move(arguments)))});
   };
+
   const bool is_finished = state.phase == Phase::finished;
   const auto continue_args = is_finished ? state.arguments : Arguments{"resume", state.run};
   const Arguments roll_back = {"rollback", state.run};
   const bool can_continue = !is_finished || is_worth_repeating(state);
+
   const bool has_damage = std::ranges::any_of(state.open_risks, [](const auto& risk) {
     return findings::id_of(risk) == cluster::kStreamDamaged.id;
   });
   if (const auto repair = arguments_of_repair(state.arguments); has_damage && !repair.empty())
     add("To repair", repair);
+
   if (can_continue) add(continue_label(state), continue_args);
   if (can_continue && !state.open_risks.empty()) {
     // A run pauses with Reason::findings only if a rollback was refused.
     add(state.open_risks.size() == 1 ? "To accept the risk" : "To accept the risks",
-        with(state.reason == Reason::findings ? roll_back : continue_args,
-             {"--accept", findings::value_that_accepts(state.open_risks, kMaxSubjectsToAccept)}));
+        append_arguments(
+            state.reason == Reason::findings ? roll_back : continue_args,
+            {"--accept", findings::value_that_accepts(state.open_risks, kMaxSubjectsToAccept)}));
   }
+
   const bool is_locked = state.reason == Reason::locked || state.reason == Reason::lease_lost;
   if (is_locked && can_continue)
-    add("If the other run has died", with(continue_args, {"--take-over"}));
+    add("If the other run has died", append_arguments(continue_args, {"--take-over"}));
   if (is_locked) return ways;
+
   if (!is_finished && state.request != ControlRequest::abort)
     add("To abort the run", {"abort", state.run});
   if (!can_roll_back(state)) return ways;
@@ -176,9 +182,10 @@ std::vector<RecoveryOption> recovery_options(const RunState& state) {
     add("To roll back", roll_back);
   } else {
     add("To roll back anyway",
-        with(roll_back,
-             {"--accept",
-              findings::value_that_accepts(state.rollback_risks, kMaxSubjectsToAccept)}));
+        append_arguments(
+            roll_back,
+            {"--accept",
+             findings::value_that_accepts(state.rollback_risks, kMaxSubjectsToAccept)}));
   }
   return ways;
 }
@@ -196,19 +203,21 @@ std::string describe_servers(const RunState& state) {
   if (state.ever_touched.empty()) return "Nothing was changed.";
   if (auto progress = playbook::describe_progress(state.steps, state.done, state.undo))
     return *std::move(progress);
+
   const auto changes_member = [](const playbook::ActionType& type) {
     return !type.concerns_temp_node() &&
            (type.stops_server() || type.effect == playbook::Effect::reloads_config);
   };
   if (const auto* command = state.find_action(playbook::kMaintainHost);
       command != nullptr && state.ever_touched.contains(command->id) &&
-      !has_ever(state, changes_member))
+      !has_started_action(state, changes_member))
     return "Host maintenance started only on " + command->node + ". No other server was touched.";
-  if (!has_ever(state, changes_member))
+  if (!has_started_action(state, changes_member))
     return describe_unchanged_servers(state) + describe_moves(state);
+
   std::map<std::string, std::vector<std::string>> nodes_by_state;
   for (const auto& node : playbook::members_of(state.steps))
-    nodes_by_state[state_of(state, node)].push_back(node);
+    nodes_by_state[describe_node_state(state, node)].push_back(node);
   std::vector<std::string> sentences;
   for (const auto& [text, nodes] : nodes_by_state) {
     sentences.push_back(fmt::format("{} {} {}.",

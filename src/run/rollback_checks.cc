@@ -70,6 +70,7 @@ findings::Findings check_rollback(const plan::Plan& plan,
       changed_by_release[version].push_back(node);
   }
   if (!found.empty()) return found;
+
   for (const auto& [version, nodes] : changed_by_release) {
     findings::append(found,
                      checks::check_nodes(checks::Occasion::before_rollback,
@@ -109,6 +110,7 @@ base::Result<Observation> observe_node(const plan::Plan& plan,
   Observation seen{
       .server = actions::server_state(plan.release.version, before, facts, sample),
       .has_started = sample != nullptr && sample->varz && !cluster::is_recovering_store(*sample)};
+
   const bool was_activated = std::ranges::any_of(state.steps.list, [&](const auto& step) {
     return step.node == node && step.type().effect == playbook::Effect::selects_release &&
            state.ever_touched.contains(step.id);

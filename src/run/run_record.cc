@@ -62,6 +62,7 @@ base::Result<RunRecord> record_from_json(const Json& json) {
                    .unlisted_groups = json["unlisted_groups"].unsigned_integer()};
   for (const auto& [node, id] : json["server_ids"].fields())
     record.server_ids[node] = id.text();
+
   for (const auto& [key, original] : record.scaled) {
     constexpr int kMaxReplicas = 5;
     const auto [fewer, more] = std::minmax(original.replicas, original.scaled_to);
@@ -73,6 +74,7 @@ base::Result<RunRecord> record_from_json(const Json& json) {
                     original.replicas,
                     key));
   }
+
   if (const auto& paused = json["paused_run"]; !paused.is_null()) {
     if (!paused["paused_run"].is_null())
       return base::Error(base::ErrorCode::invalid, "the record contains more than one paused run");

@@ -49,6 +49,7 @@ struct Transition {
     state.started = event.time;
     state.predecessor = started.predecessor;
     state.paused_run = started.paused_run;
+
     if (!state.predecessor) return;
     state.scaled = state.predecessor->scaled;
     // Inherit only those undo actions of the predecessor for which this run has a step.
@@ -118,6 +119,7 @@ struct Transition {
     if (state.failed == event.step) state.failed.reset();
     if (finished.verdict && !finished.verdict->passed()) ++state.failed_drills;
     if (event.step.find("/rebalance-clients") != std::string::npos) state.balance = event.text;
+
     const auto* step = state.find(event.step);
     if (step == nullptr) return mark_undone(event.step.substr(event.step.rfind('/') + 1));
     std::erase(state.undo, step->action);
@@ -125,7 +127,8 @@ struct Transition {
     if (step->type().effect == playbook::Effect::retires_server ||
         step->type().effect == playbook::Effect::moves_replicas)
       std::erase(state.undo, step->type().undo);
-    if (step->is_of_member()) advance(step->node);
+    if (step->is_of_member()) advance_node_phase(step->node);
+
     // The gate has verified the data, so later losses are not attributed to this restart.
     const auto before = state.before.find(step->node);
     if (before != state.before.end() && step->gate &&
@@ -175,7 +178,7 @@ struct Transition {
 
   void operator()(const ApprovalRequested&) const {
     state.question = {.seq = event.seq, .node = event.node, .text = event.text};
-    repeat_turn();
+    reopen_node_gates();
   }
 
   void operator()(const ApprovalGiven&) const {
@@ -185,7 +188,7 @@ struct Transition {
 
   void operator()(const HoldStarted&) const {
     state.hold = event.text;
-    repeat_turn();
+    reopen_node_gates();
   }
 
   void operator()(const HoldEnded&) const { state.hold.reset(); }
@@ -239,7 +242,7 @@ struct Transition {
     }
   }
 
-  void advance(const std::string& node) const {
+  void advance_node_phase(const std::string& node) const {
     const bool has_changes_left = std::ranges::any_of(state.steps.list, [&](const Step& step) {
       return step.node == node && !state.done.contains(step.id) &&
              phase_during(step.type()) >= NodePhase::activated;
@@ -258,8 +261,8 @@ struct Transition {
 
   // Marks the next node's gates as pending again, because their results are stale after a wait
   // (I1).
-  void repeat_turn() const {
-    for (const auto& id : state.turn_until(event.step))
+  void reopen_node_gates() const {
+    for (const auto& id : state.node_steps_through(event.step))
       state.done.erase(id);
   }
 
@@ -309,7 +312,7 @@ std::vector<const Step*> RunState::remaining_steps() const {
   return result;
 }
 
-std::vector<std::string> RunState::turn_until(const std::string& step) const {
+std::vector<std::string> RunState::node_steps_through(const std::string& step) const {
   std::vector<std::string> turn;
   const Step* previous = nullptr;
   for (const auto& each : steps.list) {
@@ -362,6 +365,7 @@ RunRecord record_of(const RunState& state) {
                    .scaled = state.scaled,
                    .unlisted_groups = earlier.unlisted_groups};
   if (state.paused_run) record.paused_run = std::make_shared<const RunRecord>(*state.paused_run);
+
   if (earlier.playbook == state.playbook) record.server_ids = earlier.server_ids;
   for (const auto& [node, phase] : state.nodes) {
     // A restart by an unfinished maintenance command does not count as completing the node.
@@ -372,6 +376,7 @@ RunRecord record_of(const RunState& state) {
   }
   if (record.node_in_progress.empty() && state.has_steps_left(earlier.node_in_progress))
     record.node_in_progress = earlier.node_in_progress;
+
   // Omit failures that a new run handles itself: it rechecks pending and temporary nodes, and
   // repeats staging and maintenance commands.
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;

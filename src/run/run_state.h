@@ -120,7 +120,7 @@ struct RunState {
   const playbook::Step* find_action(const std::string& action) const;  // first match
   std::vector<const playbook::Step*> remaining_steps() const;          // in order
   // Returns the IDs of `step` and of the steps immediately before it that act on the same node.
-  std::vector<std::string> turn_until(const std::string& step) const;
+  std::vector<std::string> node_steps_through(const std::string& step) const;
   // Returns the node whose changes have started but not completed, or an empty string. The run
   // cannot pause while there is such a node.
   std::string node_in_progress() const;

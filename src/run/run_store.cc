@@ -81,9 +81,11 @@ Result<std::string> RunStore::add(const std::string& cluster, base::WallTime now
   };
   while (is_taken(format_timestamp(now)))
     now += std::chrono::seconds(1);
+
   auto run =
       fmt::format("{}-{}-{}", format_timestamp(now), to_directory_name(cluster), random_suffix());
   TRY(base::create_directory(run_directory(run)));
+
   // Restrict access, because server arguments in the plan can contain passwords.
   std::error_code failure;
   fs::permissions(run_directory(run), fs::perms::owner_all, failure);
@@ -107,6 +109,7 @@ Result<std::string> RunStore::find(const std::string& id) const {
   if (all.empty())
     return Error(ErrorCode::not_found, fmt::format("{}: no runs found", directory_.string()));
   if (id.empty()) return all.back();
+
   std::vector<std::string> matches;
   for (const auto& run : all) {
     if (run == id) return run;
@@ -135,6 +138,7 @@ Result<base::FileLock> RunStore::lock(const Holder& holder) const {
                     (directory_ / "lock").string(),
                     held_by.description.empty() ? "another natsctl process" : held_by.description));
   }
+
   // A run must be resumable with a full disk. If the name cannot be written, remove the outdated
   // one.
   if (const auto named = name_holder(holder); !named) {

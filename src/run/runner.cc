@@ -107,8 +107,10 @@ Result<Outcome> Runner::run_to_end(const std::function<Result<Outcome>()>& work)
   run_.context.poller.ignore_jetstream(state().steps.toggles_jetstream);
   platform::invalidate_cached_facts();
   auto outcome = work();
+
   // Renew the lease first, because the cleanup also changes the nodes.
   if (run_.leases.is_held() && outcome && outcome->is_final) static_cast<void>(run_.hold_lease());
+
   const bool is_canceled =
       outcome ? run_.options.immediate.stop_requested() && outcome->reason != Reason::interrupted
               : outcome.error().code == ErrorCode::canceled;
@@ -137,6 +139,7 @@ Result<Outcome> Runner::execute_steps() {
     const platform::FactCacheScope look;
     TRY(run_.record_baseline(run_.context.poller.fetch(cluster::Freshness::health()), members));
   }
+
   for (;;) {
     const auto left = state().remaining_steps();
     if (left.empty()) return final_outcome();
@@ -145,10 +148,12 @@ Result<Outcome> Runner::execute_steps() {
         step.is_of_member() && state().phase_of(step.node) == NodePhase::pending;
     if (is_pending) run_.context.poller.fetch(cluster::Freshness::health());
     if (TRY(update_node_order(step))) continue;
+
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
     const auto go_ahead = TRY(wait_for_go_ahead(run_, step));
     if (go_ahead == GoAhead::stop_requested) return incidents_.interrupt();
     if (go_ahead == GoAhead::after_waiting) continue;
+
     if (is_pending) {
       const auto now = run_.context.poller.latest();
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
@@ -161,6 +166,7 @@ Result<Outcome> Runner::execute_steps() {
         if (state().done.contains(step.id)) continue;
       }
     }
+
     if (const auto done = execute(step); !done) {
       if (auto early = TRY(incidents_.handle_failure(step, done.error()))) return *std::move(early);
       continue;
@@ -223,6 +229,7 @@ Result<void> Runner::execute(const Step& step) {
   } else {
     look.emplace();
   }
+
   const bool changes_member = step.type().changes() && step.is_of_member();
   const auto phase = state().phase_of(step.node);
   if (changes_member && phase == NodePhase::pending) {
@@ -238,6 +245,7 @@ Result<void> Runner::execute(const Step& step) {
     }
     if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
   }
+
   TRY(base::check_canceled());
   // A node in progress is completed before a graceful stop takes effect; elsewhere the run stops at
   // the first request.
@@ -259,9 +267,11 @@ Result<void> Runner::prepare_change(const Step& step, const std::stop_token& sto
         has_observed ? base::nanoseconds{} : run_.context.plan.policy.gates.stable_for,
         stop));
   }
+
   TRY(check_accepts_clients(step.node));
   TRY(check_config(step.node));
   TRY(run_.steps.wait_for_ready_peers(step, stop));
+
   const auto snapshot = TRY(run_.wait_for_complete_snapshot(step, stop));
   TRY(run_.record_baseline(snapshot, {step.node}));
   return run_.recorder.reserve();
@@ -395,6 +405,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
                      : "Streams keep their additional replicas until the run ends.");
     return left;
   }
+
   if (has_shrunk) {
     left.push_back(fmt::format(
         "Replicas are missing for {}. The next run will add them, or you can add them with: {}",
@@ -407,6 +418,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
                     actions::name_groups(actions::keys_of(state().scaled)),
                     actions::restore_commands(state().scaled, run_.recorder.directory())));
   }
+
   if (outcome.reason == Reason::succeeded) {
     for (const auto& note : findings::with_id(state().findings, checks::kStillReferenced.id))
       left.push_back(note.what);
@@ -416,6 +428,7 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
                                paused->user,
                                command_line(state().state_dir, {"resume", paused->run})));
   }
+
   if (const auto removed = run_.remove_temp_node_files(); !removed)
     left.push_back(removed.error().what);
   const auto& temp = run_.context.plan.temp_node;
@@ -458,10 +471,12 @@ Result<Outcome> Runner::final_outcome() {
         Reason::drill_failed,
         base::count_of(state().failed_drills, "application") + " did not pass the drill");
   }
+
   if (run_.leases.is_held()) {
     if (const auto held = run_.hold_lease(); run_.leases.conflict()) return held.error();
   }
   if (auto early = finish_changes()) return *std::move(early);
+
   if (options.find_outdated_servers && state().command == kUpgrade &&
       playbook::operation_of(state().steps).is_rolling) {
     if (auto servers = options.find_outdated_servers(); !servers.empty())
@@ -470,6 +485,7 @@ Result<Outcome> Runner::final_outcome() {
         run_.context.plan, state().steps, run_.context.poller.fetch(), state().before);
     if (!notes.empty()) TRY(run_.recorder.record({.data = FindingsRecorded{notes}}));
   }
+
   if (const auto passed = findings::refusal(state().inconclusive, run_.context.plan.policy.accept);
       !passed) {
     return Outcome::finished(Reason::application_errors, passed.error().what)
@@ -483,12 +499,14 @@ Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, ending);
+
   findings::Findings doubts;
   for (const auto& consumer : run_.context.flows->consumers_in_doubt())
     doubts.push_back(cluster::kMessagesSkipped.at(
         consumer, "The consumer may have missed messages while it was stalled."));
   if (!doubts.empty() && outcome.is_recorded)
     TRY(run_.recorder.record({.data = FindingsRecorded{doubts}}));
+
   if (!run_.leases.conflict()) {
     ending.impact = describe_impact(state(),
                                     {.reason = outcome.reason,
@@ -500,6 +518,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
     ending.left = tidy_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
   }
+
   const auto applications = actions::count_applications(run_.recorder.directory());
   ending.applications = {.expected = applications.expected,
                          .back = applications.back,
@@ -508,6 +527,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
   ending.canary = run_.summarize_canary(outcome);
   ending.readers = report_consumers(run_.context);
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
+
   const auto before = state().before.find(cluster::kWholeCluster);
   if (before != state().before.end() && before->second.jetstream) {
     auto& poller = run_.context.poller;
@@ -525,6 +545,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
         stream.is_in_doubt = again.unknown.contains(key) || again.damages.contains(key);
     }
   }
+
   // Release the leases first: after the final event no process would release them.
   const bool had_record = state().is_recorded;
   const auto unreleased = TRY(run_.release_lease(outcome));
@@ -535,6 +556,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
                     base::join(unreleased, ", "),
                     base::format_duration(Leases::kDuration)));
   }
+
   const auto data = outcome.is_final ? EventData(RunFinished{ending}) : RunPaused{ending};
   if (outcome.is_recorded) TRY(run_.recorder.record({.text = outcome.text, .data = data}));
   return outcome;

@@ -53,7 +53,7 @@ constexpr auto kMinBestEffortTime = std::chrono::seconds(15);
 // The condition that evaluates all nodes except the step's own.
 constexpr const char* kOtherNodesHealthy = "other-nodes-healthy";
 
-StepWaiting waiting_for(const std::vector<gates::ConditionResult>& results) {
+StepWaiting make_waiting_event(const std::vector<gates::ConditionResult>& results) {
   StepWaiting waiting;
   for (const auto& result : results) {
     waiting.conditions.push_back({.condition = result.condition,
@@ -158,11 +158,13 @@ void StepRunner::report_progress(const playbook::Step& step,
   const auto now = context_.clock.now();
   const bool is_early = last_progress_at_ && now - *last_progress_at_ < kProgressInterval;
   if (text == last_progress_ || is_early) return;
+
   const auto [similar, is_new] = similar_progress_at_.emplace(without_numbers(text), now);
   if (!is_new && now - similar->second < kSimilarProgressInterval) return;
   similar->second = now;
   last_progress_ = text;
   last_progress_at_ = now;
+
   // Not fatal, because waiting changes nothing. If the disk is full, writing the step's result
   // fails too and stops the run.
   const auto recorded = recorder_.record(
@@ -174,7 +176,7 @@ void StepRunner::report_conditions(const playbook::Step& step,
                                    const std::vector<gates::ConditionResult>& results) {
   const auto cause = gates::main_cause(results).text;
   attempt_.last_wait = {
-      .step = step.id, .node = step.node, .text = cause, .data = waiting_for(results)};
+      .step = step.id, .node = step.node, .text = cause, .data = make_waiting_event(results)};
   report_progress(step,
                   cause.empty() ? describe_stability_wait(step, recorder_.state()) : cause,
                   *attempt_.last_wait.as<StepWaiting>());
@@ -239,6 +241,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   const auto& state = recorder_.state();
   auto plan = context_.plan;
   plan.policy.accept.add_all(risks_of_split(state));
+
   lag_ = {};
   gates::RecoveryWatch recovery;
   const auto on_results = [&, restarted = last_restarted(state)](const auto& results) {
@@ -252,6 +255,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
     lag_ = recovery.lag_of(restarted);
     if (is_met || continues_through_split(plan)) lag_ = {};
   };
+
   const auto find_any_failure = [&, started = context_.clock.now()] {
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
     if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kPatience)
@@ -260,6 +264,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
       return lag_.describe();
     return find_failure ? find_failure() : std::string();
   };
+
   auto passed = context_.wait_at_gate({.plan = plan,
                                        .step = step,
                                        .before = state.before,
@@ -271,6 +276,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                        .find_failure = find_any_failure,
                                        .last_change = last_change_,
                                        .recovery = &recovery});
+
   attempt_.has_gate_failed = !passed;
   platform::invalidate_cached_facts();
   if (passed || passed.error().code != ErrorCode::timeout || !lag_.cannot_rejoin()) return passed;
@@ -293,6 +299,7 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
   constexpr auto kPatience = std::chrono::seconds(10);
   auto context = action_context(step, stop);
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
+
   cluster::LeaderMoves moves;
   findings::Findings notes;
   for (const auto& stall : stalls) {
@@ -303,6 +310,7 @@ Result<void> StepRunner::return_leaders(const playbook::Step& step,
                     stall.previous_leader)));
   }
   TRY(recorder_.record({.step = step.id, .data = FindingsRecorded{notes}}));
+
   context.add_note = [&](const std::string& note) { report_progress(step, note); };
   return actions::run_best_effort(
       context,
@@ -318,7 +326,7 @@ Result<void> StepRunner::resume_copies(const playbook::Step& step,
   context.add_note = [&](const std::string& note) { report_progress(step, note); };
   return actions::run_best_effort(
       context, {.failure = "the mirror or source has not resumed", .attempt = [&] {
-                  return actions::ensure_flow(context, streams);
+                  return actions::restart_stalled_sources(context, streams);
                 }});
 }
 
@@ -370,6 +378,7 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
                                                  const std::stop_token& stop) {
   const auto& state = recorder_.state();
   if (step.is_undo() && state.phase_of(step.node) != NodePhase::rolling_back) return {};
+
   auto check = step;
   check.gate = {.name = kOtherNodesHealthy,
                 .conditions = {kOtherNodesHealthy},
@@ -379,6 +388,7 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
   if (context_.plan.is_member(step.node))
     gate.conditions.insert(
         gate.conditions.end(), gates::kQuorumConditions.begin(), gates::kQuorumConditions.end());
+
   for (const auto& earlier : state.steps.list) {
     if (earlier.node != step.node) continue;
     if (earlier.action == step.action) break;
@@ -390,6 +400,7 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
         gate.conditions.push_back(condition);
     }
   }
+
   auto passed = wait_at_gate(check, stop);
   if (!passed) return std::move(passed).error().in(step.node + " was not stopped");
   TRY(record_data_at_stop(step.node));
@@ -450,16 +461,19 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   last_progress_.clear();
   last_progress_at_.reset();
   similar_progress_at_.clear();
+
   TRY(recorder_.record({.step = step.id,
                         .node = step.node,
                         .text = playbook::to_line(step),
                         .data = StepStarted{step.type().changes()}}));
+
   const base::ProgressScope scope([&](const auto& text) { report_progress(step, text); });
   auto done = apply_and_wait(step, stop);
   if (!done && attempt_.start_failed && step.type().restarts_member() && !step.is_undo()) {
     report_progress(step, done.error().what + "; retrying the start");
     done = apply_and_wait(step, stop);
   }
+
   // If the step's commands were canceled, its result is unreliable. Report the cancellation
   // instead.
   if (const auto running = base::check_canceled(); !running) done = running;

@@ -103,6 +103,7 @@ bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const r
   // Every run without a plan file writes its discovered plan to the same place.
   const bool is_discovered = run.plan_file.starts_with((settings.state_dir / "clusters/").string());
   if (is_discovered || !is_edited_since(run.plan_file, run.started)) return true;
+
   base::Problems problems;
   const auto edited = plan::parse_plan(run.plan_file, base::read_or_empty(run.plan_file), problems);
   for (const auto& problem : problems)
@@ -113,6 +114,7 @@ bool add_acceptances_of_file(const Settings& settings, plan::Plan& plan, const r
                     "read from the edited file, provided the file is valid.",
                     run.plan_file));
   }
+
   if (!edited) return true;
   plan.policy.accept.add_all(edited->policy.accept.entries);
   return has_known_ids(edited->policy.accept, run.plan_file + ": policy.accept");
@@ -123,6 +125,7 @@ int explain_finding(const Settings& settings, const std::string& id) {
     list_findings(settings);
     return run::kSuccess;
   }
+
   const auto catalog = finding_catalog();
   const auto kind = std::ranges::find(catalog, findings::id_of(id), &findings::Description::id);
   if (const auto reason = run::parse_reason(id); reason && kind == catalog.end()) {

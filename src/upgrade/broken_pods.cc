@@ -27,6 +27,7 @@ std::vector<const plan::Node*> find_broken_pods(const Session& session,
   for (const auto& node : session.plan.nodes) {
     if (cluster::state_of(now.find(node.name)) != "healthy") unhealthy.push_back(&node);
   }
+
   std::vector<const plan::Node*> broken;
   for (const auto* node : unhealthy) {
     if (!platform::traits_of(node->executor).starts_from_template ||
@@ -70,10 +71,12 @@ int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bo
   const auto now = session.poller->fetch();
   const auto broken = find_broken_pods(session, now);
   if (broken.empty()) return run::kSuccess;
+
   const auto found = rules::evaluate_upgrade(
       rules::built_in_rules(), checks::version_facts(plan, now, config::read_server_configs(plan)));
   if (!findings::blocking(found, plan.policy.accept).empty())
     return print_verdict(session.settings, found, plan.policy.accept);
+
   const base::ProgressScope scope(base::without_repeats(output::print_error));
   for (const auto* node : broken) {
     output::print_error(node->name + " is not ready and uses an outdated Pod template");
@@ -88,6 +91,7 @@ int replace_broken_pods(Session& session, const playbook::Playbook& playbook, bo
     if (const auto replaced = replace_pod(session, *node); !replaced)
       return output::fail(session.settings.output, run::Reason::not_ready, replaced.error().what);
   }
+
   for (const auto* node : broken)
     wait_until_healthy(session, node->name);
   return run::kSuccess;

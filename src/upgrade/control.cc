@@ -48,6 +48,7 @@ int send_and_confirm(const run::RunStore& store,
     const bool is_refused = sent.error().code == base::ErrorCode::refused;
     return output::fail(sent.error(), is_refused ? run::kUsageError : run::kInternalError);
   }
+
   switch (request) {
     case run::ControlRequest::pause:
       output::print_line(fmt::format("run {} will pause before the next node; resume it with: {}",
@@ -110,6 +111,7 @@ std::optional<int> review_rollback(Session& session,
     found = run::check_rollback(session.plan, state, {session.executors, *session.poller});
     if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   }
+
   const auto overview =
       output::overview_of_rollback(state, session.poller->latest(), settings.terminal());
   if (options.dry_run) {
@@ -150,6 +152,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   if (!options.run_options.deadline.empty() &&
       !duration_option("--deadline", options.run_options.deadline))
     return run::kUsageError;
+
   const auto store = settings.store();
   const auto run = find_run(store, options.run);
   if (!run) return output::fail(settings.output, run::Reason::usage_error, run.error().what);
@@ -157,6 +160,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   if (!events)
     return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
+
   if (events->empty()) {
     return output::fail(
         settings.output,
@@ -166,6 +170,7 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   }
   if ((state.question || state.hold) && store.is_active(*run))
     return answer_waiting_run(settings, state, options.run_options);
+
   const auto run_options = with_site(settings, options.run_options);
   if (!run_options) return run::kUsageError;
   if (has_next_hop(settings, state)) {
@@ -177,9 +182,11 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
                         state.succeeded() ? run::Reason::succeeded : run::Reason::usage_error,
                         fmt::format("run {} has already finished: {}", *run, state.message));
   }
+
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_tools(*plan)) return run::kUsageError;
+
   RunSummary summary;
   {  // the session stops polling at the end of this scope
     Session session(settings, *std::move(plan));
@@ -201,6 +208,7 @@ int send_or_execute(const Settings& settings,
   if (!events)
     return output::fail(settings.output, run::Reason::journal_failed, events.error().what);
   const auto state = run::fold(*events);
+
   const bool is_running = store.is_active(*run);
   const bool is_rollback = request == run::ControlRequest::rollback;
   if (is_rollback && !is_running && playbook::operation_of(state.steps).is_undone_by_new_run)
@@ -209,6 +217,7 @@ int send_or_execute(const Settings& settings,
   if (events->empty()) rejection = fmt::format("run {} stopped before its first step", *run);
   if (rejection) return output::fail(settings.output, run::Reason::usage_error, *rejection);
   if (is_running && !is_rollback) return send_and_confirm(store, state, request);
+
   auto plan = load_plan_of_run(store, state);
   if (!plan || !add_acceptances_of_file(settings, *plan, state)) return run::kUsageError;
   if (!has_required_tools(*plan)) return run::kUsageError;
@@ -217,11 +226,13 @@ int send_or_execute(const Settings& settings,
   if (!is_running && !options.dry_run) {
     if (const int exit_code = proxy.open(!is_rollback || options.yes)) return exit_code;
   }
+
   // Skip the confirmation for a run that was taken over, because the request only ends that run.
   if (is_rollback && (is_running || options.dry_run || !is_taken_over(session, state))) {
     if (const auto exit_code = review_rollback(session, state, options, is_running))
       return *exit_code;
   }
+
   // The run may have stopped during the confirmation prompt.
   if (is_running && store.holder()) return send_and_confirm(store, state, request);
   session.complete_releases();  // needed only if the temporary node was removed

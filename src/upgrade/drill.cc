@@ -44,6 +44,7 @@ std::vector<std::string> find_drill_obstacles(Session& session, const plan::Clus
                       node.version));
     }
   }
+
   if (auto* system = session.poller->system()) {
     if (const auto access = system->verify(); !access) obstacles.push_back(access.error().what);
   } else if (!playbook::can_give_access(session.plan, view)) {
@@ -114,6 +115,7 @@ int report_verdicts(output::Table table, const RunSummary& summary, const Settin
     ++row;
   }
   table.rows.erase(row, table.rows.end());
+
   if (settings.output == output::Output::text && !results.empty()) {
     output::print_line("");
     print_drill_table(table, settings);
@@ -135,10 +137,12 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
   const auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
   session->plan.probe.reset();  // no server is stopped
+
   const auto obstacles = find_drill_obstacles(*session, session->view());
   for (const auto& obstacle : obstacles)
     output::print_error(obstacle);
   if (!obstacles.empty()) return run::kRefused;
+
   auto applications = clients::list_applications(*session->poller, session->plan);
   if (!applications) return output::fail(applications.error(), run::kRefused);
   if (const auto excluded = exclude_applications(*applications, options.exclude); !excluded)
@@ -147,6 +151,7 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
     output::print_error("nothing to test: no application is connected, or all are excluded");
     return run::kRefused;
   }
+
   output::Table table{.heads = {"APPLICATION", "LIBRARY", "CONNECTIONS"}, .rows = {}};
   for (const auto& [application, connections] : *applications)
     table.rows.push_back(
@@ -157,11 +162,13 @@ int run_drill(const Settings& settings, const DrillOptions& options) {
       .playbook = "drill",
       .command = "drill",
       .verified = "drill completed; each step shows the result for one application"};
+
   if (options.dry_run || !options.yes) print_drill_table(table, settings);
   if (options.dry_run) {
     if (settings.output != output::Output::text) output::print_line(to_json(new_run.steps).dump());
     return run::kSuccess;
   }
+
   const auto* question =
       "A client that does not reconnect stays offline. Close one connection per application?";
   if (const int code = options.yes ? run::kSuccess : output::ask_to_confirm(question)) return code;

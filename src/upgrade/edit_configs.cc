@@ -54,6 +54,7 @@ base::Result<config::FilesByNode> fetch_config_files(const Session& session) {
       return base::Error(base::ErrorCode::invalid, node.name + " is running without a config file");
     nodes.push_back(&node);
   }
+
   const platform::FactCacheScope look;
   config::FilesByNode files;
   std::mutex mutex;
@@ -106,10 +107,12 @@ int with_edited_configs(Session& session, const std::function<int()>& apply) {
   const auto fail = [&](const base::Error& error) {
     return output::fail(session.settings.output, run::Reason::usage_error, "--edit: " + error.what);
   };
+
   const auto directory = draft_directory(session);
   const auto current = fetch_config_files(session);
   const auto copies = current ? open_draft(directory, *current) : current.error();
   if (!copies) return fail(copies.error());
+
   const auto edited = run_editor(*copies);
   int exit_code = edited ? run::kSuccess : fail(edited.error());
   const bool has_edit = config::compare_draft(directory, *current) != config::DraftState::unchanged;
@@ -118,6 +121,7 @@ int with_edited_configs(Session& session, const std::function<int()>& apply) {
     session.source.files.path = directory;
     exit_code = apply();
   }
+
   if (!config::is_draft(directory)) return exit_code;
   if (is_draft_in_use(session.settings.store(), directory)) {
     output::print_error("your edit is kept until the run completes or is rolled back");

@@ -119,6 +119,7 @@ run::RunnerOptions runner_options(Session& session,
   result.user = base::user_at_host();
   result.lease = lease_options(active_run.run, options.take_over);
   result.signal = session.settings.graceful();
+
   result.pending_request = [store = active_run.store, run = active_run.run] {
     return store.pending_request(run);
   };
@@ -126,6 +127,7 @@ run::RunnerOptions runner_options(Session& session,
                              run = active_run.run](std::uint64_t question) {
     return store.pending_approval(run, question);
   };
+
   result.loss = [&traffic](run::Count count) { return traffic.loss(count); };
   result.count_lost_messages = [&traffic] { return traffic.current_result().handover.lost; };
   result.find_outdated_servers = [&session] {
@@ -136,7 +138,7 @@ run::RunnerOptions runner_options(Session& session,
 }
 
 // Returns the path as a shell user would type it.
-std::string abbreviated(const run::fs::path& file) {
+std::string abbreviate_home(const run::fs::path& file) {
   const auto home = base::environment_variable("HOME") + "/";
   const auto path = file.string();
   return home.size() > 2 && path.starts_with(home) ? "~/" + path.substr(home.size()) : path;
@@ -168,7 +170,7 @@ run::Reason report_outcome(Session& session,
   report_stopped_server(session, state);
   if (settings.output == output::Output::text) {
     output::print(output::next_steps_text(
-        state, abbreviated(active_run.store.report_of(active_run.run)), settings.terminal()));
+        state, abbreviate_home(active_run.store.report_of(active_run.run)), settings.terminal()));
   }
   return reason;
 }
@@ -201,11 +203,13 @@ std::unique_ptr<base::Thread> start_view(const Session& session,
         if (const auto sent = run::send_request(store, run, answer, base::user_at_host()); !sent)
           output::print_error(sent.error().what);
       });
+
   // A read error can be ignored here: follow() reads the same lines again and reports it.
   if (const auto earlier = reader.read()) {
     for (const auto& event : *earlier)
       view.add(event);
   }
+
   return std::make_unique<base::Thread>(
       [reader = std::move(reader),
        view = std::make_shared<output::RunView>(std::move(view)),
@@ -266,13 +270,13 @@ std::vector<actions::Action> actions_for(const RunOptions& options) {
   return actions;
 }
 
-run::WaitAtGate wait_with(gates::GateWaiter& waiter) {
+run::WaitAtGate make_gate_callback(gates::GateWaiter& waiter) {
   return [&waiter](const gates::GateRequest& request) {
     return waiter.wait(request).status(*request.step.gate);
   };
 }
 
-auto observe_with(Session& session) {
+auto make_node_observer(Session& session) {
   return [&session](const run::RunState& state, const std::string& node) {
     return run::observe_node(session.plan, state, node, {session.executors, *session.poller});
   };
@@ -328,7 +332,7 @@ Result<StartedProbe> start_probe(Session& session,
 
 using Start = std::function<Result<run::Outcome>(run::Runner&)>;
 
-// Steps, and the operation of the runner that executes them.
+// The steps of a run, and the callback that starts the runner on them.
 struct Execution {
   const playbook::Steps& steps;
   const Start& start;
@@ -364,8 +368,8 @@ RunSummary run_steps(Session& session,
                              .lease_executors = lease_executors,
                              .poller = *session.poller,
                              .clock = *session.clock,
-                             .wait_at_gate = wait_with(waiter),
-                             .observe = observe_with(session)};
+                             .wait_at_gate = make_gate_callback(waiter),
+                             .observe = make_node_observer(session)};
 
   auto runner_settings = runner_options(session, active_run, stops, traffic, options);
   if (probe->is_missing)
@@ -458,6 +462,7 @@ std::optional<base::nanoseconds> duration_option(const std::string& name, const 
 RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions& options) {
   auto active_run = acquire_state_lock(session.settings, new_run.command);
   if (!active_run) return fail_to_lock(session.settings, active_run.error());
+
   // Pins the checksum of the binary: the file may be replaced before the last node is upgraded.
   auto& release = session.plan.release;
   if (release.sha256.empty()) {
@@ -467,6 +472,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
   const auto reusable = session.plan;
   if (new_run.kept_online) session.plan.policy.jetstream.keep_online = new_run.kept_online;
   const auto text = plan::write_plan(session.plan);
+
   const auto create_journal = [&]() -> Result<run::Journal> {
     active_run->run = TRY(active_run->store.add(session.plan.cluster, session.clock->wall()));
     TRY(base::write_file(active_run->store.plan_of(active_run->run), text, base::FileMode::secret));
@@ -490,6 +496,7 @@ RunSummary execute_run(Session& session, const NewRun& new_run, const RunOptions
     remove_run(*active_run);
     return fail_to_start(session.settings, run::Reason::internal_error, journal.error().what);
   }
+
   const Start start = [&](run::Runner& runner) {
     return runner.begin(first_event(session, new_run, text), new_run.findings);
   };

@@ -27,7 +27,7 @@ namespace {
 using Events = std::vector<run::Event>;
 
 // Returns the events of the requested run, or an exit code.
-std::variant<Events, int> events_of(const Settings& settings, const std::string& run_id) {
+std::variant<Events, int> load_run_events(const Settings& settings, const std::string& run_id) {
   const auto store = settings.store();
   const auto run = store.find(run_id);
   if (!run) return output::fail(run.error(), run::kUsageError);
@@ -40,6 +40,7 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
   const auto events = run::load_journal(store.journal_of(run));
   if (!events) return {run, "", "", "", events.error().what};
   if (events->empty()) return {run, "", "", "-", "stopped before its first step"};
+
   const auto state = run::fold(*events);
   const auto holder = state.reason ? std::nullopt : store.holder();
   const bool is_running = holder && holder->run == run;
@@ -60,7 +61,7 @@ std::vector<std::string> make_row(const run::RunStore& store, const std::string&
                              run::command_line(state.state_dir, {"resume", run})};
 }
 
-int write_to(const std::string& file, const std::string& text) {
+int write_report_file(const std::string& file, const std::string& text) {
   if (auto written = base::write_file(file, base::printable(text)); !written)
     return output::fail(written.error(), run::kInternalError);
   return run::kSuccess;
@@ -74,12 +75,14 @@ int list_runs(const Settings& settings) {
   table.heads = {"RUN", "COMMAND", "STEPS", "EXIT", "RESULT"};
   for (const auto& run : store.runs())
     table.rows.push_back(make_row(store, run));
+
   if (settings.output == output::Output::text) {
     const auto terminal = settings.terminal();
     for (const auto& line : format_table(table, terminal))
       output::print_line(line);
     return run::kSuccess;
   }
+
   auto list = base::Json::array();
   for (const auto& row : table.rows) {
     auto json = base::Json::object();
@@ -92,19 +95,22 @@ int list_runs(const Settings& settings) {
 }
 
 int show_report(const Settings& settings, const ReportOptions& options) {
-  const auto found = events_of(settings, options.run);
+  const auto found = load_run_events(settings, options.run);
   if (const auto* code = std::get_if<int>(&found)) return *code;
   const auto& events = std::get<Events>(found);
+
   int written = run::kSuccess;
-  if (!options.html.empty()) written = write_to(options.html, web::html_report(events));
+  if (!options.html.empty()) written = write_report_file(options.html, web::html_report(events));
   if (!options.junit.empty()) {
     const auto title = "upgrade of " + run::fold(events).cluster;
-    written = std::max(written, write_to(options.junit, output::junit_report(events, title)));
+    written =
+        std::max(written, write_report_file(options.junit, output::junit_report(events, title)));
   }
   if (!options.web.address.empty() && written == run::kSuccess)
     return serve_report(
         settings, options.web, events.empty() ? "" : events.front().run, options.run.empty());
   if (!options.html.empty() || !options.junit.empty()) return written;
+
   if (settings.output == output::Output::text) {
     output::print(output::text_report(events, settings.terminal().width));
   } else {
@@ -120,6 +126,7 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
   run::JournalReader reader(store.journal_of(*run));
   const auto events = reader.read();
   if (!events) return output::fail(events.error(), run::kInternalError);
+
   auto terminal = settings.terminal();
   terminal.smart = terminal.smart && options.follow;  // otherwise waits print as plain lines
   const bool is_text = settings.output == output::Output::text;
@@ -128,6 +135,7 @@ int show_journal(const Settings& settings, const JournalOptions& options) {
   for (const auto& event : *events)
     view.show(event);
   if (!options.follow) return run::kSuccess;
+
   const auto is_active = [&] {
     const auto holder = store.holder();
     return holder && (holder->run == *run || holder->run.empty());  // empty: it is still starting

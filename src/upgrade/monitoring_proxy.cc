@@ -40,6 +40,7 @@ base::Result<void> start_monitoring_proxy(Session& session) {
   constexpr auto kRouteTimeout = std::chrono::seconds(10);
   TRY(apply_to_temp_node(session, "remove-temp-node"));  // a leftover node may use other ports
   TRY(apply_to_temp_node(session, "add-temp-node"));
+
   const auto& nodes = session.plan.nodes;
   std::ptrdiff_t seen = 0;
   const auto sees_all = [&] {
@@ -68,6 +69,7 @@ MonitoringProxy::~MonitoringProxy() {
 
 int MonitoringProxy::open(bool is_confirmed) {
   if (!needs_monitoring_proxy(session_)) return run::kSuccess;
+
   const auto reason = name_unmonitored_members(session_.plan) + " no monitoring port.";
   if (is_confirmed) {
     output::print_error(reason + " Adding a temporary node for monitoring.");
@@ -75,6 +77,7 @@ int MonitoringProxy::open(bool is_confirmed) {
                  output::ask_to_confirm(reason + " Add a temporary node for monitoring?")) {
     return exit_code;
   }
+
   if (!session_.complete_releases()) return run::kRefused;
   removes_node_ = true;
   const auto started = start_monitoring_proxy(session_);

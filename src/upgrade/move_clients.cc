@@ -48,6 +48,7 @@ int drain_node(const Settings& settings, const MoveOptions& options) {
     return run::kUsageError;
   }
   if (!can_get_system_account(*session)) return run::kRefused;
+
   playbook::Step step{.id = options.node + "/drain",
                       .action = "drain",
                       .node = options.node,
@@ -61,6 +62,7 @@ int rebalance_clients(const Settings& settings, const MoveOptions& options) {
   const auto [session, failure] = open_session(settings, options.source);
   if (!session) return failure;
   if (!can_get_system_account(*session)) return run::kRefused;
+
   const playbook::Step step{.id = "cluster/rebalance-clients",
                             .action = "rebalance-clients",
                             .node = {},
@@ -68,6 +70,7 @@ int rebalance_clients(const Settings& settings, const MoveOptions& options) {
                             .gate = {}};
   const int code = run_step(*session, step, "rebalance finished");
   if (code != run::kSuccess) return code;
+
   session->poller->fetch(cluster::Freshness::health());
   for (const auto& cluster : session->plan.clusters()) {
     const auto load = clients::clients_by_node(*session->poller, session->plan, cluster);

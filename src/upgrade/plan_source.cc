@@ -57,19 +57,21 @@ const findings::Kind kMemberDown(
          "it.\n\nIf the server has left the cluster permanently, omit its host, and remove it from "
          "JetStream with `natsctl repair --remove-peer NAME`."});
 
-std::string as_sentence(std::string text) {
+std::string with_final_period(std::string text) {
   return text.ends_with('.') ? text : text += '.';
 }
 
 // Prints an error as a usage error, or as one finding per line.
-LoadedPlan refuse(const Settings& settings, const findings::Kind& kind, const base::Error& error) {
+LoadedPlan report_load_error(const Settings& settings,
+                             const findings::Kind& kind,
+                             const base::Error& error) {
   if (const int exit_code = output::fail_if_interrupted(settings.output))
     return {.exit_code = exit_code};
   if (error.code == base::ErrorCode::invalid)
     return {.exit_code = output::fail(error, run::kUsageError)};
   findings::Findings found;
   for (const auto& line : base::split(error.what, '\n'))
-    found.push_back(kind.at({}, as_sentence(line)));
+    found.push_back(kind.at({}, with_final_period(line)));
   return {.exit_code = print_verdict(settings, found, {})};
 }
 
@@ -78,7 +80,7 @@ bool url_has_credentials(const std::string& location) {
   return url && url->has_user;
 }
 
-base::Error mistake(std::string what) {
+base::Error invalid_usage(std::string what) {
   return {base::ErrorCode::invalid, std::move(what)};
 }
 
@@ -92,15 +94,15 @@ base::Result<std::string> version_named_by(const PlanSource& source,
     const auto version = release::version_of(fs::absolute(source.binary), download.sha256);
     if (version) return *version;
     if (version.error().code == base::ErrorCode::refused)
-      return mistake("--binary: " + version.error().what +
-                     "; if the binary is a different release, specify its version with --to");
-    return mistake(
+      return invalid_usage("--binary: " + version.error().what +
+                           "; if the binary is a different release, specify its version with --to");
+    return invalid_usage(
         fmt::format("--binary: {}; if the binary is built for a different architecture, specify "
                     "its version with --to",
                     version.error().what));
   }
   if (auto version = plan::version_of_image(source.image); !version.empty()) return version;
-  return mistake(fmt::format(
+  return invalid_usage(fmt::format(
       "--image {}: the tag is not a full version; specify the version with --to", source.image));
 }
 
@@ -120,6 +122,7 @@ base::Result<plan::Release> release_named_by(const PlanSource& source, plan::Rel
                  .mirror = download.mirror};
     }
   }
+
   if (source.via.empty()) return release;
   release.via.emplace();
   if (source.via == std::vector<std::string>{"none"}) return release;
@@ -146,6 +149,7 @@ LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, Na
                         "file or discovery options");
     return {.exit_code = run::kUsageError};
   }
+
   base::Problems problems;
   // The plan's own binary is not needed if the options replace it.
   const bool checks_files = files == NamedFiles::checked && !source.names_release();
@@ -158,8 +162,9 @@ LoadedPlan read_plan_file(const Settings& settings, const PlanSource& source, Na
   print_problems(problems);
   if (!plan || !has_known_ids(plan->policy.accept, file + ": policy.accept"))
     return {.exit_code = run::kUsageError};
+
   auto release = release_named_by(source, plan->release);
-  if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
+  if (!release) return report_load_error(settings, release::kReleaseUnavailable, release.error());
   plan->release = *std::move(release);
   if (!plan->temp_node) plan::place_temp_node(*plan);
   return {.plan = std::move(plan)};
@@ -174,6 +179,7 @@ void move_into_own_directory(plan::Plan& plan) {
   auto name = fmt::format("{}-{}", plan.cluster.empty() ? "cluster" : plan.cluster, port);
   std::ranges::replace_if(
       name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '-');
+
   const auto parent = plan.file.parent_path();
   const auto move = [&](fs::path& path) {
     const auto inside = path.lexically_relative(parent);
@@ -186,7 +192,7 @@ void move_into_own_directory(plan::Plan& plan) {
 }
 
 // Reads a discovered plan from its text, so that it passes the same validation as a file.
-LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
+LoadedPlan validate_discovered_plan(const Settings& settings, const plan::Plan& discovered) {
   findings::Findings found;
   for (const auto& node : discovered.nodes) {
     if (plan::is_node_name(node.name)) continue;
@@ -197,6 +203,7 @@ LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
         "a digit."));
   }
   if (!found.empty()) return {.exit_code = print_verdict(settings, found, {})};
+
   base::Problems problems;
   auto plan = plan::parse_plan(discovered.file, plan::write_plan(discovered), problems);
   if (plan) {
@@ -204,10 +211,11 @@ LoadedPlan validate(const Settings& settings, const plan::Plan& discovered) {
       node.line = 0;
     return {.plan = std::move(plan)};
   }
+
   for (const auto& problem : problems) {
     found.push_back(
         kClusterNotFound.at({},
-                            as_sentence("The plan is incomplete: " + problem.what),
+                            with_final_period("The plan is incomplete: " + problem.what),
                             "Save the plan with --save plan.yaml, and fill in the missing parts."));
   }
   return {.exit_code = print_verdict(settings, found, {})};
@@ -221,7 +229,7 @@ int select_members(plan::Plan& plan, const std::vector<std::string>& only) {
     if (plan.is_member(name)) continue;
     const auto what = fmt::format(
         "--only: unknown server {}; the servers are {}", name, base::join(members, ", "));
-    return output::fail(mistake(what), run::kUsageError);
+    return output::fail(invalid_usage(what), run::kUsageError);
   }
   plan.only = only;
   return run::kSuccess;
@@ -271,7 +279,8 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   if (const auto found = platform::check_required_tools(source.search); !found)
     return {.exit_code = output::fail(found.error(), run::kUsageError)};
   const auto release = release_named_by(source, {});
-  if (!release) return refuse(settings, release::kReleaseUnavailable, release.error());
+  if (!release) return report_load_error(settings, release::kReleaseUnavailable, release.error());
+
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   const platform::FactCacheScope look;
   auto discovered = discover::discover_cluster({.urls = source.locations,
@@ -285,12 +294,13 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
                                                 .purpose = source.purpose,
                                                 .leaving = source.replacement.leaving});
   if (!discovered) {
-    auto refused = refuse(settings, kClusterNotFound, discovered.error());
+    auto refused = report_load_error(settings, kClusterNotFound, discovered.error());
     if (refused.exit_code == run::kRefused) mention_unfinished_run(settings);
     return refused;
   }
   if (const int exit_code = output::fail_if_interrupted(settings.output))
     return {.exit_code = exit_code};
+
   for (const auto& note : discovered->notes)
     output::print_error(note);
   const auto departing = operation_for(source.playbook).departing(source);
@@ -306,6 +316,7 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   }
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};
+
   discovered->plan.release.via = release->via;
   // Omit the running binary from a saved plan, because it would conflict with the version that the
   // operator enters. Keep it for unmonitored servers, which natsctl cannot check without a binary.
@@ -337,6 +348,7 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   auto loaded =
       is_file ? read_plan_file(settings, source, files) : discover_plan(settings, source, file);
   if (!loaded.plan) return loaded;
+
   const auto uses_images = [](const plan::Node& node) {
     return platform::traits_of(node.executor).uses_images;
   };
@@ -344,6 +356,7 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     output::print_error("--image: none of these servers runs in a container; use --to or --binary");
     return {.exit_code = run::kUsageError};
   }
+
   if (auto streams = source.keep_online; !streams.empty()) {
     if (streams == std::vector<std::string>{"all"}) streams = {"*"};
     if (streams == std::vector<std::string>{"none"}) streams.clear();
@@ -351,6 +364,7 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
   }
   const auto prepared = operation_for(source.playbook).prepare_plan(*loaded.plan, source);
   if (!prepared) return {.exit_code = output::fail(prepared.error(), run::kUsageError)};
+
   auto playbook = is_file || source.names_release() ? loaded.plan->policy.playbook : "restart";
   if (!source.playbook.empty())
     playbook = plan::resolve_playbook(source.playbook, fs::absolute("."));
@@ -363,9 +377,10 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     loaded.plan = std::move(saved.plan);
   }
   loaded.plan->policy.playbook = playbook;
+
   if (is_file || is_saved) return loaded;
   move_into_own_directory(*loaded.plan);
-  auto valid = validate(settings, *loaded.plan);
+  auto valid = validate_discovered_plan(settings, *loaded.plan);
   valid.down = std::move(loaded.down);
   return valid;
 }

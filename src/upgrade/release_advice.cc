@@ -58,10 +58,12 @@ std::string advice_text(const rules::Advice& advice, const Settings& settings) {
   const auto row = [&](std::string_view word, const std::string& text) {
     return text.empty() ? "" : output::wrap_after(label(word), text, terminal.width);
   };
+
   auto text = row("support", describe_support(advice)) + row("defects", advice.defects);
   std::string_view word = "security";
   for (const auto& line : describe_advisories(advice, settings.verbose))
     text += row(std::exchange(word, ""), line);
+
   const auto& reviewed = rules::built_in_rules().reviewed;
   if (!advice.recommended)
     return text + row("upgrade", "Not needed, according to natsctl's catalog (" + reviewed + ").");

@@ -75,6 +75,7 @@ rules::Hops computed_hops(const plan::Release& target,
   const auto& catalog = rules::built_in_rules();
   const auto recommended = rules::recommended_hops(catalog, facts);
   if (recommended.empty()) return {};
+
   const auto listed = candidates_for(target);
   auto cause = listed ? "not on the download mirror" : listed.error().what;
   auto hops = listed ? rules::hops_among(catalog, facts, *listed) : rules::Hops();
@@ -83,6 +84,7 @@ rules::Hops computed_hops(const plan::Release& target,
     if (fails) cause = fmt::format("pass --via {} to see why", hop.text());
     return fails;
   });
+
   std::vector<std::string> omitted;
   for (const auto& hop : recommended) {
     if (std::ranges::count(hops, rules::series_number(hop), rules::series_number) == 0)
@@ -105,12 +107,14 @@ ReleasePath choose_path(const plan::Plan& plan,
   for (const auto& hop : hops)
     path.releases.push_back(release_of_hop(hop, target));
   path.releases.push_back(target);
+
   if (const auto running = rules::running_releases(facts);
       !running.empty() && rules::has_clustered_jetstream(facts)) {
     auto previous = running.begin()->text();
     for (const auto& hop : hops)
       path.pauses += rules::time_to_settle(std::exchange(previous, hop.text()), hop.text());
   }
+
   for (std::size_t i = 1; i < path.releases.size(); ++i) {
     const auto& release = path.releases[i];
     const auto hop = rules::facts_of_hop(facts, path.releases[i - 1].version, release.version);

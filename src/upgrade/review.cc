@@ -92,6 +92,7 @@ std::string findings_section(const Settings& settings,
   if (!findings::with_id(findings::blocking(found, accepted), cluster::kStreamDamaged.id).empty())
     text += repair_hint(settings);
   if (!text.empty()) text += "\n";
+
   std::vector<std::string> sentences;
   const auto notes = ids_with(findings::Severity::note, found).size();
   if (notes > 0 && !settings.verbose) {
@@ -104,9 +105,9 @@ std::string findings_section(const Settings& settings,
 }
 
 // Describes what must happen before the command can continue.
-std::string verdict_on(const findings::Findings& found,
-                       const findings::Findings& blocking,
-                       const Settings& settings) {
+std::string format_verdict(const findings::Findings& found,
+                           const findings::Findings& blocking,
+                           const Settings& settings) {
   const auto terminal = settings.terminal();
   if (const auto unseen = findings::with_id(found, kNotMonitored.id);
       blocking.empty() && !unseen.empty()) {
@@ -115,6 +116,7 @@ std::string verdict_on(const findings::Findings& found,
                         terminal.width);
   }
   if (blocking.empty()) return terminal.paint(output::Color::green, "preflight passed") + "\n";
+
   const auto errors = ids_with(findings::Severity::error, blocking);
   const auto risks = ids_with(findings::Severity::risk, blocking);
   if (!errors.empty()) {
@@ -123,6 +125,7 @@ std::string verdict_on(const findings::Findings& found,
                                       base::count_of(errors.size(), "error"))) +
            "\n";
   }
+
   auto arguments = settings.arguments;
   arguments.insert(arguments.end(), {"--accept", value_that_accepts(blocking, risks)});
   return fmt::format("Resolve {}, or accept {} with:\n  {}\n",
@@ -144,6 +147,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
       if (sample.refused) seen.erase(node);
     }
   };
+
   poll();
   session.clock->wait(kTimeBetweenSamples, session.settings.graceful());
   const auto is_calm = [&] {
@@ -154,6 +158,7 @@ cluster::Snapshot poll_between_elections(const Session& session) {
                {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
                .empty();
   };
+
   const base::ProgressScope progress(base::without_repeats(output::print_error));
   // However the wait ends, the checks report what the last poll shows.
   static_cast<void>(
@@ -164,9 +169,9 @@ cluster::Snapshot poll_between_elections(const Session& session) {
   return now;
 }
 
-ReleasePath path_of(const Session& session,
-                    const playbook::Playbook& playbook,
-                    const cluster::Snapshot& now) {
+ReleasePath choose_release_path(const Session& session,
+                                const playbook::Playbook& playbook,
+                                const cluster::Snapshot& now) {
   const auto& plan = session.plan;
   if (playbook.release != playbook::ReleaseChange::any) return {.releases = {plan.release}};
   const auto facts = checks::version_facts(plan, now, config::read_server_configs(plan));
@@ -217,6 +222,7 @@ bool has_reloaded(const Session& session, const std::string& name, base::Time de
   if (update == none || !varz().config_digest) return false;
   const auto wanted = config::digest_of_file({*session.plan.find(name), varz(), executor});
   if (!wanted || wanted->empty()) return false;
+
   const auto timeout = update == by_reloader
                            ? std::max<base::nanoseconds>(deadline - session.clock->now(), {})
                            : base::nanoseconds();
@@ -228,7 +234,7 @@ bool has_reloaded(const Session& session, const std::string& name, base::Time de
 
 // Determines which Pods still need a restart. A restart by an unfinished run counts only if the Pod
 // template has not changed since.
-void look_at_templates(const Session& session, plan::ClusterView& view) {
+void mark_up_to_date_pods(const Session& session, plan::ClusterView& view) {
   const auto reload_deadline = session.clock->now() + std::chrono::seconds(20);
   for (auto& [name, node] : view.nodes) {
     if (!node.has_template || !session.plan.is_member(name)) continue;
@@ -284,11 +290,13 @@ void omit_temp_node_that_cannot_run(Review& review,
       playbook::runs_temp_node(review.plan, view) ||
       plan::is_watched_through_temp_node(review.plan))
     return;
+
   auto errors = review.findings;
   std::erase_if(errors, [&](const findings::Finding& finding) {
     return finding.severity != findings::Severity::error || review.plan.is_member(finding.subject);
   });
   if (errors.empty()) return;
+
   auto without = review;
   without.plan.temp_node->use = plan::TempNode::Use::never;
   check_steps(without, session, playbook, view);
@@ -298,6 +306,7 @@ void omit_temp_node_that_cannot_run(Review& review,
            !base::contains(review.findings, finding);
   });
   if (errors.empty() || has_new_error) return;
+
   session.poller->remove(temp->node.name);
   review = std::move(without);
   review.preview.steps.temp_node = temp->node.name + " is not used because it cannot be started";
@@ -328,7 +337,7 @@ int ask_question(const Settings& settings, const Confirmation& confirmation, std
   if (!time || settings.output != output::Output::text || !output::can_ask())
     return output::ask_to_confirm(action + "?");
   output::print_line("Enter r to rehearse on a local copy first, which takes about " +
-                     playbook::about(*time) + ".");
+                     playbook::format_estimate(*time) + ".");
   return output::ask_to_confirm(action + "?", [&](std::string& question) {
     const auto result = confirmation.rehearse();
     const bool has_failed = result.reason == run::Reason::rehearsal_failed;
@@ -386,35 +395,40 @@ Review review_cluster(const Session& session,
   const auto now = poll_between_elections(session);
   platform::invalidate_cached_facts();
   const platform::FactCacheScope look;
-  const auto path = path_of(session, playbook, now);
+  const auto path = choose_release_path(session, playbook, now);
   const bool has_hops = path.releases.size() > 1;
   const auto succession = succession_of(unfinished.record, playbook);
+
   Review review{.plan = has_hops ? with_release(session.plan, path.releases.front()) : session.plan,
                 .playbook = playbook.name,
                 .now = has_hops ? poll_between_elections(session) : now,  // downloads take time
                 .path = path,
                 .predecessor = succession.taken_over,
                 .paused_run = succession.left_paused};
+
   const auto& plan = review.plan;
   const auto within_budget = select_within_budget(review);
   // The checks cannot see how much of the budget an unfinished run has used.
   if (within_budget && review.predecessor && !review.predecessor->scaled.empty())
     review.plan.policy.jetstream.keep_online = within_budget;
+
   auto view = cluster::observe(plan, review.now);
   if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
   if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
-    look_at_templates(session, view);
+    mark_up_to_date_pods(session, view);
   operation_for(playbook.name).examine(session, review, view);
   // This check queries every host, so run it only if the temporary node will take clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
     view.can_share_temp_node = config::can_share_temp_node(plan, config::read_server_configs(plan));
   if (playbook::has_many_clients(cluster::total_clients(review.now)))
     view.has_costly_authentication = config::has_costly_authentication(plan);
+
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
   review.plan.policy.jetstream.keep_online = session.plan.policy.jetstream.keep_online;
   if (within_budget) review.kept_online = review.subjects_of(checks::kStreamCopied);
   add_findings_of_path(review);
+
   // If another run is active, it may have caused these findings, and their remedies would disrupt
   // it.
   if (!unfinished.obstacle.empty()) review.findings.clear();
@@ -459,7 +473,7 @@ int print_verdict(const Settings& settings,
   const auto reason = blocking.empty() ? run::Reason::succeeded : run::Reason::findings;
   if (settings.output == output::Output::text) {
     output::print(findings_section(settings, found, accepted) +
-                  verdict_on(found, blocking, settings) +
+                  format_verdict(found, blocking, settings) +
                   (advice ? "\n" + advice_text(*advice, settings) : ""));
   } else {
     auto json = base::Json::object({{"reason", id_of(reason)},
@@ -478,11 +492,13 @@ int confirm(Session& session, const Confirmation& confirmation) {
   const auto open = findings::blocking(found, accepted);
   const bool is_text = settings.output == output::Output::text;
   if (is_text) output::print(confirmation.overview + "\n");
+
   // JSON output shows no risks before the prompt, so a confirmation cannot accept them.
   const bool can_accept = is_text && !confirmation.is_confirmed && output::can_ask();
   if (!ids_with(findings::Severity::error, open).empty() || (!open.empty() && !can_accept))
     return print_verdict(settings, found, accepted);
   if (is_text) output::print(findings_section(settings, found, accepted));
+
   // Skip the rehearsal if the confirmation prompt would then fail for lack of a terminal.
   if (confirmation.rehearse && !confirmation.time_of_rehearsal &&
       (confirmation.is_confirmed || output::can_ask())) {
@@ -494,6 +510,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
             ask_question(settings, confirmation, ids_with(findings::Severity::risk, open).size()))
       return exit_code;
   }
+
   for (const auto& risk : open)
     accepted.add(findings::entry_for(risk));
   gates::accept_streams_of_unhealthy_accounts(accepted, found, session.poller->latest());

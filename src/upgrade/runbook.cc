@@ -56,6 +56,7 @@ std::vector<std::string> options_for_later_commands(const Settings& settings) {
       {"--system-password-file", system.password.file},
       {"--system-creds", system.creds},
       {"--system-nkey", system.nkey.file}};
+
   std::vector<std::string> words;
   for (const auto& [option, value] : all) {
     if (!value.empty()) words.insert(words.end(), {option, value});
@@ -87,10 +88,12 @@ void select_streams(actions::Manual& manual, Session& session) {
                             .hosts = {},
                             .executors = session.executors,
                             .poller = session.poller.get()};
+
   const auto planned = checks::planned_replicas(input);
   for (const auto& [key, obstacle] : planned.obstacles) {
     if (obstacle.empty()) manual.scaled[key] = manual.groups.at(key);
   }
+
   const auto& steps = manual.steps.list;
   if (std::ranges::find(steps, "lead-work-queues", &playbook::Step::action) == steps.end()) return;
   checks::PlannedAccess access(input);
@@ -109,7 +112,7 @@ bool needs_more_access(const actions::Manual& manual, const Session& session) {
 }
 
 // Returns "INFO" for "$JS.API.STREAM.INFO.ORDERS" and that stream; empty for a subject about another group.
-std::string verb_of(const std::string& subject, const cluster::RaftGroupView& group) {
+std::string parse_api_verb(const std::string& subject, const cluster::RaftGroupView& group) {
   const bool is_stream = group.consumer.empty();
   const std::string prefix = is_stream ? "$JS.API.STREAM." : "$JS.API.CONSUMER.";
   const auto suffix = "." + group.stream + (is_stream ? "" : "." + group.consumer);
@@ -121,11 +124,12 @@ std::string verb_of(const std::string& subject, const cluster::RaftGroupView& gr
 
 base::Result<base::Json> request_about_group(Session& session, const StreamRequest& request) {
   const auto payload = request.data.empty() ? base::Json() : TRY(base::Json::parse(request.data));
+
   const auto now = session.poller->fetch();
   auto groups = cluster::raft_groups(now);
   std::erase_if(groups, [&](const auto& entry) {
     return entry.second.account != request.account ||
-           verb_of(request.subject, entry.second).empty();
+           parse_api_verb(request.subject, entry.second).empty();
   });
   if (groups.size() != 1) {
     return base::Error(base::ErrorCode::not_found,
@@ -134,11 +138,12 @@ base::Result<base::Json> request_about_group(Session& session, const StreamReque
                                    request.account,
                                    groups.empty() ? "no" : "more than one"));
   }
+
   const auto& group = groups.begin()->second;
   cluster::StreamAccess access(session.plan, *session.poller);
   // Without access, a stream of the same name in another account might respond.
   TRY(access.check(group));
-  return TRY(access.api(group))->request(group, verb_of(request.subject, group), payload);
+  return TRY(access.api(group))->request(group, parse_api_verb(request.subject, group), payload);
 }
 
 }  // namespace
@@ -148,11 +153,13 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   if (!opened) return failure;
   const auto playbook = load_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
+
   const auto review = review_cluster(*opened, *playbook);
   auto session = opened->with(review.plan);
   if (!session.complete_releases()) return run::kRefused;
   auto plan = session.plan;
   if (!session.has_plan_file) plan.file = kSavedPlan;
+
   const auto& steps = review.preview.steps;
   actions::Manual manual{.plan = plan,
                          .steps = steps,
@@ -168,6 +175,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   select_streams(manual, session);
   const bool needs_access = needs_more_access(manual, session);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
+
   const auto versions = versions_of(review.path);
   const auto functions = actions::stream_functions(manual);
   const auto commands = [&](const playbook::Step& step) {
@@ -182,6 +190,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   };
   const bool saves_plan =
       !session.has_plan_file && (!functions.empty() || std::ranges::any_of(steps.list, names_plan));
+
   output::print(
       playbook::to_runbook({.plan = plan,
                             .playbook = *playbook,

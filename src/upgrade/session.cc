@@ -45,10 +45,12 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
     override_auth(*plan.system_auth, settings.system);
   }
   plan.policy.accept.add_all(settings.accept.entries);
+
   const auto& tls = plan.auth.empty() && plan.system_auth ? *plan.system_auth : plan.auth;
   poller = std::make_shared<cluster::Poller>(*clock, cluster::system_settings(plan), tls);
   poller->keep_samples_for(
       std::min<base::nanoseconds>(plan.policy.gates.stable_for, std::chrono::minutes(1)));
+
   for (const auto& node : plan.nodes) {
     executors[node.name] = platform::make_executor(node);
     poller->add(node);
@@ -56,6 +58,7 @@ Session::Session(const Settings& options, plan::Plan initial_plan)
   for (const auto& node : plan.excluded_nodes)
     poller->add(node);
   operation_for(plan.policy.playbook).prepare_session(*this);
+
   if (!plan.temp_node) return;
   const auto& temp = plan.temp_node->node;
   executors[temp.name] = platform::make_executor(temp);

@@ -57,7 +57,7 @@ std::vector<std::string> shown_servers(const Session& session, const cluster::Sn
   return servers;
 }
 
-output::Notes notes_of(const Session& session, const cluster::Snapshot& snapshot) {
+output::Notes server_role_notes(const Session& session, const cluster::Snapshot& snapshot) {
   output::Notes notes;
   if (const auto& temp = session.plan.temp_node;
       temp && base::contains(shown_servers(session, snapshot), temp->node.name))
@@ -67,7 +67,7 @@ output::Notes notes_of(const Session& session, const cluster::Snapshot& snapshot
   return notes;
 }
 
-output::Drains drains_of(const Session& session, const cluster::Snapshot& snapshot) {
+output::Drains estimate_drain_times(const Session& session, const cluster::Snapshot& snapshot) {
   output::Drains drains;
   const auto& drain = session.plan.policy.drain;
   const bool has_access = session.poller->system() != nullptr;
@@ -82,7 +82,7 @@ output::Drains drains_of(const Session& session, const cluster::Snapshot& snapsh
         drain,
         in_batches ? playbook::DrainMethod::batches : playbook::DrainMethod::lame_duck_mode,
         cluster::client_count(sample));
-    drains[node] = playbook::about(duration) + (in_batches ? " in batches" : "");
+    drains[node] = playbook::format_estimate(duration) + (in_batches ? " in batches" : "");
   }
   return drains;
 }
@@ -110,6 +110,7 @@ class LiveRun {
       reader_.emplace(store.journal_of(holder->run));
       state_ = {};
     }
+
     const auto events = reader_->read();
     if (!events) return {};
     for (const auto& event : *events) {
@@ -117,6 +118,7 @@ class LiveRun {
       if (!event.step.empty())
         progress_ = event.is<run::StepWaiting>() ? event.step + ": " + event.text : "";
     }
+
     auto wait = run::describe_wait(state_);
     if (wait.empty() && state_.current) wait = progress_;
     const auto& cluster = session_.plan.cluster;
@@ -162,11 +164,12 @@ int print_status(Session session, LiveRun& live_run) {
   const auto comparison = cluster::compare_streams(*session.poller);
   const auto damage = cluster::to_findings({.damages = comparison.damages});
   const auto servers = shown_servers(session, snapshot);
-  const auto drains = drains_of(session, snapshot);
+  const auto drains = estimate_drain_times(session, snapshot);
   const auto wait = describe_wait(live_run, snapshot);
   const auto unfinished = read_unfinished_run(session);
   const auto controller =
       session.executors.at(session.plan.nodes.front().name)->describe_controller();
+
   if (session.settings.output != output::Output::text) {
     auto json = output::cluster_json(servers, snapshot, drains);
     if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
@@ -179,10 +182,10 @@ int print_status(Session session, LiveRun& live_run) {
                                                                        : json.dump());
   } else {
     const auto terminal = session.settings.terminal();
-    for (const auto& line :
-         format_table(output::cluster_table(
-                          servers, snapshot, notes_of(session, snapshot), terminal, drains),
-                      terminal))
+    for (const auto& line : format_table(
+             output::cluster_table(
+                 servers, snapshot, server_role_notes(session, snapshot), terminal, drains),
+             terminal))
       output::print_line(line);
     if (const auto line = output::jetstream_line(snapshot); !line.empty()) output::print_line(line);
     if (!controller.empty()) output::print(output::wrap(controller, terminal.width));
@@ -205,6 +208,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     } while (session.clock->wait(interval, session.settings.graceful()));
     return code;
   }
+
   output::LinePrinter printer(output::console().out(), session.settings.terminal());
   auto snapshot = session.poller->fetch();
   bool first = true;
@@ -215,12 +219,13 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
       snapshot =
           interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->latest();
     }
+
     snapshot = with_down_members(session, std::move(snapshot));
     const auto table = output::cluster_table(shown_servers(session, snapshot),
                                              snapshot,
-                                             notes_of(session, snapshot),
+                                             server_role_notes(session, snapshot),
                                              printer.terminal(),
-                                             drains_of(session, snapshot));
+                                             estimate_drain_times(session, snapshot));
     auto lines = format_table(table, printer.terminal());
     if (auto line = output::jetstream_line(snapshot); !line.empty())
       lines.push_back(std::move(line));
@@ -228,6 +233,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
              output::wrap(describe_wait(live_run, snapshot), printer.terminal().width - 1), '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
     }
+
     if (printer.terminal().smart) {
       printer.show(lines);
     } else {

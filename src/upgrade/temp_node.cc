@@ -34,7 +34,7 @@ playbook::Step removal_step(const plan::Plan& plan) {
   return step;
 }
 
-// Returns the step that adds the node.
+// Returns the step that adds the temporary node.
 playbook::Steps addition_steps(const plan::Plan& plan) {
   playbook::Gate gate;
   gate.name = "temp-node-joined";
@@ -71,6 +71,7 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
     return run::kUsageError;
   }
   if (add && !session->complete_releases()) return run::kRefused;
+
   NewRun new_run;
   new_run.playbook = add ? "add-temp-node" : "remove-temp-node";
   new_run.command = new_run.playbook;

@@ -137,6 +137,7 @@ int complete_last_restart(Session& session,
       fmt::format("{} is down; it was being restarted by {}", node, describe_run(record)));
   if (const int exit_code = yes ? run::kSuccess : output::ask_to_confirm("Start " + node + "?"))
     return exit_code;
+
   NewRun start;
   start.playbook = start.command = "restart-node";
   start.verified = node + " is running again";
@@ -180,6 +181,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
                                    const plan::Plan& plan,
                                    const playbook::Playbook& playbook) {
   if (!status.obstacle.empty()) return {kRunInProgress.at("", as_sentence(status.obstacle))};
+
   const auto record = succession_of(status.record, playbook).taken_over;
   const bool is_other = record && record->playbook != playbook.name;
   if (is_other && record->paused_run) {
@@ -195,6 +197,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
         fmt::format("Repeat that run's command, or ask {} to end it with natsctl abort.",
                     record->user))};
   }
+
   if (record && !record->failed_step.empty()) {
     return {kUnfinishedRun.at(
         record->run,
@@ -203,6 +206,7 @@ findings::Findings check_take_over(const run::Leases::Status& status,
             "See the run's report for the cause. User {} can continue the run with natsctl resume.",
             record->user))};
   }
+
   if (!record || record->node_in_progress.empty()) return {};
   const bool is_member = plan.is_member(record->node_in_progress);
   const bool has_begun = record->server_ids.contains(record->node_in_progress);

@@ -58,7 +58,7 @@ findings::Findings check_deadline(const Review& review, const RunOptions& option
   if (!deadline || path.pauses == base::nanoseconds() || needed <= *deadline) return {};
   return {kShortDeadline.at({},
                             fmt::format("The upgrade takes about {}, but the deadline is {}.",
-                                        playbook::about(needed),
+                                        playbook::format_estimate(needed),
                                         base::format_duration(*deadline)),
                             "Set a longer --deadline.")};
 }
@@ -86,7 +86,7 @@ RunSummary execute_after_previous(Session& session, NewRun new_run, const RunOpt
 }
 
 // Returns the final target release with its upgrade path, or nullopt if this is the last hop.
-std::optional<plan::Release> target_of(const ReleasePath& path) {
+std::optional<plan::Release> final_target_release(const ReleasePath& path) {
   if (path.releases.size() == 1) return std::nullopt;
   auto target = path.releases.back();
   target.via = versions_of(path);
@@ -165,10 +165,10 @@ struct Consent {
 };
 
 // Adds the risks that the operator accepts to the session's plan. Returns 0 to continue.
-int ask(Session& session,
-        const playbook::Playbook& playbook,
-        const Review& review,
-        const Consent& consent) {
+int confirm_review(Session& session,
+                   const playbook::Playbook& playbook,
+                   const Review& review,
+                   const Consent& consent) {
   const auto& operation = operation_for(review);
   const bool changes = changes_anything(review.preview.steps);
   const bool needs_answer = changes || review.predecessor ||
@@ -184,7 +184,7 @@ int ask(Session& session,
   return confirm(session, confirmation);
 }
 
-NewRun run_of(const Review& review) {
+NewRun make_new_run(const Review& review) {
   return {.steps = review.preview.steps,
           .forecast = review.preview.chosen,
           .playbook = review.playbook,
@@ -192,7 +192,7 @@ NewRun run_of(const Review& review) {
           .verified = operation_for(review).result(review),
           .changes = review.change_lines,
           .findings = review.findings,
-          .target = target_of(review.path),
+          .target = final_target_release(review.path),
           .predecessor = review.predecessor,
           .paused_run = review.paused_run,
           .kept_online = review.kept_online};
@@ -210,8 +210,8 @@ int recover_cluster(Session& session,
                            : run::kSuccess;
 }
 
-// Takes the cluster to the first release of its path: plan, check, confirm, run. It starts over at most twice:
-// when a download has been confirmed, and when the temporary node cannot join.
+// Upgrades the cluster to the first version on its path: plan, check, confirm, run. Starts over at
+// most twice: when a download has been confirmed, and when the temporary node cannot join.
 Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
   const auto playbook = load_playbook(session);
   if (!playbook) return run::kUsageError;
@@ -234,7 +234,7 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
 
     // Confirm. The answer also holds for the next attempt.
     auto hop = session.with(review.plan);
-    if (const int exit_code = ask(hop, *playbook, review, consent)) return exit_code;
+    if (const int exit_code = confirm_review(hop, *playbook, review, consent)) return exit_code;
     auto& temp_node = session.plan.temp_node;
     session.plan.policy.accept = hop.plan.policy.accept;
     if (temp_node) temp_node->use = hop.plan.temp_node->use;
@@ -243,7 +243,7 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
 
     // Run.
     options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
-    auto summary = proxy.after(execute_after_previous(hop, run_of(review), options));
+    auto summary = proxy.after(execute_after_previous(hop, make_new_run(review), options));
     if (!has_failed_for_temp_node(hop.plan, summary)) return summary;
 
     output::print_error("continuing without the temporary node");
@@ -253,7 +253,7 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
   }
 }
 
-std::optional<plan::Plan> next_plan_of(const Settings& settings, const run::RunState& state) {
+std::optional<plan::Plan> load_next_hop_plan(const Settings& settings, const run::RunState& state) {
   const auto text = base::read_file(settings.store().next_plan_of(state.run));
   if (!text || !state.succeeded()) return std::nullopt;
   base::Problems problems;
@@ -277,9 +277,9 @@ base::nanoseconds time_left_to_settle(Session& session, const run::RunState& las
 
 // Waits for time_left_to_settle(), and subtracts the wait from `time_left`. Returns a reason if the
 // upgrade must pause.
-std::optional<run::Reason> let_settle(Session& session,
-                                      const run::RunState& last_hop,
-                                      std::optional<base::nanoseconds>& time_left) {
+std::optional<run::Reason> wait_for_log_compaction(Session& session,
+                                                   const run::RunState& last_hop,
+                                                   std::optional<base::nanoseconds>& time_left) {
   const auto wait = time_left_to_settle(session, last_hop);
   if (wait <= base::nanoseconds()) return std::nullopt;
   if (time_left && *time_left <= wait) return run::Reason::deadline_exceeded;
@@ -311,9 +311,11 @@ UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& op
   if (!deadline.empty() && !duration_option("--deadline", deadline)) return {run::kUsageError};
   const auto run_options = with_site(settings, options.run_options);
   if (!run_options) return {run::kUsageError};
+
   announce_review(settings);
   auto [session, failure] = open_session(settings, options.source);
   if (!session) return {failure};
+
   const Consent consent{options.yes, options.rehearse, options.must_rehearse};
   if (options.edits_configs) {
     return {with_edited_configs(*session, [&, &edited = *session] {
@@ -321,8 +323,10 @@ UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& op
       return hop.index() == 0 ? std::get<RunSummary>(hop).exit_code() : std::get<int>(hop);
     })};
   }
+
   auto hop = run_next_hop(*session, consent, *run_options);
   if (const auto* exit_code = std::get_if<int>(&hop)) return {*exit_code};
+
   UpgradeResult result{.planned_version = session->plan.release.version};
   session.reset();  // stops its polling
   auto& summary = std::get<RunSummary>(hop);
@@ -334,7 +338,7 @@ UpgradeResult upgrade_cluster(const Settings& settings, const UpgradeOptions& op
 }
 
 bool has_next_hop(const Settings& settings, const run::RunState& state) {
-  const auto next = next_plan_of(settings, state);
+  const auto next = load_next_hop_plan(settings, state);
   const auto previous = next ? find_previous_run(settings.store(), *next) : std::nullopt;
   return previous && previous->run == state.run;
 }
@@ -343,13 +347,14 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
   while (true) {
     const auto state = run::fold(last.events);
     auto next =
-        last.reason == run::Reason::succeeded ? next_plan_of(settings, state) : std::nullopt;
+        last.reason == run::Reason::succeeded ? load_next_hop_plan(settings, state) : std::nullopt;
     if (!next) return last.exit_code();
     if (last.is_asked_to_stop) {
       const bool is_signal = settings.graceful().stop_requested();
       return pause_between_hops(
           settings, is_signal ? run::Reason::interrupted : run::Reason::paused, state, *next);
     }
+
     if (settings.output == output::Output::text) output::print("\n");
     // Keep the original arguments, so that a failed hop can be retried with the original command.
     auto of_path = settings;
@@ -357,8 +362,9 @@ int follow_path(const Settings& settings, RunSummary last, RunOptions options) {
     Session session(of_path, *std::move(next));
     MonitoringProxy proxy(session);
     if (const int exit_code = proxy.open(true)) return exit_code;
-    if (const auto reason = let_settle(session, state, last.time_left))
+    if (const auto reason = wait_for_log_compaction(session, state, last.time_left))
       return pause_between_hops(settings, *reason, state, session.plan);
+
     options.inherited = oversight_after(state);
     if (last.time_left) options.deadline = base::format_duration(*last.time_left);
     auto hop = run_next_hop(session, {.yes = true}, options);

@@ -54,7 +54,7 @@ bool is_same_token(const std::string& given, const std::string& token) {
   return base::sha256(given) == base::sha256(token);
 }
 
-base::Result<Token> token_in(const char* variable) {
+base::Result<Token> read_or_generate_token(const char* variable) {
   const auto given = base::environment_variable(variable);
   if (given.empty()) {
     const auto random = base::to_base64url(base::random_bytes(kRandomTokenBytes));
@@ -69,7 +69,7 @@ base::Result<Token> token_in(const char* variable) {
                   kMinTokenLength));
 }
 
-bool only_reads(const HttpRequest& request) {
+bool is_read_request(const HttpRequest& request) {
   return request.method == "GET" || request.method == "HEAD";
 }
 
@@ -77,7 +77,7 @@ std::string token_of(const HttpRequest& request) {
   constexpr std::string_view kScheme = "bearer ";
   const auto authorization = request.header("authorization");
   if (base::lower(authorization).starts_with(kScheme)) return authorization.substr(kScheme.size());
-  return only_reads(request) ? request.parameter("token") : "";
+  return is_read_request(request) ? request.parameter("token") : "";
 }
 
 bool is_known_host(const std::string& header, const plan::Address& own) {
@@ -113,6 +113,7 @@ base::Result<Access> Access::from(const Options& options) {
   auto address = host_and_port(options.address);
   if (!address) return std::move(address).error().in("--web");
   if (address->host.empty()) address->host = kDefaultHost;
+
   if (options.certificate.empty() != options.key.empty())
     return invalid_option("--web: TLS needs both --web-cert and --web-key");
   Access access{.address = *address, .has_tls = !options.key.empty()};
@@ -122,8 +123,9 @@ base::Result<Access> Access::from(const Options& options) {
         "run; pass --web-cert and --web-key, or --web-insecure on a trusted network",
         options.address));
   }
-  access.token = TRY(token_in(kTokenVariable));
-  access.read_token = TRY(token_in(kReadTokenVariable));
+
+  access.token = TRY(read_or_generate_token(kTokenVariable));
+  access.read_token = TRY(read_or_generate_token(kReadTokenVariable));
   if (access.token.value == access.read_token.value) {
     return invalid_option(fmt::format(
         "{} and {} are identical, so read-only viewers could abort a run; use two different tokens",
@@ -147,7 +149,7 @@ std::optional<HttpResponse> Access::refusal(const HttpRequest& request) const {
                         .body = "This page requires a token. Open the URL that natsctl printed.\n",
                         .headers = {{"WWW-Authenticate", "Bearer"}}};
   }
-  if (only_reads(request)) return std::nullopt;
+  if (is_read_request(request)) return std::nullopt;
   if (!may_control) return HttpResponse{.status = 403, .body = "This token is read-only.\n"};
   if (is_from_other_site(request))
     return HttpResponse{.status = 403, .body = "Cross-site requests may not control the run.\n"};

@@ -43,7 +43,9 @@ std::string json_in_html(const base::Json& data) {
   return text;
 }
 
-std::string document(const base::Json& data, bool is_live, const std::string& without_scripts) {
+std::string render_html_page(const base::Json& data,
+                             bool is_live,
+                             const std::string& without_scripts) {
   return fmt::format(R"(<!doctype html>
 <html lang="en" data-source="{source}">
 <head>
@@ -76,14 +78,14 @@ std::string document(const base::Json& data, bool is_live, const std::string& wi
 }  // namespace
 
 std::string live_page(const base::Json& data) {
-  return document(data, true, "Enable JavaScript to see the details of this run.");
+  return render_html_page(data, true, "Enable JavaScript to see the details of this run.");
 }
 
 std::string html_report(const std::vector<run::Event>& events) {
   PageState page;
   for (const auto& event : events)
     page.apply(event);
-  return document(page_data(page, {}), false, output::text_report(events));
+  return render_html_page(page_data(page, {}), false, output::text_report(events));
 }
 
 }  // namespace web

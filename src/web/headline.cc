@@ -17,7 +17,7 @@ using playbook::Effect;
 using run::Reason;
 
 // Appends a period if needed. Does not capitalize the text, because it may start with a name.
-std::string sentence(const std::string& text) {
+std::string as_sentence(const std::string& text) {
   return text.empty() || text.ends_with('.') || text.ends_with('?') ? text : text + ".";
 }
 
@@ -78,7 +78,7 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
     case Status::running:
       return {describe_progress(state), describe_current_step(page)};
     case Status::waiting:
-      return {sentence(state.question->text), output::describe_server_to_approve(page.progress)};
+      return {as_sentence(state.question->text), output::describe_server_to_approve(page.progress)};
     case Status::held:
       return {describe_progress(state),
               "No more servers will be stopped until the hold is released."};
@@ -86,13 +86,13 @@ std::vector<std::string> details_of(const PageState& page, Status status) {
       return {"natsctl was killed, or it was still running when this report was written.",
               run::describe_servers(state)};
     case Status::succeeded:
-      return {sentence(state.message),
-              sentence(output::describe_verification(state, page.ending)),
-              sentence(output::describe_consumer_impact(page.ending.readers))};
+      return {as_sentence(state.message),
+              as_sentence(output::describe_verification(state, page.ending)),
+              as_sentence(output::describe_consumer_impact(page.ending.readers))};
     case Status::rolled_back:
       return {std::string(description_of(*state.reason).meaning),
               run::describe_servers(state),
-              sentence(output::describe_verification(state, page.ending))};
+              as_sentence(output::describe_verification(state, page.ending))};
     case Status::failed:
       return {
           describe_failure(page), run::describe_servers(state), describe_urgency(*state.reason)};
@@ -115,7 +115,7 @@ Headline headline_of(const PageState& page) {
                     .title = subject_of(state) + " " + predicate_of(page, status),
                     .details = details_of(page, status)};
   if (state.reason)
-    std::ranges::transform(state.canary, std::back_inserter(headline.details), sentence);
+    std::ranges::transform(state.canary, std::back_inserter(headline.details), as_sentence);
   std::erase(headline.details, "");
   if (status == Status::held) headline.cause = *state.hold;
   if (status == Status::failed || page.failed_step() != nullptr) headline.cause = state.message;

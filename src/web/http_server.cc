@@ -166,7 +166,7 @@ class Connection final : public httplib::Stream {
 using Connections = std::vector<std::shared_ptr<Connection>>;  // oldest first
 
 // Closes the oldest connection of the host that has the most.
-void make_room(Connections& connections) {
+void evict_connection(Connections& connections) {
   std::map<std::string, int> counts;
   for (const auto& connection : connections)
     ++counts[connection->peer()];
@@ -186,6 +186,7 @@ base::Result<TlsContext> tls_context(const HttpServer::Settings& settings) {
     return base::Error(base::ErrorCode::invalid,
                        fmt::format("{}: {}; expected {}", file, cause, expected));
   };
+
   ERR_clear_error();
   TlsContext context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
@@ -209,11 +210,13 @@ void respond(const HttpServer::Handler& handler,
                       .body = from.body};
   for (const auto& [name, value] : from.headers)
     request.headers.emplace(base::lower(name), value);
+
   auto response = handler(request);
   to.status = response.status;
   for (const auto& [name, value] : response.headers)
     to.set_header(name, value);
   if (!response.stream) return to.set_content(std::move(response.body), response.type);
+
   to.set_chunked_content_provider(
       response.type, [next = std::move(response.stream)](std::size_t, httplib::DataSink& sink) {
         while (const auto piece = next()) {
@@ -261,6 +264,7 @@ class HttpServer::Listener final : private httplib::Server {
                                      address.port == 0 ? address.host : address.text(),
                                      is_of_socket ? base::reason_of(errno) : "unknown host"));
     }
+
     socket_.reset(svr_sock_);
     ::fcntl(*socket_, F_SETFL, O_NONBLOCK);
     ::listen(*socket_, SOMAXCONN);  // cpp-httplib's backlog is 5
@@ -286,6 +290,7 @@ class HttpServer::Listener final : private httplib::Server {
         events.push_back(connection->awaited());
       events.push_back({*socket_, POLLIN, 0});
       ::poll(events.data(), events.size(), kStopCheckMillis);
+
       for (std::size_t i = 0; i < waiting.size(); ++i) {
         auto& connection = waiting[i];
         const bool expects_more = events[i].revents == 0 || connection->receive();
@@ -294,11 +299,12 @@ class HttpServer::Listener final : private httplib::Server {
         connection = nullptr;
       }
       std::erase(waiting, nullptr);
+
       const int socket = ::accept4(*socket_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
       if (socket >= 0)
         waiting.push_back(
             std::make_shared<Connection>(socket, tls_.get(), max_body_bytes_, stopped_));
-      if (waiting.size() > kMaxWaiting) make_room(waiting);
+      if (waiting.size() > kMaxWaiting) evict_connection(waiting);
     }
     workers.shutdown();
   }

@@ -71,18 +71,21 @@ void add_node_gauges(Gauges& gauges, const PageState& page) {
 std::string metrics_text(const PageState& page) {
   const auto& state = page.state();
   if (state.run.empty()) return {};
+
   Gauges gauges(state.cluster);
   gauges.begin("run_info", "Run ID, target version and playbook.")
       .add(1,
            {label("run", state.run),
             label("release", state.release),
             label("playbook", state.playbook)});
+
   gauges.begin("run_state", "1 for the run's current state, 0 for all other states.");
   const auto status = kStatusNames.at(static_cast<std::size_t>(status_of(page)));
   for (const auto name : kStatusNames)
     gauges.add(name == status, {label("state", name)});
   gauges.begin("run_start_time_seconds", "Start time of the run, in seconds since the Unix epoch.")
       .add(std::chrono::floor<std::chrono::seconds>(state.started.time_since_epoch()).count());
+
   const auto steps = state.steps.list.size();
   gauges.begin("run_steps", "Total number of steps in the run.").add(steps);
   gauges.begin("run_steps_done", "Number of completed steps.")

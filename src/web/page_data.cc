@@ -59,6 +59,7 @@ Json step_json(const PageState& page, const StepResult& step, base::WallTime now
   if (!step.gate.empty()) json.set("gate", step.gate);
   if (step.end != StepStatus::not_started)
     json.set("took", rounded_duration(is_current ? now - step.started_at : step.took));
+
   std::size_t unmet = 0;
   auto conditions = Json::array();
   for (const auto& result : step.conditions) {
@@ -113,6 +114,7 @@ Json group_json(const PageState& page, const StepGroup& group, base::WallTime no
     states[step->id] = state_of_step(page, *step);
     took += step == page.current_step() ? now - step->started_at : step->took;
   }
+
   const auto count = [&](const char* state) {
     return std::ranges::count_if(states, [&](const auto& step) { return step.second == state; });
   };
@@ -147,6 +149,7 @@ void add_steps(Json& data, const PageState& page, base::WallTime now) {
       meanings.set(step.action, first_clause(meaning));
     }
   }
+
   const auto groups = group_steps(steps);
   auto list = Json::array();
   for (const auto& group : groups) {
@@ -168,10 +171,12 @@ std::pair<std::string, std::string> state_of_node(const PageState& page, const s
   if (current != nullptr && current->node == node) return {"active", activity_of(*current)};
   if (failed != nullptr && failed->node == node)
     return {"failed", is_returned ? "failed, recovered" : "failed"};
+
   if (node == page.progress.temp_node) {
     if (state.has_temp_node()) return {"done", "running"};
     return {"pending", page.first_versions.contains(node) ? "removed" : "not started"};
   }
+
   if (is_returned) return {"undone", "rolled back"};
   if (std::ranges::count(state.steps.skipped, node, &playbook::Skipped::node) > 0)
     return {"done", "skipped"};
@@ -189,6 +194,7 @@ Json node_json(const PageState& page, const std::string& node) {
   auto json = Json::object(
       {{"name", node}, {"state", state}, {"label", label}, {"temporary", is_temporary}});
   if (is_temporary && !page.state().has_temp_node()) return json;
+
   const auto at = page.progress.statuses.find(node);
   const auto status = at == page.progress.statuses.end() ? cluster::ServerStatus() : at->second;
   const auto first = page.first_versions.find(node);
@@ -253,6 +259,7 @@ void add_next_steps(Json& data, const PageState& page) {
     for (const auto& way : run::recovery_options(state))
       commands.push(Json::object({{"purpose", way.purpose}, {"command", way.command}}));
   }
+
   data.set("buttons", std::move(buttons));
   data.set("commands", std::move(commands));
   data.set("left", left);
@@ -272,6 +279,7 @@ Json record_json(const PageState& page) {
   const auto add = [&](const std::string& name, const std::string& text) {
     if (!text.empty()) rows.push(Json::Array{name, text});
   };
+
   if (state.reason) add("Result", output::describe_result(state));
   for (const auto& change : state.changes)
     add("Change", change);
@@ -295,6 +303,7 @@ Json page_data(const PageState& page, base::WallTime now) {
   now = is_live ? std::max(now, state.ended) : state.ended;
   const auto headline = headline_of(page);
   const auto all_steps = state.steps.list.size();
+
   auto data = Json::object(
       {{"status", kStatusNames.at(static_cast<std::size_t>(headline.status))},
        {"title", headline.title},
@@ -316,6 +325,7 @@ Json page_data(const PageState& page, base::WallTime now) {
   }
   if (const auto* failed = page.failed_step())
     data.set("failed_step", step_json(page, *failed, now));
+
   auto history = Json::array();
   for (const auto& [time, what, by] : page.interventions)
     history.push(Json::object({{"time", epoch_milliseconds(time)}, {"what", what}, {"by", by}}));

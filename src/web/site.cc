@@ -24,10 +24,10 @@ constexpr int kIdleFactor = 20;  // the updates of a large run take at most 5 % 
 constexpr std::chrono::seconds kHeartbeatInterval{3};  // a write detects a disconnected client
 
 // Applies new events to the page, and checks whether a process is still executing the run.
-base::Result<void> update(PageState& page,
-                          run::JournalReader& reader,
-                          const run::RunStore& store,
-                          const std::string& run) {
+base::Result<void> update_page_state(PageState& page,
+                                     run::JournalReader& reader,
+                                     const run::RunStore& store,
+                                     const std::string& run) {
   const auto read = [&]() -> base::Result<bool> {
     const auto events = TRY(reader.read());
     for (const auto& event : events)
@@ -60,6 +60,7 @@ base::Result<std::unique_ptr<Site>> Site::start(const Options& options, run::Run
                              {"X-Content-Type-Options", "nosniff"}});
     return response;
   };
+
   auto server =
       HttpServer::start({site->access_.address, options.certificate, options.key}, handler);
   if (!server) return std::move(server).error().in("--web");
@@ -103,13 +104,15 @@ void Site::follow(const std::stop_token& stop) {
     changed_.wait_for(lock, stop, interval, [&] { return run_ != run; });
     const auto previous = std::exchange(run, run_);
     lock.unlock();
+
     is_last = stop.stop_requested();
     if (run != previous) {
       reader.emplace(store_.journal_of(run));
       page = {};
     }
     if (!reader) continue;
-    const auto updated = update(page, *reader, store_, run);
+
+    const auto updated = update_page_state(page, *reader, store_, run);
     const auto began = std::chrono::steady_clock::now();
     if (!page.state().run.empty()) publish(page, updated ? "" : updated.error().what);
     interval = std::max<base::nanoseconds>(

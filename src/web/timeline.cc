@@ -107,6 +107,7 @@ void Timeline::add_sample(const run::ClusterSampled& sample) {
     received += meter.received;
     sent += meter.sent;
   }
+
   if (!points_.empty()) {
     point.received = std::llround(received);
     point.sent = std::llround(sent);
@@ -137,12 +138,14 @@ Json Timeline::to_json() const {
                                      kMinPointsPerCurve,
                                      kMaxPointsPerCurve);
   const auto stride = std::max<std::size_t>((points_.size() + max_points - 1) / max_points, 1);
+
   auto clients = Json::array();
   for (std::size_t index = 0; index < nodes_.size(); ++index) {
     const auto of_node = [index](const Point& point) { return point.clients.at(index); };
     clients.push(Json::object(
         {{"node", nodes_[index]}, {"values", curve(points_, stride, of_node, last_value)}}));
   }
+
   auto restarts = Json::array();
   for (const auto& restart : restarts_) {
     restarts.push(Json::object({{"node", restart.node},
@@ -150,6 +153,7 @@ Json Timeline::to_json() const {
                                 {"until", restart.until.value_or(now_)},
                                 {"failed", restart.has_failed}}));
   }
+
   return Json::object({{"end", now_},
                        {"times", curve(points_, stride, &Point::time, last_value)},
                        {"clients", std::move(clients)},

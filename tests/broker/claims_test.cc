@@ -114,9 +114,9 @@ TEST_SUITE("broker: claims") {
   }
 
   TEST_CASE("a JWT is extracted from between its BEGIN and END lines") {
-    CHECK(token_in("-----BEGIN NATS OPERATOR JWT-----\neyJ.a.b\n------END NATS JWT------\n") ==
+    CHECK(extract_jwt("-----BEGIN NATS OPERATOR JWT-----\neyJ.a.b\n------END NATS JWT------\n") ==
           "eyJ.a.b");
-    CHECK(token_in("eyJ.a.b") == "eyJ.a.b");
+    CHECK(extract_jwt("eyJ.a.b") == "eyJ.a.b");
   }
 
   TEST_CASE("an account has signing keys, with a scope or without, and revokes users") {

@@ -70,7 +70,7 @@ class JwtLoginFixture {
     credentials.nonce = "nonce";
     credentials.signature = ann.sign("nonce");
     credentials.address = "127.0.0.1";
-    return log_in(*trusted, credentials, fetch);
+    return authenticate_jwt(*trusted, credentials, fetch);
   }
 
   const KeyPair op = KeyPair::named(NkeyKind::root, "op");

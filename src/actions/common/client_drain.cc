@@ -93,14 +93,14 @@ Result<void> request_for_client(cluster::SystemAccount& system,
                "or later and the same system account as the server natsctl is connected to");
 }
 
-Result<std::string> id_of(const cluster::Snapshot& snapshot, const std::string& node) {
+Result<std::string> find_server_id(const cluster::Snapshot& snapshot, const std::string& node) {
   const auto* sample = snapshot.find(node);
   if (!sample || !sample->varz)
     return Error(ErrorCode::io, node + ": monitoring is not responding");
   return sample->varz->server_id;
 }
 
-bool another_is_healthy(const cluster::Snapshot& snapshot, const std::string& node) {
+bool has_other_healthy_server(const cluster::Snapshot& snapshot, const std::string& node) {
   return std::any_of(snapshot.nodes.begin(), snapshot.nodes.end(), [&](const auto& at) {
     return at.first != node && at.second.varz && at.second.healthz &&
            gates::serves_clients(*at.second.healthz) && !cluster::is_access_only(at.second);
@@ -117,7 +117,7 @@ bool must_be_moved(const nats::ConnInfo& client) {
 }
 
 // Returns whether the client has to authenticate but monitoring cannot show its progress.
-bool hides_login(const nats::ConnInfo& client) {
+bool has_unobservable_auth(const nats::ConnInfo& client) {
   return !client.authorized_user.empty() && !clients::is_auth_observable(client);
 }
 
@@ -134,6 +134,7 @@ Result<void> wait_for_pause(const Context& context,
     if (!response) break;
     const auto connz = nats::Connz::from_json(*response);
     if (!connz || connz->connections.empty()) break;
+
     const auto idle = connz->now - connz->connections.front().last_activity;
     const auto round_trip = context.clock.now() - requested;
     if (round_trip > *interval) break;  // the server is too far away
@@ -227,12 +228,14 @@ class ClientDrain {
                         node_),
             "Connect an instance of the auth callout service to another server."));
       }
+
       const auto all = TRY(list_connections(context_.poller, cluster::Poller::Subjects::omit));
       const auto service =
           std::ranges::find(all, std::pair(node_, instances.at(node_)), &clients::Connection::id);
       if (service == all.end()) return {};  // the service has already disconnected
       TRY(expect_reconnects(context_, node_));
       TRY(BatchMover(context_).move(node_, {service->client}, all));
+
       instances = TRY(wait_for_auth_callout(account));
       if (instances.empty()) {
         return refuse_unless_accepted(
@@ -275,6 +278,7 @@ class ClientDrain {
         result_.needs_closed_port = can_close_port_;
         return {};
       }
+
       // Retry clients that reconnected here first: nats.js tries the same server once before
       // others.
       std::stable_partition(clients.begin(), clients.end(), [&](const auto& client) {
@@ -285,6 +289,7 @@ class ClientDrain {
                      "clients keep returning to the same server or fail to reconnect: " +
                          clients::describe_applications(clients));
       }
+
       TRY(expect_new_clients(context_, node_, clients, newest_client_));
       const auto batch =
           mover_.choose(clients, all, returned > 0 ? returned : static_cast<int>(clients.size()));
@@ -293,6 +298,7 @@ class ClientDrain {
       ++result_.batches;
       base::report_progress(fmt::format(
           "{}: {}, {} remaining", node_, result_.text(), std::ssize(clients) - arrivals.moved));
+
       if (if_not_moved_ == IfNotMoved::stop) {
         result_.needs_closed_port = can_close_port_ && arrivals.returned > 0 &&
                                     arrivals.missing.empty() &&
@@ -351,7 +357,7 @@ class ClientDrain {
 
   // Notifies all clients, including natsctl's own, which move immediately. Returns them.
   Result<std::vector<nats::ConnInfo>> notify_all() {
-    const auto id = TRY(id_of(context_.poller.latest(), node_));
+    const auto id = TRY(find_server_id(context_.poller.latest(), node_));
     auto all = TRY(context_.poller.clients(node_));
     TRY(expect_new_clients(context_, node_, all, newest_client_));
     std::erase_if(all, [&](const auto& client) { return !is_selected(client); });
@@ -400,7 +406,9 @@ class ClientDrain {
   DrainResult result_;
 };
 
-void add_notes(const Context& context, const DrainResult& drained, const std::string& prefix = {}) {
+void add_drain_notes(const Context& context,
+                     const DrainResult& drained,
+                     const std::string& prefix = {}) {
   if (drained.clients > 0) context.add_note(prefix + drained.text());
   if (!drained.incomplete_reason.empty())
     context.add_note("lame duck mode will disconnect the remaining clients: " +
@@ -446,12 +454,13 @@ Result<void> disconnect(const Context& context,
                         ServerMode mode) {
   auto* system = context.poller.system();
   if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
-  const auto id = TRY(id_of(context.poller.latest(), node));
+  const auto id = TRY(find_server_id(context.poller.latest(), node));
   const auto fetch_connz = [&](const base::Json& options) {
     return mode == ServerMode::normal
                ? system->request_server(id, "CONNZ", options)
                : context.poller.request(node, cluster::MonitoringEndpoint::connz, options);
   };
+
   const bool is_timed = clients.size() <= kMaxTimedBatch;
   for (const auto& client : clients) {
     if (is_timed) TRY(wait_for_pause(context, fetch_connz, client));
@@ -490,7 +499,7 @@ std::vector<nats::ConnInfo> BatchMover::choose(const std::vector<nats::ConnInfo>
   std::vector<nats::ConnInfo> eligible;
   int hidden = 0;
   for (const auto& client : candidates) {
-    if (moves_by_rate() || !hides_login(client) || ++hidden <= kHiddenLoginsPerBatch)
+    if (moves_by_rate() || !has_unobservable_auth(client) || ++hidden <= kHiddenLoginsPerBatch)
       eligible.push_back(client);
   }
   return clients::choose_batch(eligible, all, std::min(size_, limit));
@@ -515,7 +524,7 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
 
   const auto before = context_.poller.latest();
   TRY(kick(batch));
-  TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, hides_login)));
+  TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, has_unobservable_auth)));
   auto arrivals = TRY(wait_for_each(node, batch, all, is_slow));
   const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
                               clients::are_others_busy(node, before, context_.poller.latest());
@@ -537,6 +546,7 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
               });
     if (next.missing.size() < arrivals.missing.size()) last_arrival = context_.clock.now();
     arrivals = std::move(next);
+
     // The missing clients may have reconnected to an unmonitored server.
     if (now && context_.plan.has_unmonitored_servers() &&
         context_.clock.now() - last_arrival >= kReactionTime) {
@@ -545,6 +555,7 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
     }
     return arrivals.missing.empty() || context_.clock.now() - last_arrival >= kArrivalTimeout;
   };
+
   TRY(context_.wait_until({.progress = node + ": waiting for clients to reconnect",
                            .interval = listing_interval(total_clients_)},
                           has_settled));
@@ -554,8 +565,8 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
 DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved) {
   auto* system = context.poller.system();
   if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
-  if (!another_is_healthy(context.poller.latest(), node.name) &&
-      !another_is_healthy(context.poller.fetch(cluster::Freshness::health()), node.name))
+  if (!has_other_healthy_server(context.poller.latest(), node.name) &&
+      !has_other_healthy_server(context.poller.fetch(cluster::Freshness::health()), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(net::client_url(node));
   auto result = ClientDrain(context, node, if_not_moved, ServerMode::normal).run();
@@ -581,7 +592,7 @@ Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& no
                            ? drain_server(context, node, IfNotMoved::stop)
                            : DrainResult();
   if (drained.obstacle) return *drained.obstacle;
-  add_notes(context, drained);
+  add_drain_notes(context, drained);
   // Move natsctl's own connection away, so that a server with no other clients exits immediately.
   system->avoid(net::client_url(node));
   static_cast<void>(system->verify());  // reconnects by a request through another server
@@ -590,9 +601,9 @@ Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& no
 }
 
 void drain_in_lame_duck_mode(const Context& context, const plan::Node& node) {
-  add_notes(context,
-            ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run(),
-            "in lame duck mode, ");
+  add_drain_notes(context,
+                  ClientDrain(context, node, IfNotMoved::stop, ServerMode::lame_duck).run(),
+                  "in lame duck mode, ");
 }
 
 }  // namespace actions

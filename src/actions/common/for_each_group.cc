@@ -40,6 +40,7 @@ base::Result<void> for_each_group(
   const auto count = [&] {
     return fmt::format("{}: {} of {}", activity, done.load(), groups.size());
   };
+
   const auto& report = base::wait_context().on_progress;
   const base::Workers workers(
       groups.size(), count_workers(groups, concurrency), [&](std::size_t at) {
@@ -50,6 +51,7 @@ base::Result<void> for_each_group(
           result = std::move(worked);
         }
       });
+
   base::Wait wait{.interval = kCountInterval};
   TRY(context.wait_until(wait, [&] {
     done = workers.done();

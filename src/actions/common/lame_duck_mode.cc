@@ -100,12 +100,14 @@ base::Result<void> notify_and_stop(Context& context,
        .auth = context.plan.auth,
        .reconnect = net::ConnectSettings::Reconnect::none,
        .events = {.lame_duck = [&] { notified = true; }, .closed = [&] { notified = true; }}});
+
   TRY(enter_lame_duck_mode(context, node, id, limit));
   const auto is_notified = [&] { return notified.load(); };
   TRY(context.wait_until({node.name + ": waiting for the lame duck notification",
                           observer ? kNoticeTimeout : kUnobservedNoticeDelay,
                           kNoticePollInterval},
                          is_notified));
+
   context.add_note(
       "stopped the server right after notifying its clients, because no other server can accept "
       "them");
@@ -113,7 +115,7 @@ base::Result<void> notify_and_stop(Context& context,
 }
 
 // Returns whether the server has no routes to other servers.
-bool is_alone(const Context& context, const std::string& node) {
+bool has_no_routes(const Context& context, const std::string& node) {
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node);
   return sample && sample->routez && cluster::route_peers(*sample).empty();
@@ -183,11 +185,13 @@ base::Result<void> stop_and_record(Context& context,
   GracePeriod grace(context, node.name);
   const auto limit = drain_limit(context.plan, node, count_consumers_before(context, node));
   bool moves_rest = base::read_or_empty(closed_port_file(context)) == node.name;
+
   if (!is_evicted && !is_in_lame_duck_mode(server, node)) {
     TRY(recorder.confirm_stop());
-    if (is_alone(context, node.name)) return notify_and_stop(context, node, server.id, limit);
+    if (has_no_routes(context, node.name)) return notify_and_stop(context, node, server.id, limit);
   }
   if (!is_evicted) TRY(enter_lame_duck_mode(context, node, server.id, limit));
+
   bool is_unused = false;
   auto exited = recorder.wait_for_exit(server.id, limit, [&] {
     if (moves_rest && grace.has_begun()) {
@@ -198,6 +202,7 @@ base::Result<void> stop_and_record(Context& context,
     return is_unused || stranded.are_among(recorder.closed());
   });
   if (exited || exited.error().code != ErrorCode::timeout) return exited;
+
   if (!is_unused)
     context.add_note("stopped before lame duck mode was complete: " + exited.error().what);
   return stop_with_escalation(context, node, server.id);
@@ -210,7 +215,7 @@ bool is_in_lame_duck_mode(const platform::RunningServer& server, const plan::Nod
 }
 
 base::Result<void> move_clients_away(Context& context, const plan::Node& node) {
-  if (is_alone(context, node.name)) return {};
+  if (has_no_routes(context, node.name)) return {};
   if (!TRY(drain_before_lame_duck(context, node))) return {};
   return base::write_file(closed_port_file(context), node.name);
 }

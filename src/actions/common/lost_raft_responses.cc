@@ -38,6 +38,7 @@ RaftContact find_raft_contact(const cluster::Snapshot& now, const std::string& n
                             std::all_of(now.nodes.begin(), now.nodes.end(), [](const auto& each) {
                               return each.second.error.empty();
                             });
+
   for (const auto& [name, sample] : now.nodes) {
     if (!sample.varz) continue;
     const auto& meta = sample.varz->jetstream["meta"];
@@ -81,6 +82,7 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
     if (!lost || !rules::kMayLoseRaftResponses.is_in(lost->version) ||
         rules::kKeepsRaftResponses.is_in(lost->version))
       return {};
+
     if (const auto safe = context.wait_until_safe_to_stop(); !safe) {
       context.add_note(
           fmt::format("{} needs another restart because the JetStream meta leader {} is not "
@@ -90,6 +92,7 @@ base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::
                       safe.error().what));
       return {};
     }
+
     context.add_note(
         fmt::format("restarted {} again because the JetStream meta leader {} had received no "
                     "responses from it for {} (a startup bug in nats-server 2.10.23 to 2.10.29)",

@@ -22,7 +22,7 @@ constexpr base::nanoseconds kMetaElectionTimeout =
 
 // Fetches the current meta leader from the members; the poller's JetStream samples may be seconds
 // old.
-Result<std::string> meta_leader_now(const Context& context) {
+Result<std::string> fetch_meta_leader(const Context& context) {
   const auto snapshot = context.poller.latest();
   std::vector<cluster::ServerResponse> responses;
   Error no_response(ErrorCode::not_found, "no server is responding");
@@ -33,6 +33,7 @@ Result<std::string> meta_leader_now(const Context& context) {
     return !context.plan.is_member(name) &&
            (!context.executors.contains(name) || (temp && temp->node.name == name));
   });
+
   auto answers = query_servers(members, [&](const auto& name) {
     return context.poller.system()->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
   });
@@ -54,7 +55,7 @@ Result<std::string> meta_leader_now(const Context& context) {
 // whether another member is the leader.
 Result<bool> wait_for_new_leader(const Context& context, const std::string& node) {
   const auto has_new_leader = [&] {
-    const auto leader = meta_leader_now(context);
+    const auto leader = fetch_meta_leader(context);
     if (!leader || leader->empty() || *leader == node) return false;
     context.add_note(
         fmt::format("transferred JetStream meta leadership from {} to {}", node, *leader));
@@ -87,7 +88,7 @@ std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses
 Result<void> transfer_meta_leadership(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
   const auto leader =
-      system ? meta_leader_now(context)
+      system ? fetch_meta_leader(context)
              : Result<std::string>(
                    Error(ErrorCode::not_found, "natsctl has no access to the system account"));
   if (!leader) {
@@ -100,6 +101,7 @@ Result<void> transfer_meta_leadership(const Context& context, const plan::Node& 
     return {};
   }
   if (*leader != node.name) return {};
+
   for (int attempt = 1;; ++attempt) {
     base::report_progress(node.name +
                           " is the JetStream meta leader; requested a leadership transfer");
@@ -123,7 +125,7 @@ Result<void> move_meta_leader_to(const Context& context, const std::set<std::str
   const auto preferred =
       base::Json::object({{"placement", base::Json::object({{"preferred", *nodes.begin()}})}});
   for (int election = 0; election < kMaxElections; ++election) {
-    const auto leader = TRY(meta_leader_now(context));
+    const auto leader = TRY(fetch_meta_leader(context));
     if (nodes.contains(leader)) return {};
     const auto now = context.poller.latest();
     if (const auto* sample = now.find(leader); sample && sample->varz)

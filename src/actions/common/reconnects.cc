@@ -49,7 +49,7 @@ void append_connections(Connections& to, const Connections& more) {
 }
 
 // Concatenates the connection lists, skipping servers that did not respond.
-Connections joined(const std::vector<Result<Connections>>& lists) {
+Connections concat_connections(const std::vector<Result<Connections>>& lists) {
   Connections all;
   for (const auto& some : lists) {
     if (some) append_connections(all, *some);
@@ -92,6 +92,7 @@ Result<void> add_clients_of(const Context& context,
   const auto lists = query_servers(servers, [&](const auto& server) {
     return list_open_clients(context.poller, snapshot, server);
   });
+
   Connections all;
   for (const auto& clients : lists) {
     if (!clients) return clients.error();
@@ -124,12 +125,13 @@ Result<void> record_clients_of(const Context& context,
 }
 
 // Use only when fewer clients are expected than before, so that keeping the old file is safe.
-void try_to_save(const base::fs::path& run_directory, const clients::ExpectedClients& expected) {
+void try_save_record(const base::fs::path& run_directory,
+                     const clients::ExpectedClients& expected) {
   if (const auto saved = save_record(run_directory, expected); !saved)
     base::log::warn("{}", saved.error().what);
 }
 
-std::uint64_t newest_of(const Connections& clients, std::uint64_t newest) {
+std::uint64_t max_connection_id(const Connections& clients, std::uint64_t newest) {
   for (const auto& client : clients)
     newest = std::max(newest, client.cid);
   return newest;
@@ -152,9 +154,9 @@ Update update_record(const cluster::Poller& poller,
   const auto open = query_servers(
       servers, [&](const auto& server) { return list_open_clients(poller, snapshot, server); });
   const auto is_listed = [](const auto& list) { return static_cast<bool>(list); };
-  Update update{joined(closed),
+  Update update{concat_connections(closed),
                 std::ranges::all_of(closed, is_listed) && std::ranges::all_of(open, is_listed)};
-  auto all = joined(open);
+  auto all = concat_connections(open);
   append_connections(all, update.closed);
   expected.update(all);
   return update;
@@ -232,20 +234,22 @@ Result<void> confirm_reconnects(const Context& context, const Connections& clien
 }
 
 Connections list_closed_clients(const cluster::Poller& poller) {
-  return joined(query_servers(responsive_servers(poller.latest()),
-                              [&](const auto& server) { return poller.closed_clients(server); }));
+  return concat_connections(
+      query_servers(responsive_servers(poller.latest()),
+                    [&](const auto& server) { return poller.closed_clients(server); }));
 }
 
 Result<void> expect_new_clients(const Context& context,
                                 const std::string& node,
                                 const Connections& clients,
                                 std::uint64_t& newest) {
-  const auto previous = std::exchange(newest, newest_of(clients, newest));
+  const auto previous = std::exchange(newest, max_connection_id(clients, newest));
   return newest > previous ? record_clients_of(context, node, previous) : Result<void>();
 }
 
 Result<void> DrainRecorder::confirm_stop() {
-  if (const auto open = context_.poller.clients(node_.name)) newest_client_ = newest_of(*open, 0);
+  if (const auto open = context_.poller.clients(node_.name))
+    newest_client_ = max_connection_id(*open, 0);
   TRY(expect_reconnects(context_, node_.name));
   TRY(context_.wait_until_safe_to_stop());
   poll();
@@ -280,7 +284,7 @@ void DrainRecorder::poll() {
     const auto open = context_.poller.clients(node_.name);
     if (!open) return accepted_connections_.reset();
     has_clients_ = !std::ranges::all_of(*open, cluster::is_leaf_node);
-    const auto previous = std::exchange(newest_client_, newest_of(*open, newest_client_));
+    const auto previous = std::exchange(newest_client_, max_connection_id(*open, newest_client_));
     if (newest_client_ > previous)
       static_cast<void>(record_clients_of(context_, node_.name, previous, IfUnlisted::ignore));
   }
@@ -294,12 +298,13 @@ void DrainRecorder::finish() {
   if (!expected || expected->empty()) return;
   expected->remove_finished(closed_);
   update_record(context_.poller, *expected, node_.name);
-  try_to_save(context_.run_directory, *expected);
+  try_save_record(context_.run_directory, *expected);
 }
 
 Result<void> wait_for_reconnects(const Context& context) {
   auto expected = TRY(load_expected_clients(context.run_directory));
   if (!expected.is_waiting()) return {};
+
   const auto& policy = context.plan.policy;
   const auto interval =
       playbook::min_listing_interval(cluster::total_clients(context.poller.latest()));
@@ -315,10 +320,12 @@ Result<void> wait_for_reconnects(const Context& context) {
   };
   const bool is_overdue = !TRY(context.wait_until(wait, are_back));
   if (is_overdue && update.is_complete && sees_all_servers(context)) expected.note_lost_instances();
+
   std::erase_if(update.closed,
                 [&](const auto& client) { return !is_newly_rejected(context.before, client); });
   const auto locked_out = expected.find_locked_out(update.closed);
   const bool is_intended = policy.accepts_config_change("authorization");
+
   // Skip the note if the run is about to stop with a more specific message.
   if (is_overdue && (locked_out.empty() || is_intended) &&
       findings::blocking(expected.reasons_to_pause(), policy.accept).empty()) {
@@ -326,8 +333,9 @@ Result<void> wait_for_reconnects(const Context& context) {
                                  names,
                                  base::format_duration(kReconnectTimeout)));
   }
+
   expected.give_up(is_intended ? locked_out : Connections());
-  try_to_save(context.run_directory, expected);
+  try_save_record(context.run_directory, expected);
   if (locked_out.empty() || is_intended) return {};
   return rejected_logins_error(locked_out, expected.auth_callouts());
 }
@@ -336,7 +344,7 @@ Result<void> refuse_if_clients_missing(const Context& context) {
   auto expected = TRY(load_expected_clients(context.run_directory));
   if (expected.reasons_to_pause().empty()) return {};
   update_record(context.poller, expected);  // the run may have been resumed after a repair
-  try_to_save(context.run_directory, expected);
+  try_save_record(context.run_directory, expected);
   return findings::refusal(expected.reasons_to_pause(), context.plan.policy.accept);
 }
 
@@ -388,9 +396,10 @@ findings::Findings find_missing_clients(const cluster::Poller& poller,
   if (!expected)
     return {unknown(
         "Cannot determine which clients should have reconnected: " + expected.error().what + ".")};
+
   if (!expected->empty()) {
     update_record(poller, *expected);
-    try_to_save(run_directory, *expected);
+    try_save_record(run_directory, *expected);
   }
   auto found = expected->findings();
   for (const auto& node : expected->unlisted_nodes())

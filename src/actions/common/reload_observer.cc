@@ -125,6 +125,7 @@ Result<void> ReloadObserver::wait_until_applied() {
                   kUsualDuration / 10};
   if (log_.empty())
     wait.progress += "; natsctl cannot read the server log to check for a rejection";
+
   const auto is_applied = [&]() -> Result<bool> {
     const auto varz = poll_varz(*context_, *node_);
     if (varz && varz->server_id != varz_.server_id) return crash_error();
@@ -136,6 +137,7 @@ Result<void> ReloadObserver::wait_until_applied() {
     return false;
   };
   if (TRY(context_->wait_until(wait, is_applied))) return {};
+
   if (const auto rejection = config::find_rejection(executor(), *node_, server_.binary);
       rejection && !rejection->empty())
     return Error(ErrorCode::refused, node_->name + " rejected the new config: " + *rejection);
@@ -179,6 +181,7 @@ Result<void> ReloadObserver::check_subscriptions() const {
     for (const auto& subscription : client.subscriptions_list_detail)
       sids.insert(subscription.sid);
   }
+
   const auto& risk = checks::kPermissionRevoked.id;
   std::optional<std::string> log;
   std::set<std::string> lost;
@@ -193,6 +196,7 @@ Result<void> ReloadObserver::check_subscriptions() const {
         lost.insert(cluster::instance_name(client) + " to " + subscription.subject);
     }
   }
+
   if (lost.empty()) return {};
   Error error(ErrorCode::refused,
               fmt::format("{} removed subscriptions that the new config denies: {}. These clients "

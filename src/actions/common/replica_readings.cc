@@ -121,6 +121,7 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
         ErrorCode::refused,
         candidate.node +
             " has stored more messages than other replicas, so their sequence numbers differ");
+
   const auto rare = select_sequences(candidate, [&](std::uint64_t sequence) {
     return sequence > readings.acknowledged &&
            std::ranges::count_if(others, [&](const ReplicaReading& other) {
@@ -128,6 +129,7 @@ Result<void> check_others_have(const StreamReadings& readings, std::ptrdiff_t ne
            }) < needed;
   });
   if (rare.empty()) return {};
+
   std::vector<std::string> lacking;
   for (const auto& other : others) {
     const auto lacks = [&](auto sequence) {
@@ -196,6 +198,7 @@ class ReplicaReader {
     const auto info = TRY(api->request(stream_, "INFO", Json::object({{"deleted_details", true}})));
     if (info["cluster"]["leader"].text() != node)
       return Error(ErrorCode::timeout, node + " lost leadership while its replica was being read");
+
     const auto& state = info["state"];
     ReplicaReading reading{.node = node,
                            .first = state["first_seq"].unsigned_integer(),
@@ -210,6 +213,7 @@ class ReplicaReader {
     std::erase_if(reading.deleted, [&](auto sequence) { return sequence < reading.first; });
     // Treat a replica without messages as an empty range, regardless of the sequences it reports.
     if (state["messages"].unsigned_integer() == 0) reading.first = reading.last + 1;
+
     const auto listed = reading.last + 1 - reading.first - reading.deleted.size();
     if (listed != state["messages"].unsigned_integer() && reading.first <= reading.last)
       return Error(ErrorCode::protocol,
@@ -264,6 +268,7 @@ DroppedMessages find_dropped(const StreamReadings& readings) {
                       is_missing(readings, candidate, earlier, sequence);
              });
     };
+
     dropped.count += select_sequences(*other, is_new).size();
     if (is_ahead(*other, candidate)) {
       dropped.count = std::max<std::uint64_t>(dropped.count, 1);
@@ -311,6 +316,7 @@ Result<Failures> find_differing_streams(Context& context,
   base::report_progress("comparing the replicas");
   const auto now = TRY(poll_all_streams(context));
   const auto groups = cluster::raft_groups(now);
+
   const auto comparison =
       cluster::compare_streams(context.poller,
                                {&context.plan.policy.accept, &context.before},
@@ -318,6 +324,7 @@ Result<Failures> find_differing_streams(Context& context,
                                [&](const auto& key) { return survivors.contains(key); });
   for (const auto& [key, damage] : comparison.damages)
     failures[key] = "the replicas differ";
+
   Failures unread;
   for (const auto& [key, compared] : comparison.unknown) {
     const auto& survivor = survivors.at(key);
@@ -336,6 +343,7 @@ Result<Failures> find_differing_streams(Context& context,
     if (const auto dropped = find_dropped(*readings); dropped.count > 0)
       failures[key] = dropped.description;
   }
+
   TRY(base::check_canceled());
   note_failures(context, "could not compare replicas", unread);
   return failures;

@@ -51,7 +51,7 @@ Result<gates::JetStreamContext> complete_jetstream_state(const Context& context,
   return jetstream;
 }
 
-Error not_yet(const std::string& reason) {
+Error retryable_error(const std::string& reason) {
   return {ErrorCode::timeout, reason};
 }
 
@@ -70,7 +70,8 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
                                     const std::vector<std::string>& lost = {}) {
   const auto& group = jetstream.groups->at(key);
   const auto* leader = group.leader();
-  if (!leader) return not_yet("no leader");
+  if (!leader) return retryable_error("no leader");
+
   const auto expected = leader->expected_replicas();
   const auto is_lost = [&](const nats::RaftPeer& peer) {
     return std::ranges::any_of(lost,
@@ -80,23 +81,26 @@ Result<void> check_replicas_current(const gates::JetStreamContext& jetstream,
       static_cast<std::size_t>(std::ranges::count_if(leader->replicas(), is_lost));
   for (const auto count : {group.replicas.size() + lost_count, leader->replicas().size() + 1}) {
     if (std::cmp_not_equal(count, expected))
-      return not_yet(fmt::format("{}, expected {}", base::count_of(count, "replica"), expected));
+      return retryable_error(
+          fmt::format("{}, expected {}", base::count_of(count, "replica"), expected));
   }
+
   for (const auto& peer : leader->replicas()) {
     if (is_lost(peer)) continue;
     const auto problem = gates::replica_problem(jetstream, key, group, peer);
-    if (!problem.empty()) return not_yet(peer.name + ": " + problem);
+    if (!problem.empty()) return retryable_error(peer.name + ": " + problem);
   }
+
   if (leader->consumer) return {};
   // A leader reports a new replica as current before the replica has copied the messages.
   for (const auto& replica : group.replicas) {
     const auto earlier = gates::leader_state_before(jetstream, key, replica);
     if (&replica != leader && !truncated.contains(replica.node) &&
         !(earlier && cluster::has_reached(replica, *earlier)))
-      return not_yet(fmt::format("{} is at sequence {} of {}",
-                                 replica.node,
-                                 replica.stream->state.last_seq,
-                                 leader->stream->state.last_seq));
+      return retryable_error(fmt::format("{} is at sequence {} of {}",
+                                         replica.node,
+                                         replica.stream->state.last_seq,
+                                         leader->stream->state.last_seq));
   }
   return {};
 }
@@ -112,6 +116,7 @@ Failures find_groups_not_current(const Context& context,
       failures[key] = jetstream.error().what;
     return failures;
   }
+
   for (const auto& [key, group] : *jetstream->groups) {
     const auto selected = keys.contains(key) ? key : group.stream_key();
     if (!keys.contains(selected) || group.is_ephemeral() || group.may_be_recreated() ||
@@ -201,18 +206,18 @@ Result<void> repeat_missing_acknowledgments(const Round& round,
   for (const auto& replica : group.replicas) {
     if (&replica == group.leader() || replica.consumer->num_ack_pending == 0) continue;
     const auto leader = gates::leader_state_before(round.jetstream, group.key(), replica);
-    if (!leader) return not_yet("no leader");
+    if (!leader) return retryable_error("no leader");
     auto floor = leader->consumer->ack_floor;
     const auto reached = replica.consumer->ack_floor.stream_seq;
     if (reached >= floor.stream_seq) continue;
     floor.stream_seq = std::min(floor.stream_seq, reached + kMaxPerRound);
     TRY(TRY(round.access.api(group))->repeat_acknowledgments(group, reached + 1, floor));
-    return not_yet("the replica on " + replica.node + " is missing acks");
+    return retryable_error("the replica on " + replica.node + " is missing acks");
   }
   return {};
 }
 
-void fail_all(Failures& failures, const base::Error& error) {
+void set_failure_reasons(Failures& failures, const base::Error& error) {
   for (auto& [key, reason] : failures)
     reason = error.what;
 }
@@ -229,6 +234,7 @@ Result<void> run_round(Context& context,
   Groups groups;
   for (const auto& [key, reason] : pending)
     groups.push_back(&jetstream.groups->at(key));
+
   cluster::StreamAccess access(context.plan, context.poller);
   std::mutex mutex;
   return for_each_group(
@@ -261,8 +267,8 @@ std::vector<const nats::SourceInfo*> followed_origins(const cluster::Baseline& b
   return origins;
 }
 
-// Returns those of the groups that had a working mirror or source at the start of the run.
-GroupKeys with_origins(const Context& context, GroupKeys keys) {
+// Returns the groups in `keys` that had a working mirror or source at the start of the run.
+GroupKeys select_groups_with_origins(const Context& context, GroupKeys keys) {
   const auto first = context.before.find(cluster::kWholeCluster);
   if (first == context.before.end() || !first->second.jetstream) return {};
   const auto& followed = first->second.jetstream->followed;
@@ -341,16 +347,18 @@ Result<Failures> retry_for_groups(Context& context,
   if (keys.empty()) return failed;
   for (const auto& key : keys)
     pending[key] = "not attempted";
+
   auto last_progress = context.clock.now();
   base::Wait wait{.interval = kRetryInterval};
   TRY(context.wait_until(wait, [&]() -> Result<bool> {
     const auto count = pending.size();
     if (const auto ran = run_round(context, activity, attempt, pending, failed); !ran) {
       if (ran.error().code == ErrorCode::canceled) return ran.error();
-      fail_all(pending, ran.error());
+      set_failure_reasons(pending, ran.error());
     }
     if (pending.empty()) return true;
     if (pending.size() < count) last_progress = context.clock.now();
+
     wait.progress = fmt::format("{}: {} of {} done; {}: {}",
                                 activity.name,
                                 keys.size() - pending.size(),
@@ -375,6 +383,7 @@ Result<Failures> wait_for_replicas(Context& context,
     const auto now = context.poller.fetch();
     failures = find_groups_not_current(context, now, keys);
     if (failures.empty()) return true;
+
     const auto time = context.clock.now();
     if (recovery.observe({context.plan, context.step, now, context.before, time}))
       last_progress = time;
@@ -419,6 +428,7 @@ Result<std::size_t> request_step_downs(const Context& context,
   }
   std::stable_partition(
       active.begin(), active.end(), [](const auto* group) { return group->consumer.empty(); });
+
   cluster::StreamAccess access(context.plan, context.poller);
   std::atomic<std::size_t> accepted = 0;
   const auto request = [&](const cluster::RaftGroupView& group) -> Result<void> {
@@ -428,6 +438,7 @@ Result<std::size_t> request_step_downs(const Context& context,
     // Only a timeout is an error. The group may have been deleted or be briefly without a leader.
     return requested || requested.error().code == ErrorCode::timeout ? requested : Result<void>();
   };
+
   // Clients wait for the elections of active groups, so the idle ones must not delay them.
   TRY(for_each_group(context, "moving leaders", active, Concurrency::requests, request));
   TRY(for_each_group(context, "moving idle leaders", idle, Concurrency::requests, request));
@@ -445,14 +456,17 @@ Result<Failures> transfer_leaders(Context& context,
     const auto& node = node_by_key.at(group.key());
     const auto* leader = group.leader();
     if (!group.replica_on(node) || (leader && leader->node == node)) return {};
+
     const auto& jetstream = round.jetstream;
     const auto accepted = accepted_damage(context, jetstream.samples, *jetstream.groups, group);
     if (accepted && (accepted->lacking.contains(node) || !accepted->is_majority_full()))
       return Error(ErrorCode::invalid, "the replica on " + node + " may be damaged");
+
     elections.observe(group);
     auto truncated = find_truncated(jetstream, group);
     truncated.erase(node);
     TRY(check_replicas_current(jetstream, group.key(), truncated, lost));
+
     const bool can_choose = cluster::supports_placement(round.jetstream.samples, leader->node);
     TRY(elections.request(round, group, can_choose ? node : ""));
     return Error(ErrorCode::timeout, node + " has not been elected leader");
@@ -460,17 +474,20 @@ Result<Failures> transfer_leaders(Context& context,
   return retry_for_groups(context, {"moving leaders"}, keys_of(node_by_key), patience, transfer);
 }
 
-GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now) {
+GroupKeys find_stalled_sourcing_streams(const cluster::Baseline& before,
+                                        const cluster::Snapshot& now) {
   GroupKeys keys;
   const auto first = before.find(cluster::kWholeCluster);
   if (first == before.end() || !first->second.jetstream ||
       first->second.jetstream->followed.empty())
     return keys;
+
   const auto groups = cluster::shared_raft_groups(now);
   std::set<std::string> with_leader;
   for (const auto& [key, group] : *groups) {
     if (group.consumer.empty() && group.leader()) with_leader.insert(group.stream);
   }
+
   for (const auto& [key, group] : *groups) {
     if (!group.consumer.empty() || !group.leader() || group.expected_replicas() == 1) continue;
     const auto& config = group.leader()->stream->config;
@@ -485,15 +502,17 @@ GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Sna
   return keys;
 }
 
-Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
+Result<Failures> restart_stalled_sources(Context& context, const GroupKeys& keys) {
   constexpr int kMaxElections = 3;
   constexpr auto kMaxSilence = std::chrono::seconds(4);  // a heartbeat comes every second
   constexpr auto kPatience = std::chrono::seconds(30);
   Elections elections(context, kMaxElections);
   Contacts contacts;
+
   const auto ensure = [&](const Round& round, const cluster::RaftGroupView& group) -> Result<void> {
     const auto since = elections.observe(group);
     if (!group.leader()) return Error(ErrorCode::timeout, "no leader");
+
     const auto& sample = *group.leader()->sample;
     std::string silence;
     bool is_first_overdue = false;
@@ -506,6 +525,7 @@ Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
                           !elections.has_requested(group));
     }
     if (silence.empty()) return {};
+
     if ((is_first_overdue || sample.requested - since >= kMaxSilence) &&
         group.expected_replicas() > 1) {
       if (auto asked = elections.request(round, group, ""); !asked)
@@ -513,8 +533,12 @@ Result<Failures> ensure_flow(Context& context, const GroupKeys& keys) {
     }
     return Error(ErrorCode::timeout, silence);
   };
-  return retry_for_groups(
-      context, {"verifying mirrors and sources"}, with_origins(context, keys), kPatience, ensure);
+
+  return retry_for_groups(context,
+                          {"verifying mirrors and sources"},
+                          select_groups_with_origins(context, keys),
+                          kPatience,
+                          ensure);
 }
 
 }  // namespace actions

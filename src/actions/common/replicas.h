@@ -80,13 +80,14 @@ base::Result<Failures> transfer_leaders(Context& context,
 // does not change and so never resubscribes. Source: nats-server server/stream.go,
 // processAllSourceMsgs; seen with 2.10.29 and 2.15.1. With 2.10.29, a later election can also cause
 // a stall.
-base::Result<Failures> ensure_flow(Context& context, const GroupKeys& keys);
+base::Result<Failures> restart_stalled_sources(Context& context, const GroupKeys& keys);
 
-// Returns the mirrors and sourcing streams that appear stalled, for ensure_flow() to restart. A
+// Returns the mirrors and sourcing streams that appear stalled, for restart_stalled_sources() to restart. A
 // stream qualifies if it has no direct publishers and has had no contact with its origin stream for
 // several seconds, although the origin has a leader. Its internal consumer was probably lost when a
 // server stopped, which NATS takes 10 to 20 s to notice. No I/O.
-GroupKeys find_silent_copies(const cluster::Baseline& before, const cluster::Snapshot& now);
+GroupKeys find_stalled_sourcing_streams(const cluster::Baseline& before,
+                                        const cluster::Snapshot& now);
 
 // Resends acks that only the consumer leader has, so that the next leader does not redeliver those
 // messages. Applies to the consumers in `keys` and to all consumers of the streams in `keys`.

@@ -59,6 +59,7 @@ base::Result<std::string> explain_missing_routes(Context& context,
       platform::lines_of_process(TRY(executor_of(context, temp))->last_output(kRouteLogLines), 0);
   if (const auto reason = nats::find_route_rejection(log); !reason.empty())
     return fmt::format(R"({} logs "{}")", temp, reason);
+
   std::string explanation;
   if (nats::count_routes_closed_by_peer(log) < kMinClosedRoutes) return explanation;
   for (const auto* member : members) {

@@ -67,6 +67,7 @@ std::string restore_commands(const ScaledGroups& scaled,
     commands.push_back(fmt::format("`{}` in account {}", command, group.account));
     lines += base::printable_line(command + "   # in account " + group.account) + "\n";
   }
+
   const auto file = run_directory / "restore-replicas.txt";
   if (commands.size() > kMaxInLine && base::write_file(file, lines))
     return fmt::format("the {} commands in {}", commands.size(), file.string());

@@ -55,10 +55,10 @@ Result<bool> may_scale(const ScaledGroup& original, Count count, const base::Jso
   return Error(ErrorCode::invalid, original.leader + " is no longer the leader");
 }
 
-Result<Failures> set_counts(Context& context,
-                            const GroupKeys& keys,
-                            Count count,
-                            base::nanoseconds timeout) {
+Result<Failures> set_replica_counts(Context& context,
+                                    const GroupKeys& keys,
+                                    Count count,
+                                    base::nanoseconds timeout) {
   const auto scale = [&](const Round& round, const cluster::RaftGroupView& group) -> Result<void> {
     const auto& original = context.scaled.at(group.key());
     if (!is_original(original, group, *round.jetstream.groups)) return {};
@@ -68,6 +68,7 @@ Result<Failures> set_counts(Context& context,
     if (!TRY(may_scale(original, count, info))) return {};
     return TRY(round.access.api(group))->set_replicas(group, info["config"], original.*count);
   };
+
   const bool is_restore = count == &ScaledGroup::replicas;
   const bool grows_streams = std::ranges::any_of(keys, [&](const auto& key) {
     const auto& original = context.scaled.at(key);
@@ -87,10 +88,10 @@ Result<Failures> set_counts(Context& context,
 // Splits `keys` into three phases: consumers that shrink, streams, and the remaining consumers. A
 // consumer cannot have more replicas than its stream. Consumers of work queue and interest streams
 // cannot have fewer either, so they always come last.
-std::array<GroupKeys, 3> in_order(const Context& context,
-                                  const GroupKeys& keys,
-                                  const cluster::Snapshot& now,
-                                  Count count) {
+std::array<GroupKeys, 3> split_into_phases(const Context& context,
+                                           const GroupKeys& keys,
+                                           const cluster::Snapshot& now,
+                                           Count count) {
   GroupKeys first;
   GroupKeys streams;
   GroupKeys last;
@@ -104,7 +105,7 @@ std::array<GroupKeys, 3> in_order(const Context& context,
   return {first, streams, last};
 }
 
-plan::Replication to_copy_back(const Context& context, const cluster::Snapshot& now) {
+plan::Replication estimate_restore_size(const Context& context, const cluster::Snapshot& now) {
   plan::Replication copied;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     const auto at = context.scaled.find(key);
@@ -193,9 +194,9 @@ Result<Failures> scale_groups(Context& context, const GroupKeys& keys, base::nan
   if (keys.empty()) return failures;
   const auto count = &ScaledGroup::scaled_to;
   const auto now = TRY(poll_all_streams(context));
-  for (const auto& some : in_order(context, keys, now, count))
+  for (const auto& some : split_into_phases(context, keys, now, count))
     failures.merge(
-        TRY(set_counts(context, without_failed(context, some, failures), count, timeout)));
+        TRY(set_replica_counts(context, without_failed(context, some, failures), count, timeout)));
   return failures;
 }
 
@@ -218,21 +219,22 @@ Result<Failures> return_leaders(Context& context,
   return transfer_leaders(context, node_by_key);
 }
 
-Result<Failures> return_counts(Context& context,
-                               const GroupKeys& keys,
-                               const cluster::Snapshot& now,
-                               Failures failures) {
-  const auto timeout = copy_timeout(context, to_copy_back(context, now));
-  for (const auto& some : in_order(context, keys, now, &ScaledGroup::replicas)) {
+Result<Failures> restore_replica_counts(Context& context,
+                                        const GroupKeys& keys,
+                                        const cluster::Snapshot& now,
+                                        Failures failures) {
+  const auto timeout = copy_timeout(context, estimate_restore_size(context, now));
+  for (const auto& some : split_into_phases(context, keys, now, &ScaledGroup::replicas)) {
     // Scaling a stream down also drops its consumers' replicas, so skip it if a consumer failed.
     for (const auto& [key, reason] : Failures(failures)) {
       const auto stream = context.scaled.at(key).group.stream_key();
       if (keys.contains(stream) && context.scaled.at(stream).has_grown())
         failures.emplace(stream, "one of its consumers could not be scaled down");
     }
-    failures.merge(TRY(set_counts(
+    failures.merge(TRY(set_replica_counts(
         context, without_failed(context, some, failures), &ScaledGroup::replicas, timeout)));
   }
+
   const auto restored = without_failed(context, keys, failures);
   if (!restored.empty()) context.add_note("replica count restored: " + name_groups(restored));
   std::erase_if(context.scaled, [&](const auto& one) { return restored.contains(one.first); });
@@ -247,20 +249,23 @@ Result<Failures> restore_groups(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty())
     return Error(ErrorCode::refused, std::move(obstacle));
+
   forget_changed_groups(context, now);
   auto failures = TRY(compare_grown_streams(context));
   const auto remaining = [&] { return without_failed(context, keys_of(context.scaled), failures); };
+
   note_failures(context,
                 "could not move the leader back to the original server",
                 TRY(return_leaders(context, remaining(), now)));
-  failures.merge(TRY(ensure_flow(context, remaining())));
+  failures.merge(TRY(restart_stalled_sources(context, remaining())));
+
   auto grown = remaining();
   std::erase_if(grown, [&](const auto& key) { return !context.scaled.at(key).has_grown(); });
   auto shrunk = remaining();
   std::erase_if(shrunk, [&](const auto& key) { return grown.contains(key); });
   failures.merge(TRY(wait_for_replicas(context, grown, context.plan.policy.gates.timeout)));
-  failures = TRY(return_counts(context, keys_of(context.scaled), now, failures));
-  failures.merge(TRY(ensure_flow(context, shrunk)));
+  failures = TRY(restore_replica_counts(context, keys_of(context.scaled), now, failures));
+  failures.merge(TRY(restart_stalled_sources(context, shrunk)));
   return failures;
 }
 

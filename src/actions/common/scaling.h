@@ -39,10 +39,10 @@ base::Result<Failures> return_leaders(Context& context,
 
 // Restores the original replica counts and removes the groups from Context::scaled, skipping those
 // in `failures`. Returns `failures` plus any new failures.
-base::Result<Failures> return_counts(Context& context,
-                                     const GroupKeys& keys,
-                                     const cluster::Snapshot& now,
-                                     Failures failures);
+base::Result<Failures> restore_replica_counts(Context& context,
+                                              const GroupKeys& keys,
+                                              const cluster::Snapshot& now,
+                                              Failures failures);
 
 // Restores the original leader and replica count of every temporarily scaled stream and consumer
 // (Context::scaled). Scales down only while the leader has all messages, and scales up only after

@@ -34,7 +34,7 @@ base::nanoseconds growing_interval(base::nanoseconds waited) {
 }
 
 // The PID of a server in a container is of no use to the operator.
-std::string name_process(const plan::Node& node, const base::ProcessId& id) {
+std::string describe_process(const plan::Node& node, const base::ProcessId& id) {
   if (!platform::traits_of(node.executor).uses_images) return fmt::format("process {}", id.pid);
   return "its container";
 }
@@ -57,7 +57,7 @@ Result<base::ProcessId> start_server(const Context& context,
 
 }  // namespace
 
-Result<const plan::Node*> node_of(const Context& context) {
+Result<const plan::Node*> require_step_node(const Context& context) {
   const auto* node = context.plan.find(context.step.node);
   if (!node) {
     return Error(
@@ -104,6 +104,7 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   if (!facts.running) return Error(ErrorCode::not_found, node.name + ": no server is running");
   const auto& running = *facts.running;
   const bool is_managed = !running.release.empty();
+
   cluster::Snapshot snapshot;
   const cluster::Sample* sample = nullptr;
   // A process that natsctl did not start can only be identified by its /varz response. Wait for
@@ -117,29 +118,33 @@ Result<platform::RunningServer> verified_server(Context& context, const plan::No
   };
   TRY(context.wait_until(
       {"waiting for " + node.name + " to respond", context.plan.policy.gates.timeout}, is_decided));
+
   if (!sample || !sample->varz) {
     if (is_managed) return running;
     return Error(
         ErrorCode::refused,
         fmt::format("{}: cannot verify that {} is this server: monitoring is not responding ({})",
                     node.name,
-                    name_process(node, running.id),
+                    describe_process(node, running.id),
                     sample ? sample->error : "not monitored"));
   }
+
   // Ignore a mismatch during a rollback, which must also be able to stop a server that started with
   // the wrong identity.
   if (is_managed && context.step.is_undo()) return running;
   const auto difference = cluster::mismatch(context.plan, node, *sample->varz);
   if (!difference.empty()) return Error(ErrorCode::refused, node.name + ": " + difference);
+
   const auto& ports = running.listens;
   const bool listens = std::find(ports.begin(), ports.end(), node.client.port) != ports.end();
   if (!listens && !is_managed) {
     return Error(ErrorCode::refused,
                  fmt::format("{}: {} is not listening on {}",
                              node.name,
-                             name_process(node, running.id),
+                             describe_process(node, running.id),
                              node.client.text()));
   }
+
   const auto before = context.before.find(node.name);
   const bool known =
       before != context.before.end() && before->second.server_id == sample->varz->server_id;
@@ -173,11 +178,12 @@ Result<void> wait_for_exit(Context& context,
   };
   TRY(context.wait_until(wait, is_over));
   if (!runs) return {};
+
   const base::nanoseconds waited = context.clock.now() - started;
   return Error(ErrorCode::timeout,
                fmt::format("{}: {} is still running after {}; {}",
                            node.name,
-                           name_process(node, id),
+                           describe_process(node, id),
                            base::format_duration(std::min(waited, timeout)),
                            connected));
 }
@@ -203,6 +209,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   base::report_progress(platform::traits_of(node.executor).uses_images
                             ? node.name + ": started"
                             : fmt::format("{}: started (process {})", node.name, id.pid));
+
   context.poller.add(node);
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
@@ -222,12 +229,12 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
         ErrorCode::refused,
         fmt::format("{}: the running config differs from {}", node.name, node.config.string()));
   };
+
   // The facts cached by start() stay valid while the process runs, so do not refresh them.
   auto surroundings = base::wait_context();
   surroundings.clock = &context.clock;
   surroundings.stop = context.stop;
-  TRY(base::wait_until(
-      wait, responds, surroundings));  // after the timeout, the gate of the step decides
+  TRY(base::wait_until(wait, responds, surroundings));  // a timeout is left to the step's gate
   return {};
 }
 
@@ -247,7 +254,7 @@ Result<void> stop_with_escalation(Context& context,
   }
   return Error(
       ErrorCode::timeout,
-      fmt::format("{}: {} is still running after SIGKILL", node.name, name_process(node, id)));
+      fmt::format("{}: {} is still running after SIGKILL", node.name, describe_process(node, id)));
 }
 
 Result<void> restart_at_once(Context& context, const plan::Node& node) {

@@ -11,7 +11,7 @@
 namespace actions {
 
 // Returns the step's node, or an error if the step has no node or the plan does not contain it.
-base::Result<const plan::Node*> node_of(const Context& context);
+base::Result<const plan::Node*> require_step_node(const Context& context);
 
 base::Result<platform::Executor*> executor_of(const Context& context, const std::string& node);
 

@@ -76,7 +76,7 @@ Json parse_health(const net::HttpResponse& response) {
 }
 
 net::HttpClient::Server monitoring_server(const plan::Node& node, const plan::Auth& auth) {
-  const auto address = net::qualified(node.monitor, node.executor);
+  const auto address = net::with_host_zone(node.monitor, node.executor);
   net::HttpClient::Server server{
       .host = address.host, .port = address.port, .max_response_bytes = kMaxResponseBytes};
   if (node.monitor_tls) {

@@ -61,7 +61,7 @@ Result<std::string> SystemMonitoringClient::find_server(base::nanoseconds timeou
 
 Error SystemMonitoringClient::unresponsive_error() const {
   const auto& port = node_.route ? node_.route : node_.client;
-  if (net::refuses_connections(net::qualified(port, node_.executor), kPortTimeout)) {
+  if (net::refuses_connections(net::with_host_zone(port, node_.executor), kPortTimeout)) {
     return {ErrorCode::refused,
             fmt::format("the server is not responding to system account requests, and {} is "
                         "refusing connections",

@@ -13,7 +13,7 @@ namespace {
 
 using base::Json;
 
-const Json& definition_of(const Json& config, const Container& container) {
+const Json& service_definition(const Json& config, const Container& container) {
   return config["services"][compose_of(container).value_or(ComposeService()).service];
 }
 
@@ -61,7 +61,7 @@ ComposeEffect read_dry_run(const std::string& output, const std::string& contain
 }
 
 std::vector<std::string> manual_settings(const Json& config, const Container& container) {
-  const auto& service = definition_of(config, container);
+  const auto& service = service_definition(config, container);
   std::vector<std::string> keys;
   std::vector<std::string> networks = {service["network_mode"].text()};
   for (const auto& [key, settings] : service["networks"].fields())
@@ -78,20 +78,24 @@ std::vector<std::string> manual_settings(const Json& config, const Container& co
 }
 
 std::vector<std::string> changed_settings(const Json& config, const Container& container) {
-  const auto& service = definition_of(config, container);
+  const auto& service = service_definition(config, container);
   const auto& current = container.response["Config"];
   std::vector<std::string> keys;
+
   auto command = service["command"].texts();
   std::transform(command.begin(), command.end(), command.begin(), without_escapes);
   if (!command.empty() && command != current["Cmd"].texts()) keys.emplace_back("command");
+
   const auto is_set = [&](const Json::Field& variable) {
     const auto entry = variable.first + "=" + without_escapes(variable.second.text());
     return variable.second.is_null() || base::contains(current["Env"].texts(), entry);
   };
   if (!std::ranges::all_of(service["environment"].fields(), is_set))
     keys.emplace_back("environment");
+
   const auto is_published = [&](const Json& port) { return has_port(container, port); };
   if (!std::ranges::all_of(service["ports"].items(), is_published)) keys.emplace_back("ports");
+
   const auto is_mounted = [&](const Json& volume) { return has_volume(container, volume, config); };
   if (!std::ranges::all_of(service["volumes"].items(), is_mounted)) keys.emplace_back("volumes");
   return keys;

@@ -44,6 +44,7 @@ std::size_t scalar_offset(const std::string& text, const base::Place& key) {
   for (int line = 1; line < key.line; ++line)
     at = text.find('\n', at) + 1;
   at = text.find(':', at + static_cast<std::size_t>(key.column) - 1) + 1;
+
   for (int word = 0; word <= kMaxReferences; ++word) {
     at = text.find_first_not_of(kYamlSpace, at);
     if (at == std::string::npos) return at;
@@ -149,6 +150,7 @@ class ImageSearch {
     const auto* file = TRY(load(path));
     const auto definition = merged_field(merged_field(file->document, "services"), service);
     if (!definition) return find_in_included_files(path, service, depth);
+
     if (const auto image = merged_field(definition, "image"); image.kind() == Yaml::Kind::scalar) {
       const auto value = image.text();
       const auto offset = scalar_offset(file->text, image.place());
@@ -159,6 +161,7 @@ class ImageSearch {
                                image.place().line,
                                path.filename().string()));
     }
+
     const auto extends = merged_field(definition, "extends");
     if (!extends) return find_in_included_files(path, service, depth);
     if (extends.kind() == Yaml::Kind::scalar) return find_in_file(path, extends.text(), depth + 1);
@@ -218,6 +221,7 @@ class ImageSearch {
       rest = part_of(rest, offset_of(0) + match.str().size(), std::string::npos);
     }
     if (!rest.value.empty()) parts.push_back(std::move(rest));
+
     for (const auto& part : parts) {
       if (part.value.find('$') != std::string::npos)
         return Error(ErrorCode::invalid, "the image name uses nested variables");
@@ -257,6 +261,7 @@ Result<std::string> value_for_image(const ImageSource& source, const std::string
     return Error(ErrorCode::refused,
                  fmt::format("{} also sets the image of service {}", source.key, service));
   }
+
   // Podman reports "nats" as "docker.io/library/nats". The file keeps its own spelling.
   const auto respelled = repository_of(source.image()) + image.substr(repository_of(image).size());
   const auto& wanted = is_same_image(respelled, image) ? respelled : image;

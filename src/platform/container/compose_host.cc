@@ -142,6 +142,7 @@ base::Command ComposeHost::invocation(const std::vector<std::string>& arguments,
       is_remote() == spec_.is_remote() ? "unix://" + engine_socket(spec_).string() : ssh_url(spec_);
   base::Command command{{"sh", "-c", kComposeScript, "sh", service_.directory.string(), engine},
                         kComposeTimeout};
+
   auto words = project_options(service_);
   if (!overrides.empty()) {
     words.insert(words.end(), {"-f", "-"});
@@ -150,6 +151,7 @@ base::Command ComposeHost::invocation(const std::vector<std::string>& arguments,
   }
   words.insert(words.end(), {"--ansi", "never", "--progress", "plain"});
   words.insert(words.end(), arguments.begin(), arguments.end());
+
   command.argv.insert(command.argv.end(), words.begin(), words.end());
   command.logged_as = "docker compose " + base::shell_line(words);
   command.progress = "waiting for Compose: service " + service_.service;

@@ -267,12 +267,14 @@ findings::Findings ComposeProject::audit() {
         fmt::format("Compose cannot recreate the container: {}.", usable.error().what),
         "Fix the problem on the host that has the project's files.")};
   }
+
   auto keys = manual_settings(*config_, container_);
   if (has_pending_changes()) {
     const auto changed = changed_settings(*config_, container_);
     keys.insert(keys.end(), changed.begin(), changed.end());
     if (keys.empty()) keys.emplace_back("see `docker compose config`");
   }
+
   if (keys.empty()) return {};
   return {
       kComposePending.at(node_.name,
@@ -329,10 +331,12 @@ std::vector<std::string> ComposeProject::manual_follow_ups(
         "before the next `docker compose up`, which would restart them without draining.",
         selected)};
   }
+
   std::vector<std::string> sentences;
   const bool is_copy = container_.labels.contains(kSourceLabel);
   if (!is_selected && (is_copy || known || source))
     sentences.push_back("Before the next `docker compose up`, " + edit_by_hand(image));
+
   // A container that Compose has created as a replacement has this label.
   const auto effect = !is_copy && container_.labels.contains("com.docker.compose.replace")
                           ? dry_run(image, Dependencies::included)

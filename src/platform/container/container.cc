@@ -32,7 +32,7 @@ constexpr auto kSignals = std::to_array<SignalName>({{"1", "SIGHUP"},
                                                      {"12", "SIGUSR2"},
                                                      {"15", "SIGTERM"}});
 
-std::string full_name(std::string image) {
+std::string normalize_image_name(std::string image) {
   for (const std::string_view prefix : {"docker.io/", "localhost/", "library/"}) {
     if (image.starts_with(prefix)) image.erase(0, prefix.size());
   }
@@ -61,7 +61,7 @@ std::string repository_of(const std::string& image) {
 }
 
 bool is_same_image(const std::string& one, const std::string& other) {
-  return full_name(one) == full_name(other);
+  return normalize_image_name(one) == normalize_image_name(other);
 }
 
 std::string image_id(const std::string& id) {
@@ -83,6 +83,7 @@ Container read_container(const Json& response) {
                       .started_text = state["StartedAt"].text(),
                       .response = response};
   if (container.name.starts_with('/')) container.name.erase(0, 1);
+
   // The reported state is unreliable. Docker reports a container as running between two automatic
   // restarts, when it has no process; Podman reports a container that it is stopping as not
   // running, although it still has one.
@@ -90,6 +91,7 @@ Container read_container(const Json& response) {
   container.stopping = state["Status"].text() == "stopping";
   if (const auto started = base::parse_time(container.started_text); started && container.running)
     container.started = static_cast<std::uint64_t>(started->time_since_epoch().count());
+
   container.command.push_back(response["Path"].text());
   for (auto& argument : response["Args"].texts())
     container.command.push_back(std::move(argument));

@@ -63,16 +63,19 @@ void check_lifecycle(AuditReport& report,
                "The container was started with --rm, so it is deleted when the server exits.",
                "Recreate the container without --rm.");
   }
+
   const auto mode = network_mode(container);
   if (mode.starts_with("container:") || mode.starts_with("ns:")) {
     report.add(kContainerUnsupported,
                "The container uses the network of another container or pod.",
                "Recreate the container with its own network or with host networking.");
   }
+
   if (container.response["State"]["Status"].text() == "paused")
     report.add(kContainerPaused,
                "The container is paused.",
                fmt::format("Run `{} unpause CONTAINER`.", executor.type));
+
   if (unit == executor.service) return;
   if (unit.empty()) {
     report.add(kExecutorMismatch,
@@ -100,6 +103,7 @@ void check_address(AuditReport& report, const Container& container, const plan::
       if (!address.empty() && planned.host == address)
         suggestions.push_back(fmt::format("{}: {}:{}", key, container.name, planned.port));
     }
+
     if (suggestions.empty() || requested.text() == address ||
         (is_podman && is_user_defined_network(name)))
       continue;
@@ -141,6 +145,7 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
         "file.");
     return;
   }
+
   // A plain `compose up` would recreate all changed containers at once.
   const auto* remedy =
       compose_of(container)
@@ -151,6 +156,7 @@ void check_stop(AuditReport& report, const Container& container, const plan::Nod
     report.add(kAbruptStop, fmt::format("The container's stop signal is {}.", signal), remedy);
     return;
   }
+
   const auto configured = container.response["Config"].find("StopTimeout");
   const base::nanoseconds stop_timeout = configured && configured->is_number()
                                              ? std::chrono::seconds(configured->integer())
@@ -177,6 +183,7 @@ void check_command(AuditReport& report, const Container& container, const plan::
   for (const auto& argument : plan::without_secrets(node.args))
     require(argument);
   if (missing.empty()) return;
+
   report.add(kContainerArguments,
              fmt::format("The plan specifies `{}`, but the container runs `{}`.",
                          base::join(missing, " "),

@@ -106,6 +106,7 @@ std::vector<plan::Address> reachable_addresses(const Container& container,
     if (base::contains(ports, item.container_port))
       result.push_back({is_wildcard ? host : item.host_address.host, item.host_address.port});
   }
+
   for (const auto port : ports) {
     if (has_host_network(container)) result.push_back({host, port});
     if (!container_addresses.empty()) result.push_back({container.name, port});
@@ -133,11 +134,13 @@ Candidate candidate_of(const Container& container,
       container.running ? reachable_addresses(container, host, spec) : std::vector<plan::Address>();
   const bool has_address =
       container.running ? !addresses_of(container).empty() : !has_host_network(container);
+
   spec.container = container.name;
   spec.service = unit_of(container);
   // Rootless Podman uses a per-user socket and systemd user units.
   spec.user_unit =
       !spec.service.empty() && engine_socket(spec).string().find("/run/user/") != std::string::npos;
+
   const auto& config = container.response["Config"];
   Installation installation{.executor = spec,
                             .command = container.command,
@@ -153,6 +156,7 @@ Candidate candidate_of(const Container& container,
        (!installation.gateway.empty() && net::is_own_host(installation.gateway)));
   for (const auto& port : published_ports(container))
     installation.published.emplace(port.container_port, port.host_address);
+
   return {.name = "container " + container.name,
           .installation = std::move(installation),
           .listens = std::move(listens),
@@ -183,6 +187,7 @@ Result<std::vector<Container>> find_compose_containers(Engine& engine,
       {{"label", Json(std::vector<std::string>{"com.docker.compose.project=" + project})}});
   const auto all =
       TRY(engine.get("/containers/json?all=1&filters=" + base::url_encode(filter.dump())));
+
   std::set<std::string> names;
   for (const auto& listed : all.items()) {
     if (listed["Labels"]["com.docker.compose.oneoff"].text() == "True") continue;
@@ -190,6 +195,7 @@ Result<std::vector<Container>> find_compose_containers(Engine& engine,
       if (name.rfind('/') == 0) names.insert(member_name(name));  // skip link aliases
     }
   }
+
   std::vector<Container> result;
   for (const auto& name : names) {
     auto container = TRY(find_container(engine, spec, name));
@@ -212,6 +218,7 @@ Result<void> search_engine(std::vector<Candidate>& candidates,
     spec.socket = plan::fs::absolute(search.socket);
   }
   if (spec.is_remote() && !spec.sudo) spec.dir = TRY(ask_engine_host(spec, kOwnDirectoryScript));
+
   const auto engine = make_engine(spec);
   const auto host = spec.is_remote() ? TRY(ssh_address(spec)) : std::string("127.0.0.1");
   std::vector<Container> containers;
@@ -219,6 +226,7 @@ Result<void> search_engine(std::vector<Candidate>& candidates,
     containers = TRY(find_compose_containers(*engine, spec, search.project));
   for (const auto& name : search.containers)
     containers.push_back(TRY(find_container(*engine, spec, name)));
+
   for (const auto& container : containers)
     candidates.push_back(candidate_of(container, spec, host));
   return {};

@@ -33,15 +33,15 @@ using base::Json;
 using base::Result;
 
 // Returns the activation, unless the container's image has changed since.
-std::optional<Activation> activation_of(const std::optional<Container>& current,
-                                        const RestartState& state) {
+std::optional<Activation> valid_activation(const std::optional<Container>& current,
+                                           const RestartState& state) {
   const auto& activation = state.activation;
   return activation && (!current || current->image == activation->replaces) ? activation
                                                                             : std::nullopt;
 }
 
 bool awaits_other_image(const Container& current, const RestartState& state) {
-  const auto activation = activation_of(current, state);
+  const auto activation = valid_activation(current, state);
   return activation && activation->image_id != current.image;
 }
 
@@ -68,7 +68,7 @@ bool is_older_release(const std::string& one, const std::string& other) {
 
 // Files in a container are never modified: the server controls their paths, and the engine would
 // resolve them as root.
-Error not_changed(const plan::fs::path& file) {
+Error read_only_file_error(const plan::fs::path& file) {
   return {ErrorCode::refused, file.string() + ": natsctl does not change files inside a container"};
 }
 
@@ -154,6 +154,7 @@ Result<Facts> ContainerExecutor::facts() {
   const auto current = found.value_or(Container());
   const auto host = TRY(host_->facts());
   const auto record = TRY(this->record());
+
   Facts facts;
   facts.os = base::lower(version["Os"].text());
   facts.arch = go_arch(version["Arch"].text());
@@ -161,15 +162,17 @@ Result<Facts> ContainerExecutor::facts() {
   facts.may_write = host.may_write;
   facts.busy_ports = host.busy_ports;
   facts.is_restarting = state.is_in_progress;
-  const auto activation = activation_of(found, state);
+  const auto activation = valid_activation(found, state);
   if (activation) facts.active_release = activation->version;
   facts.persistent_directories = persistent_directories(current);
+
   for (const auto& [release, staged] : record.releases) {
     const auto found_image = images_.inspect(staged.id);
     if (found_image) facts.releases.push_back(release);
     if (!found_image && found_image.error().code != ErrorCode::not_found)
       return found_image.error();
   }
+
   if (!current.running) return facts;
   facts.running = {.id = process_of(current),
                    .binary = current.image,
@@ -244,6 +247,7 @@ Result<void> ContainerExecutor::select_image(const Activation& activation) {
       known_images.push_back(staged.image);
     return unit_->select(known_images, activation.image);
   }
+
   auto project = TRY(compose_project());
   if (!project) return {};
   using Direction = ComposeProject::Direction;
@@ -304,6 +308,7 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
     TRY(rename(*original, name));
     return original->id;
   }
+
   TRY(remove_others());
   const auto old_image = TRY(engine_->image(model.image));
   const auto new_image = TRY(images_.inspect(activation.image_id));
@@ -314,6 +319,7 @@ Result<std::string> ContainerExecutor::prepare_copy(const Container& model,
        .image_id = activation.image_id,
        .defaults = new_image["Config"],
        .addresses = is_podman() ? activation.addresses : decltype(activation.addresses)()});
+
   const auto created =
       TRY(engine_->post("/containers/create?name=" + base::url_encode(name), spec.body));
   for (const auto& [network, endpoint] : spec.networks) {
@@ -335,11 +341,13 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
                       .command = unit_->systemctl(),
                       .needs_root = node_.executor.sudo && !node_.executor.user_unit};
   }
+
   TRY(rename(*current, name_));  // in case restart.sh was killed between two renames
-  const auto activation = activation_of(current, state);
+  const auto activation = valid_activation(current, state);
   const bool changes_image = awaits_other_image(*current, state);
   auto next = changes_image ? *activation : Activation{{}, current->image_name, current->image, {}};
   next.image = name_of({next.image_id, next.image});
+
   // A restart applies pending changes to the Compose files. A rollback does not, as long as the old
   // container is still in place.
   auto project = TRY(compose_project());
@@ -349,6 +357,7 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
     if (job || is_interruption(job.error())) return job;
     base::log::debug("{}: not using Compose: {}", name_, job.error().what);
   }
+
   RestartJob job{current};
   if (changes_image) job.next = TRY(prepare_copy(*current, next));
   return job;
@@ -487,12 +496,14 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
     return Error(ErrorCode::invalid,
                  "release.image is required for servers that run in containers");
   }
+
   auto response = images_.inspect(release.image);
   if (!response && response.error().code == ErrorCode::not_found) {
     TRY(fetch(release));
     response = images_.inspect(release.image);
   }
   if (!response) return Error(response.error()).in(release.image);
+
   const ContainerRecord::Staged staged{image_id((*response)["Id"].text()), release.image};
   auto record = TRY(this->record());
   const auto existing = record.releases.find(release.version);
@@ -500,6 +511,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
   const bool has_expected_id =
       release.image_id.empty() || staged.id == "sha256:" + release.image_id;
   if (same && has_expected_id && existing->second == staged) return {};
+
   const auto current = TRY(container());
   if (!same && record.release_of(current.image) == release.version) {
     return Error(
@@ -512,6 +524,7 @@ Result<void> ContainerExecutor::stage(const plan::Release& release) {
   }
   const auto found = TRY(images_.audit(*response, release, current));
   if (!found.empty()) return Error(ErrorCode::refused, findings::to_line(found.front()));
+
   record.releases[release.version] = staged;
   return write_record(record);
 }
@@ -574,12 +587,12 @@ Result<void> ContainerExecutor::write_file(const plan::fs::path& file,
                                            const std::string& text,
                                            bool secret) {
   if (is_host_file(file)) return host_->write_file(file, text, secret);
-  return not_changed(file);
+  return read_only_file_error(file);
 }
 
 Result<void> ContainerExecutor::remove_file(const plan::fs::path& file) {
   if (is_host_file(file)) return host_->remove_file(file);
-  return not_changed(file);
+  return read_only_file_error(file);
 }
 
 Result<base::CommandResult> ContainerExecutor::run_with_files(const base::Command& command,

@@ -101,12 +101,14 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
     if (!is_mount_point(container_, path) || !container_.running ||
         time->time_since_epoch() <= base::nanoseconds(container_.started))
       return time;
+
     // A single-file mount keeps the old inode if the file is replaced, so a reload would not see
     // the new file.
     const auto inside = fmt::format("/proc/{}/root{}", container_.pid, path);
     const auto is_same = host_.run({{"test", mounted.string(), "-ef", inside}});
     return is_same && is_same->ok() ? time : unknown;
   }
+
   const auto changes = TRY(engine_.get(container_path(container_.name) + "/changes"));
   for (const auto& change : changes.items()) {
     if (change["Path"].text() == file.string() || change["Path"].text() == found.name)

@@ -65,10 +65,12 @@ Result<void> ContainerImages::fetch(const plan::Release& release) {
     request.file = release.image_archive;
     request.type = "application/x-tar";
   }
+
   const auto from =
       release.image_archive.empty() ? std::string("the registry") : release.image_archive.string();
   const auto response = engine_.request(request);
   if (!response) return Error(response.error()).in(fmt::format("{} from {}", release.image, from));
+
   const auto failure = find_engine_error(*response);
   if (failure.empty()) return {};
   return Error(ErrorCode::not_found,
@@ -94,6 +96,7 @@ Result<findings::Findings> ContainerImages::audit(const Json& image,
                "Check release.image and release.image_id.");
     return report.found;
   }
+
   const auto engine = TRY(engine_.version());
   const auto engine_platform = engine["Os"].text() + "/" + go_arch(engine["Arch"].text());
   const auto image_platform = image["Os"].text() + "/" + go_arch(image["Architecture"].text());
@@ -106,6 +109,7 @@ Result<findings::Findings> ContainerImages::audit(const Json& image,
                "Use an image built for the host's platform.");
     return report.found;
   }
+
   const auto trial = run({{id, "-v"}, kImageTrialTimeout}, model);
   if (trial && parse_version_output(trial->output) == release.version) return report.found;
   report.add(kWrongRelease,
@@ -164,6 +168,7 @@ Result<base::CommandResult> ContainerImages::run(const base::Command& command,
                            .body = archive + base::end_of_tar(),
                            .type = "application/x-tar"}));
     }
+
     TRY(engine_.post(path + "/start"));
     const auto ended = TRY(
         engine_.request({.method = "POST", .path = path + "/wait", .timeout = command.timeout}));
@@ -171,6 +176,7 @@ Result<base::CommandResult> ContainerImages::run(const base::Command& command,
     result.output = text_of_logs(TRY(engine_.request({.path = path + "/logs?stdout=1&stderr=1"})));
     return {};
   };
+
   TRY(with_trial(trial_container_spec(model, image, args), run_trial));
   return result;
 }

@@ -18,7 +18,7 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-Result<std::string> query_engine(const plan::ExecutorSpec& spec) {
+Result<std::string> fetch_container_address(const plan::ExecutorSpec& spec) {
   const auto engine = make_engine(spec);
   const auto container = TRY(inspect_container(*engine, spec.container)).value_or(Container());
   const auto addresses = addresses_of(container);
@@ -51,7 +51,7 @@ net::Route container_route(const plan::ExecutorSpec& spec, const std::string& ho
   auto route = spec.is_remote() ? net::ssh_route(spec) : net::Route();
   if (host != spec.container) return route;
   route.id += fmt::format(" {} {}", spec.type, spec.socket.string());
-  route.resolve = [spec] { return query_engine(spec); };
+  route.resolve = [spec] { return fetch_container_address(spec); };
   return route;
 }
 

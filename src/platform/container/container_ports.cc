@@ -49,7 +49,7 @@ ContainerPorts select_ports(const Container& container,
 
 std::optional<ContainerPorts> container_listening_ports(const Container& container) {
   const auto pids = processes_of(container);
-  // If the PID reported by the engine is not among them, they are not the container's processes.
+  // These processes belong to the container only if they include the PID that the engine reports.
   if (container.id.empty() || !base::contains(pids, container.pid)) return std::nullopt;
   std::set<std::uint64_t> sockets;
   for (const auto pid : pids)
@@ -72,6 +72,7 @@ std::optional<ContainerPorts> container_listening_ports(const Container& contain
       container.pid);
   const auto result = host.run({{"sh", "-c", script}});
   if (!result || !result->ok()) return std::nullopt;
+
   std::set<std::uint64_t> open_sockets;
   for (const auto& line : base::split(result->output, '\n')) {
     if (line.starts_with("open "))
@@ -86,6 +87,7 @@ std::vector<int> to_plan_ports(const Container& container,
   const auto container_addresses = addresses_of(container);
   const bool is_own_address = host == container.name || base::contains(container_addresses, host);
   if (has_host_network(container) || is_own_address) return container_ports;
+
   const auto published = published_ports(container);
   std::set<int> result;
   for (const auto port : container_ports) {

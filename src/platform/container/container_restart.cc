@@ -31,7 +31,7 @@ printf %s "$(setsid sh -c "$script" natsctl-restart "$@" </dev/null 2>&1 &)")sh"
 constexpr const char* kIsAliveScript = R"sh([ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] &&
 state=$(cut -d' ' -f3,22 "/proc/$2/stat") && [ "${state#[!Z] }" = "$3" ])sh";
 
-std::string note_of(const Activation& activation) {
+std::string serialize_activation(const Activation& activation) {
   auto addresses = Json::object();
   for (const auto& [network, address] : activation.addresses)
     addresses.set(network, address);
@@ -73,6 +73,7 @@ std::string script_variables(const plan::ExecutorSpec& spec, const RestartJob& j
       {"stop_signal", spec.type == "podman" && has_restart_policy(old) ? stop_signal_of(old) : ""},
       {"seconds", std::to_string(std::chrono::ceil<std::chrono::seconds>(timeout).count())},
       {"next", job.next}};
+
   std::string text;
   for (const auto& [name, value] : variables)
     text += name + "=" + base::shell_word(value) + "\n";
@@ -131,8 +132,8 @@ Result<void> ContainerRestart::reset(const std::optional<Activation>& activation
   for (const auto& [kind, text] : TRY(notes()))
     TRY(remove_note(kind));
   if (!activation) return {};
-  const auto labels =
-      Json::object({{kNoteOwnerLabel, spec_.container}, {kNoteLabel, note_of(*activation)}});
+  const auto labels = Json::object(
+      {{kNoteOwnerLabel, spec_.container}, {kNoteLabel, serialize_activation(*activation)}});
   TRY(engine_.post(
       "/volumes/create",
       Json::object({{"Name", spec_.container + ".natsctl-next"}, {"Labels", labels}})));
@@ -143,12 +144,14 @@ Result<void> ContainerRestart::launch(const RestartJob& job) {
   for (const auto& [kind, text] : TRY(notes())) {
     if (kind != "next" && !TRY(is_alive(text))) TRY(remove_note(kind));
   }
+
   const auto script = script_variables(spec_, job) + container_restart_script();
   base::Command command{.argv = {"sh", "-c", kDetachScript, "sh", script},
                         .separate_stderr = true,
                         .progress = "waiting to signal container " + spec_.container,
                         .logged_as = "restart.sh " + spec_.container};
   command.argv.insert(command.argv.end(), job.command.begin(), job.command.end());
+
   const auto transport = spec_.is_remote() && !job.needs_this_machine ? net::ssh_transport(spec_)
                                                                       : net::local_transport();
   const auto output =

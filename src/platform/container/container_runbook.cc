@@ -30,6 +30,7 @@ void add_jq_edits(const std::string& path, const Json& from, const Json& to, Lin
   const auto path_of = [&](const std::string& key) {
     return fmt::format("{}[{}]", path.empty() ? "." : path, Json(key).dump());
   };
+
   if (from == to || (is_empty(from) && is_empty(to))) return;
   if (from.is_object() && to.is_object()) {
     for (const auto& [key, value] : from.fields()) {
@@ -100,7 +101,7 @@ class ContainerRunbook final : public Runbook {
       return {on_host(fmt::format(
           "{}; {}{} restart {}", stop, sudo(), systemctl(), shell_word(spec().service)))};
     }
-    if (!compose_) return {on_host(stop + " &&\n" + swap())};
+    if (!compose_) return {on_host(stop + " &&\n" + swap_commands())};
     const auto up = fmt::format("{} up -d --no-deps {}", compose_->command, compose_->service);
     if (compose_->is_remote) return {on_host(stop + " &&\n  " + up)};
     return {on_host(stop) + " &&\n  " + up};
@@ -222,11 +223,13 @@ class ContainerRunbook final : public Runbook {
         .image = image, .image_id = {}, .defaults = known.is_null() ? unknown : known["Config"]};
     if (spec().type == "podman") options.addresses = addresses_by_network(model_);
     const auto copy = copy_container_spec(model_, model_image_, options);
+
     auto present = model_.response["Config"];
     present.set("HostConfig", model_.response["HostConfig"]);
     present.set("Image", "");  // the image will have changed by the time of a rollback
     Lines edits = {".Config + {HostConfig}"};
     add_jq_edits("", present, without_source_label(copy.body), edits);
+
     Lines lines = {
         on_host(fmt::format("{} rm -f {} 2>/dev/null", engine(), shell_word(next))) + " || true",
         fmt::format("{} | jq {} |\n  {}",
@@ -263,7 +266,7 @@ class ContainerRunbook final : public Runbook {
   // Returns commands that replace the container with its copy, or restore it if the copy fails to
   // start. The old container is removed: it has the server's volumes and must not start after a
   // reboot.
-  std::string swap() const {
+  std::string swap_commands() const {
     return fmt::format(
         "  if ! {0} container inspect {2} >/dev/null 2>&1; then {0} start {1}\n"
         "  elif {0} rename {1} {3} && {0} rename {2} {1} &&\n"

@@ -14,7 +14,7 @@ namespace {
 
 using base::Json;
 
-Json without(const Json& object, const std::set<std::string>& keys) {
+Json without_keys(const Json& object, const std::set<std::string>& keys) {
   auto result = Json::object();
   for (const auto& [key, value] : object.fields()) {
     if (!keys.contains(key)) result.set(key, value);
@@ -28,8 +28,9 @@ Json without_image_defaults(const Json& config, const Json& image) {
   auto result = config;
   for (const auto* key : {"Cmd", "Entrypoint", "WorkingDir", "User", "Healthcheck", "StopSignal"}) {
     if (const auto* image_value = image.find(key); image_value && *image_value == config[key])
-      result = without(result, {key});
+      result = without_keys(result, {key});
   }
+
   auto environment = Json::array();
   const auto image_environment = image["Env"].items();
   const auto hostname_entry = "HOSTNAME=" + config["Hostname"].text();  // added by Podman
@@ -38,6 +39,7 @@ Json without_image_defaults(const Json& config, const Json& image) {
     if (!is_image_default && entry.text() != hostname_entry) environment.push(entry);
   }
   result.set("Env", environment);
+
   for (const auto* key : {"Labels", "Volumes", "ExposedPorts"}) {
     auto kept = Json::object();
     for (const auto& [name, value] : config[key].fields()) {
@@ -71,6 +73,7 @@ void keep_volumes(Json& host, const Json& mounts) {
   }
   for (const auto& mount : host["Mounts"].items())
     known.insert(mount["Target"].text());
+
   auto binds = Json::array();
   for (const auto& bind : host["Binds"].items())
     binds.push(bind);
@@ -134,20 +137,23 @@ ContainerSpec copy_container_spec(const Container& model,
   const auto& response = model.response;
   ContainerSpec spec;
   spec.body = without_image_defaults(response["Config"], old_image["Config"]);
-  if (!is_explicit_hostname(model)) spec.body = without(spec.body, {"Hostname", "Domainname"});
+  if (!is_explicit_hostname(model)) spec.body = without_keys(spec.body, {"Hostname", "Domainname"});
   spec.body.set("Image", options.image);
   if (!options.defaults.is_null())
     keep_user_and_directory(spec.body, response["Config"], options.defaults);
+
   auto labels = spec.body["Labels"];
   labels.set(kSourceLabel, model.id);
   // Compose compares this label with the image in its file.
   if (model.labels.contains("com.docker.compose.image"))
     labels.set("com.docker.compose.image", options.image_id);
   spec.body.set("Labels", labels);
-  auto host = without(response["HostConfig"], {"ContainerIDFile"});
+
+  auto host = without_keys(response["HostConfig"], {"ContainerIDFile"});
   host.set("RestartPolicy", restart_policy_of(model));
   keep_volumes(host, response["Mounts"]);
   normalize_limits(host);
+
   const auto network_mode = host["NetworkMode"].text();
   auto endpoints = Json::object();
   const auto& networks = response["NetworkSettings"]["Networks"].fields();
@@ -166,6 +172,7 @@ ContainerSpec copy_container_spec(const Container& model,
       endpoints.set(at->first, std::move(endpoint));
     }
   }
+
   spec.body.set("HostConfig", host);
   spec.body.set("NetworkingConfig", Json::object({{"EndpointsConfig", endpoints}}));
   return spec;
@@ -182,6 +189,7 @@ Json trial_container_spec(const Container& model,
     command.insert(command.begin(),
                    default_command.empty() ? std::string("nats-server") : default_command.front());
   body.set("Cmd", Json(command));
+
   auto binds = Json::array();
   for (const auto* key : {"Env", "User", "WorkingDir"})
     body.set(key, model.response["Config"][key]);
@@ -191,6 +199,7 @@ Json trial_container_spec(const Container& model,
     if (type == "tmpfs" || from.empty()) continue;
     binds.push(from + ":" + mount["Destination"].text() + ":ro");
   }
+
   auto host = Json::object({{"NetworkMode", "none"}, {"Binds", binds}});
   for (const auto* key : {"CapAdd",
                           "CapDrop",

@@ -57,6 +57,7 @@ Result<std::string> drop_in_for(const std::string& unit,
           return is_same_image(name, word);
         });
     if (!is_image) continue;
+
     if (is_same_image(word, image)) return std::string();
     return fmt::format(
         "# Written by natsctl: overrides the image in the unit file.\n# To revert: remove this "

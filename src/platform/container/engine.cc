@@ -70,10 +70,12 @@ class SocketEngine final : public Engine {
                           kEngineRestartTimeout,
                           kEngineRetryInterval},
                          is_final));
+
     if (response.failure == Failure::canceled) TRY(base::check_canceled());
     const bool failed = response.failure != Failure::none;
     if (failed && !forwarding_error_.what.empty()) return forwarding_error_;
     if (failed) return connection_error(response, request);
+
     was_available_ = true;
     const auto status = response.status;
     if (status / 100 == 2 || status == kNotModified) return std::move(response.body);

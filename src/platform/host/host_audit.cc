@@ -66,10 +66,12 @@ Result<findings::Findings> HostExecutor::audit_unit_and_directory() {
   unit.environment_files = base::join(response.values("environment"), "\n");
   unit.unreadable_files = response.values("unreadable");
   unit.inherited_variables = response.values("inherited");
+
   const auto server = response.process();
   if (!server) return audit_unit(unit, node_);
   unit.running_context = TRY(context_of(*server));
   auto found = audit_unit(unit, node_);
+
   const auto trial = TRY(
       run_with(unit.running_context, {{"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}}));
   for (const auto& line : base::split(trial.output, '\n')) {
@@ -120,6 +122,7 @@ void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
     if (file && (file->id == "granted" || server->attribute("user") == own_user))
       spec.log = file->path;
   }
+
   if (spec.service.empty()) return;
   const auto program = unit_binary();
   if (!program) return;

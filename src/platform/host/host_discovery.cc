@@ -105,6 +105,7 @@ Result<Installation> inspect_unit_like(Installation model, const std::string& ho
   const auto response =
       TRY(run_host_script(*net::ssh_transport(spec), spec, {"unit", spec.service}));
   const auto unit = SystemdUnit::read(spec.service, response.values("property"));
+
   static const std::regex command(R"(argv\[\]=(.*?) ;)");
   std::smatch match;
   if (!std::regex_search(unit["ExecStart"], match, command))
@@ -119,6 +120,7 @@ Result<Installation> inspect_local_server(const plan::Address& listens) {
   if (auto* hosts = base::Injected<Hosts>::get()) return hosts->inspect_local_server(listens);
   const auto pid = net::is_own_host(listens.host) ? net::listener_on(listens) : std::nullopt;
   if (!pid) return Installation();
+
   Installation installation{.command = base::read_command_line(*pid),
                             .binary = base::read_binary_path(*pid),
                             .working_directory = base::read_working_directory(*pid)};
@@ -128,6 +130,7 @@ Result<Installation> inspect_local_server(const plan::Address& listens) {
       installation.listeners.push_back(
           {listener.is_wildcard() ? listens.host : listener.host, listener.port});
   }
+
   const auto text = std::to_string(*pid);
   const auto response =
       run_host_script(*net::local_transport(), {}, {"unit-of", text, installation.binary.string()});

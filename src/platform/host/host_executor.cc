@@ -66,7 +66,7 @@ std::string identity_of(const ServerContext& context) {
                      context.attribute("capabilities"));
 }
 
-// Returns the attributes that decide what a process may do.
+// Returns the attributes that define the privileges of a process.
 std::string privileges_of(const ServerContext& context) {
   std::string lines;
   for (const std::string name :
@@ -147,7 +147,7 @@ Result<HostResponse> HostExecutor::run_script(const std::vector<std::string>& ar
 }
 
 // Appends the "facts" verb to refresh the cache, because the step after a change needs new facts.
-HostExecutor::Verbs HostExecutor::then_facts(Verbs verbs) const {
+HostExecutor::Verbs HostExecutor::with_facts_refresh(Verbs verbs) const {
   if (is_caching_facts() && node_.executor.container.empty())
     verbs.push_back(job_arguments("facts"));
   return verbs;
@@ -324,6 +324,7 @@ Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
     TRY(check_own_config());
     identity = "own";
   }
+
   context.attributes.clear();
   auto argv = command.argv;
   if (!command.input_file.empty()) argv.front() = "/proc/self/fd/4";
@@ -332,6 +333,7 @@ Result<base::CommandResult> HostExecutor::run_with(ServerContext context,
   command_options.timeout = command.timeout;
   const auto response =
       TRY(run_script({"run", identity, command.input_file.string()}, command_options));
+
   const auto& output = response.text();
   const auto statuses = response.values("status");
   if (statuses.empty())
@@ -347,6 +349,7 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   TRY(check_release_name(running_version));
   const auto current = TRY(facts());
   if (!current.running || !current.running->release.empty()) return {};
+
   const auto& id = current.running->id;
   const auto& unit = node_.executor.service;
   const auto pid = std::to_string(id.pid);
@@ -357,8 +360,9 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
   // The last verb marks the server as managed.
   verbs.push_back({"select", dir_.string(), unit, running_version});
   if (unit.empty()) verbs.push_back({"record", dir_.string(), pid, start, running_version});
+
   if (context) recorded_process_.reset();
-  TRY(run_verbs(then_facts(verbs), with_input(context ? context->text() : "")));
+  TRY(run_verbs(with_facts_refresh(verbs), with_input(context ? context->text() : "")));
   if (!context) return {};
   recorded_process_ = id;
   recorded_context_ = *context;
@@ -386,10 +390,12 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
     arguments.insert(arguments.end(), words);
   };
   add({shell_signal_name(spec.signal), whole_seconds(spec.stop_timeout)});
+
   if (!executor.service.empty()) {
     add({"", "unit", spec.reboots_host ? "reboot" : "start"});
     return run_script(arguments);
   }
+
   if (spec.server.pid != 0) TRY(record_context(spec.server));
   auto context = TRY(next_context());
   add({context.attribute("user")});
@@ -405,6 +411,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
     context.environment["NATSCTL_PROGRAM"] = program;
     add({"command", executor.stop});
   }
+
   auto response = TRY(
       run_script(arguments, with_input(start_script(context, argv, Output::as_before) + "# end")));
   has_job_ = true;
@@ -416,7 +423,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
 HostExecutor::Verbs HostExecutor::start_report() const {
   Verbs verbs = {job_arguments("started")};
   if (!node_.executor.service.empty() || !node_.executor.start.empty()) return verbs;
-  verbs = then_facts(verbs);
+  verbs = with_facts_refresh(verbs);
   if (verbs.size() > 1) verbs.push_back({"found-context"});
   return verbs;
 }
@@ -438,6 +445,7 @@ Result<HostResponse> HostExecutor::wait_for_job(HostResponse response) {
                              base::format_duration(kJobStartTimeout),
                              unit.empty() ? "its start command" : "unit " + unit));
   };
+
   TRY(base::wait_until({.progress = node_.name + ": waiting for the host to start the server",
                         .interval = base::milliseconds(10)},
                        has_ended));
@@ -530,6 +538,7 @@ Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
                                        ? identity_.starts_with("0:") && !base::is_below(file, dir_)
                                        : !node_.executor.sudo;
   if (!node_.executor.is_remote() && has_same_privileges) return base::read_file(file);
+
   std::string text;
   for (std::size_t part = 0; part < kMaxFileParts; ++part) {
     auto arguments = server_search_arguments("read");

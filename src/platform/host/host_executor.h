@@ -109,7 +109,7 @@ class HostExecutor final : public Executor {
   std::vector<std::string> server_search_arguments(const std::string& verb) const;
   std::vector<std::string> job_arguments(const std::string& verb,
                                          const base::ProcessId& server = {}) const;
-  Verbs then_facts(Verbs verbs) const;
+  Verbs with_facts_refresh(Verbs verbs) const;
   Verbs start_report() const;
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);

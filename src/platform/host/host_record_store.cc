@@ -63,6 +63,7 @@ class HostRecordStore final : public RecordStore {
     command.argv.insert(command.argv.end(),
                         {spec_.container.empty() ? "process" : "container", revision});
     command.argv.insert(command.argv.end(), server_.begin(), server_.end());
+
     for (int attempt = 0; attempt < kMaxRecordAttempts; ++attempt) {
       const auto result = TRY(spec_.sudo && !spec_.user_unit ? run_as_root(*transport_, command)
                                                              : transport_->run(command));
@@ -72,6 +73,7 @@ class HostRecordStore final : public RecordStore {
       const auto end = result.output.find('\n', begin);
       if (!result.ok() || end == std::string::npos)
         return host_error(transport_->host(), spec_, result);
+
       // Remember the owner, because any user can listen on the port while the server is down.
       const auto owner = begin + kRecordMarker.size();
       server_.front() = result.output.substr(owner, end - owner);

@@ -83,6 +83,7 @@ Result<void> HostExecutor::stage(const plan::Release& release) {
         TRY(run_script({"digest", file})).value("sha256") == release.sha256)
       return {};
   }
+
   staged_stamp_.clear();
   const auto before = TRY(facts());
   const auto running = before.running ? before.running->release : std::string();
@@ -90,9 +91,11 @@ Result<void> HostExecutor::stage(const plan::Release& release) {
   const auto& unit = node_.executor.service;
   if (!unit.empty() && !running.empty() && running == before.active_release)
     TRY(execute_script({"select", dir_.string(), unit, running}));
+
   TRY(release.package.empty() ? stage_binary(release, before) : stage_package(release, running));
   staged_digest_ = release.sha256;
   staged_version_ = release.sha256.empty() ? "" : release.version;
+
   constexpr std::size_t kOlderReleases = 3;  // kept besides the active and the previous one
   if (before.releases.size() <= kOlderReleases && !has_partial_upload_) return {};
   return execute_script(
@@ -121,6 +124,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
         ErrorCode::not_found,
         fmt::format("no binary is available for version {}; set release.binary", release.version));
   }
+
   const auto target = program_file(release.version);
   const auto staged = base::contains(before.releases, release.version)
                           ? TRY(run_script({"digest", target.string()}))
@@ -134,6 +138,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
         fmt::format(
             "{}: sha256 is {}, expected {}", release.binary.string(), expected, release.sha256));
   }
+
   if (staged.value("sha256") == expected) {
     // The operator requested this binary, so remove any package staged by an earlier run.
     const bool is_new = before.active_release != release.version;
@@ -142,6 +147,7 @@ Result<void> HostExecutor::stage_binary(const plan::Release& release, const Fact
       TRY(remove_file(target.parent_path() / name));
     return {};
   }
+
   if (!staged.value("sha256").empty() && before.active_release == release.version) {
     return error(
         ErrorCode::refused,
@@ -161,6 +167,7 @@ Result<void> HostExecutor::upload(const plan::Release& release, const std::strin
   base::Command command_options;
   command_options.input_file = release.binary;
   command_options.timeout = kUploadTimeout;
+
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
     if (attempt > 0 || has_partial_upload_)
       command_options.input_at =
@@ -170,6 +177,7 @@ Result<void> HostExecutor::upload(const plan::Release& release, const std::strin
                         {"commit", part.string(), to.string(), sha256},
                         {"size", to.string()}},
                        command_options);
+
     if (sent && !(*sent)[1].is_set("differs")) {
       staged_stamp_ = sent->back().value("stamp");
       return {};
@@ -195,7 +203,8 @@ Result<void> HostExecutor::activate(const std::string& version) {
   staged_version_.clear();
   if (const auto& install = node_.executor.install; !install.empty())
     return execute_script({"install", dir_.string(), version, install});
-  TRY(run_with_dpkg(then_facts({{"activate", dir_.string(), node_.executor.service, version}})));
+  TRY(run_with_dpkg(
+      with_facts_refresh({{"activate", dir_.string(), node_.executor.service, version}})));
   return {};
 }
 

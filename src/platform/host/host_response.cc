@@ -20,7 +20,7 @@ namespace {
 constexpr std::string_view kResponseMarker = "natsctl-host\n";
 
 template <class Number>
-Number number(std::string_view text, int base = 10) {
+Number number_or_zero(std::string_view text, int base = 10) {
   Number value = 0;
   std::from_chars(text.data(), text.data() + text.size(), value, base);
   return value;
@@ -36,7 +36,7 @@ Socket parse_listener(const std::string& line) {
   const auto colon = line.find(':');
   const auto space = line.find(' ');
   if (colon == std::string::npos || space == std::string::npos) return {};
-  return {number<int>(std::string_view(line).substr(colon + 1, space - colon - 1), 16),
+  return {number_or_zero<int>(std::string_view(line).substr(colon + 1, space - colon - 1), 16),
           line.substr(space + 1)};
 }
 
@@ -44,7 +44,7 @@ Socket parse_listener(const std::string& line) {
 std::string parse_kernel_address(const std::string& digits) {
   if (digits.size() != 8)
     return digits.find_first_not_of('0') == std::string::npos ? "0.0.0.0" : std::string();
-  const in_addr address{number<std::uint32_t>(digits, 16)};
+  const in_addr address{number_or_zero<std::uint32_t>(digits, 16)};
   char text[INET_ADDRSTRLEN] = {};
   ::inet_ntop(AF_INET, &address, text, sizeof text);
   return text;
@@ -114,7 +114,8 @@ std::vector<std::string> HostResponse::values(std::string_view name) const {
 }
 
 std::optional<base::ProcessId> HostResponse::process() const {
-  const base::ProcessId id{number<int>(value("pid")), number<std::uint64_t>(value("start"))};
+  const base::ProcessId id{number_or_zero<int>(value("pid")),
+                           number_or_zero<std::uint64_t>(value("start"))};
   return id.pid > 0 && id.start_ticks > 0 ? std::optional(id) : std::nullopt;
 }
 
@@ -122,11 +123,12 @@ Facts read_facts(const HostResponse& response, const plan::fs::path& dir) {
   Facts facts;
   facts.os = base::lower(response.value("os"));
   facts.arch = go_arch(response.value("arch"));
-  facts.free_bytes = 1024 * number<std::uint64_t>(response.value("free"));
+  facts.free_bytes = 1024 * number_or_zero<std::uint64_t>(response.value("free"));
   facts.may_write = !response.is_set("locked");
   facts.is_restarting = response.is_set("restarting");
   facts.active_release = response.value("active");
   facts.releases = response.values("release");
+
   std::set<int> all_ports;
   std::set<int> server_ports;
   const auto sockets = response.values("socket");
@@ -136,6 +138,7 @@ Facts read_facts(const HostResponse& response, const plan::fs::path& dir) {
     if (base::contains(sockets, listener.inode)) server_ports.insert(listener.port);
   }
   facts.busy_ports.assign(all_ports.begin(), all_ports.end());
+
   const auto id = response.process();
   if (!id) return facts;
   RunningServer server;
@@ -169,6 +172,7 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
                              .is_unprivileged = response.is_set("unprivileged"),
                              .listens = {},
                              .busy_ports = {}};
+
     const auto sockets = response.values("socket." + pid);
     for (const auto& line : response.values("listener")) {
       const auto listener = parse_listener(line);

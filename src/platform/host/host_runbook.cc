@@ -18,18 +18,20 @@ class HostRunbook final : public Runbook {
   using Runbook::Runbook;
 
   Lines stage() const override {
-    const auto to = staged().string();
+    const auto to = staged_binary().string();
     Lines lines = {copy_release()};
     if (has_unit()) {
-      lines.push_back(on_host(sudo(fmt::format("cp -n /proc/{}/exe {}", pid(), kept()))) +
-                      "   # for rollback");
+      lines.push_back(
+          on_host(sudo(fmt::format("cp -n /proc/{}/exe {}", pid(), previous_binary()))) +
+          "   # for rollback");
     }
     if (!spec().launcher.empty() && !has_unit() && spec().start.empty()) {
-      lines.push_back(save("environ", spec().dir / "environ"));
+      lines.push_back(copy_proc_file("environ", spec().dir / "environ"));
       if (plan::has_redacted_secrets(plan::without_secrets(node().args)))
-        lines.push_back(save("cmdline", saved_arguments()));
+        lines.push_back(copy_proc_file("cmdline", saved_arguments()));
     }
     if (spec().service.empty()) lines.push_back(keep_running_release());
+
     if (!release().sha256.empty())
       lines.push_back(on_host(
           fmt::format("echo {} | sha256sum --check", shell_word(release().sha256 + "  " + to))));
@@ -48,7 +50,7 @@ class HostRunbook final : public Runbook {
 
   Lines activate() const override {
     if (!has_unit()) return and_install(link_to(release().version));
-    if (release().package.empty()) return replace_program(shell_word(staged().string()));
+    if (release().package.empty()) return replace_program(shell_word(staged_binary().string()));
     auto lines = install_package(release().package);
     if (spec().is_diverted) lines.push_back(undivert());
     return lines;
@@ -60,7 +62,7 @@ class HostRunbook final : public Runbook {
     if (has_binary_of_package && release().package.empty()) return {undivert()};
     Lines lines;
     if (!release().package.empty()) lines.push_back(divert());
-    lines.push_back(on_host(sudo(fmt::format("install {} {}", kept(), program()))));
+    lines.push_back(on_host(sudo(fmt::format("install {} {}", previous_binary(), program()))));
     return lines;
   }
 
@@ -115,6 +117,7 @@ class HostRunbook final : public Runbook {
     if (!spec().start.empty())
       return fmt::format(
           "NATSCTL_PROGRAM={} sh -c {}", shell_word(binary), shell_word(spec().start));
+
     const auto directory = node().config.empty() ? dir : node().config.parent_path();
     const auto launcher =
         spec().launcher.empty() ? "env -C " + shell_word(directory.string()) : spec().launcher;
@@ -139,12 +142,14 @@ class HostRunbook final : public Runbook {
                                 shell_word(spec().install)))};
   }
 
-  plan::fs::path staged() const {
+  plan::fs::path staged_binary() const {
     return spec().dir / "releases" / release().version / "nats-server";
   }
 
   // The binary that the unit ran before.
-  std::string kept() const { return shell_word((staged().parent_path() / "previous").string()); }
+  std::string previous_binary() const {
+    return shell_word((staged_binary().parent_path() / "previous").string());
+  }
 
   std::string program() const {
     return spec().program.empty() ? "$(command -v nats-server)"
@@ -153,7 +158,8 @@ class HostRunbook final : public Runbook {
 
   std::string copy_release() const {
     const auto install = [&](const std::string& from) {
-      return sudo(fmt::format("install -D -m 0755 {} {}", from, shell_word(staged().string())));
+      return sudo(
+          fmt::format("install -D -m 0755 {} {}", from, shell_word(staged_binary().string())));
     };
     if (const auto& package = release().package; !package.empty()) {
       return on_host(fmt::format(
@@ -236,7 +242,7 @@ class HostRunbook final : public Runbook {
   plan::fs::path saved_arguments() const { return spec().dir / "arguments"; }
 
   // Returns a command that copies /proc/PID/`name`.
-  std::string save(const std::string& name, const plan::fs::path& to) const {
+  std::string copy_proc_file(const std::string& name, const plan::fs::path& to) const {
     return as_root(
         fmt::format("install -m 600 /proc/{}/{} {}", pid(), name, shell_word(to.string())));
   }

@@ -150,10 +150,12 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
   const auto supervisor = parents.value("supervisor");
   if (!node.executor.start.empty() && (supervisor.empty() || !node.executor.install.empty()))
     return {};
+
   const auto* set_commands =
       "Set executor.install and executor.start; see `natsctl explain supervised`.";
   if (!supervisor.empty())
     return report(fmt::format("The server runs under {}.", supervisor), set_commands);
+
   for (const auto& pid : parents.values("process")) {
     const auto runner = read_runner(parents, pid);
     if (runner.unit.empty() || !runner.other_user.empty()) continue;
@@ -167,6 +169,7 @@ findings::Findings audit_supervisor(const HostResponse& parents, const plan::Nod
                               runner.unit,
                               runner.is_user_unit ? ", user_unit: true" : ""));
   }
+
   const auto shell = parents.value("loop");
   if (shell.empty()) return {};
   return {
@@ -196,6 +199,7 @@ findings::Findings audit_process(const HostResponse& trial,
           report, node, line.substr(0, space), space == line.npos ? "" : line.substr(space + 1));
     }
   }
+
   // stdout and stderr usually go to the same place.
   auto& found = report.found;
   found.erase(std::unique(found.begin(), found.end()), found.end());
@@ -204,6 +208,7 @@ findings::Findings audit_process(const HostResponse& trial,
     add_lost_user(report, node, running.attribute("user"));
   for (const auto& directory : trial.values("closed"))
     found.push_back(directory_inaccessible(node, running, directory));
+
   if (node.executor.start.empty()) return found;
   for (auto& finding : found)
     finding = kProcessMayChange.at(node.name, finding.what, finding.remedy);

@@ -52,7 +52,7 @@ Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   return {};
 }
 
-HostQuery with_text(HostQuery verb, const std::string& input) {
+HostQuery cache_key(HostQuery verb, const std::string& input) {
   if (!input.empty()) verb.push_back(input);
   return verb;
 }
@@ -69,10 +69,12 @@ Result<HostResponse> send_script(net::Transport& transport,
     TRY(prepend_to_input(command_options, password + "\n"));
   }
   if (spec.user_unit) privileges += ",user";
+
   command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges, spec.dir.string()};
   command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
   command_options.separate_stderr = true;
   command_options.progress = "waiting for a command on " + transport.host();
+
   const auto result = TRY(transport.run(command_options));
   if (!result.ok()) return host_error(transport.host(), spec, result);
   auto response = HostResponse::read(result.output);
@@ -87,9 +89,10 @@ Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
                                              const std::vector<HostQuery>& verbs,
                                              const base::Command& command_options) {
   const auto& first = verbs.front();
-  if (const auto known = find_cached_response(spec, with_text(first, command_options.input));
+  if (const auto known = find_cached_response(spec, cache_key(first, command_options.input));
       known && verbs.size() == 1)
     return std::vector{HostResponse(*known)};
+
   std::vector<std::string> arguments = {"all"};
   for (const auto& verb : verbs) {
     arguments.push_back(std::to_string(verb.size()));
@@ -98,13 +101,14 @@ Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
   const auto response =
       send_script(transport, spec, verbs.size() == 1 ? first : arguments, command_options);
   auto parts = response ? response->split(verbs.size()) : response.error();
+
   for (std::size_t i = 0; i < verbs.size(); ++i) {
     const auto& name = verbs[i].front();
     if (!base::contains(kCachedVerbs, name)) {
       if (!base::contains(kPolledVerbs, name)) invalidate_cached_facts(spec);
     } else if (parts) {
       cache_response(
-          spec, with_text(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
+          spec, cache_key(verbs[i], i == 0 ? command_options.input : ""), (*parts)[i].text());
     }
   }
   return parts;
@@ -126,6 +130,7 @@ Error host_error(const std::string& host,
   const auto has = [&](std::string_view text) {
     return output_text.find(text) != std::string::npos;
   };
+
   auto code = ErrorCode::io;
   std::string remedy;
   if (result.status == kNotFoundStatus) {
@@ -148,6 +153,7 @@ Error host_error(const std::string& host,
     code = ErrorCode::refused;
     if (!spec.sudo) remedy = get_root;
   }
+
   auto what = output_text.empty()
                   ? fmt::format("a command failed with exit status {}", result.status)
                   : output_text;

@@ -73,6 +73,7 @@ void check_state(AuditReport& report, const SystemdUnit& unit) {
                fmt::format("systemd could not load the unit ({}).", state),
                fmt::format("See `{}`.", unit.command("status")));
   }
+
   if (unit["NeedDaemonReload"] == "yes") {
     report.add(kUnitSettings,
                "The unit has changed since systemd loaded it.",
@@ -115,6 +116,7 @@ void check_unit_stop(AuditReport& report, const SystemdUnit& unit) {
         unit.change({"ExecStop=", "ExecStop=/bin/kill -s SIGUSR2 $MAINPID", "TimeoutStopSec=150"}));
     return;
   }
+
   const auto stop_timeout = parse_timespan(unit["TimeoutStopUSec"]);
   const plan::Policy::Drain defaults;
   if (stop_timeout && *stop_timeout < defaults.duration) {
@@ -143,6 +145,7 @@ void check_arguments(AuditReport& report, const SystemdUnit& unit) {
   std::smatch match;
   const auto& running = unit.running_context.arguments;
   if (running.empty() || !std::regex_search(unit["ExecStart"], match, command)) return;
+
   auto next = expanded_words(match[1], unit.running_context);
   auto now = base::split(base::join(running, " "), ' ');
   for (auto* words : {&next, &now}) {
@@ -150,6 +153,7 @@ void check_arguments(AuditReport& report, const SystemdUnit& unit) {
       std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
     std::erase(*words, "");
   }
+
   // If the binaries differ, the unit runs a wrapper, whose arguments cannot be compared.
   if (next.empty() || now.empty() || next.front() != now.front() || next == now) return;
   report.add(kUnitCommandChanges,
@@ -174,6 +178,7 @@ void check_running_context(AuditReport& report, const SystemdUnit& unit) {
                 "Restarting the unit would change the server's {} from {} to {}.", key, now, next),
             unit.change({key + "=" + now}));
       };
+
   for (const auto& line : base::split(unit.running_context.attributes, '\n')) {
     const auto equals = line.find('=');
     const auto colon = line.find(':', equals);
@@ -193,12 +198,14 @@ void check_running_context(AuditReport& report, const SystemdUnit& unit) {
         (!next_hard.empty() && parse_limit(next_hard) < parse_limit(hard));
     if (is_less) report_change(key, soft + ":" + hard, next_soft + ":" + next_hard);
   }
+
   const auto user = unit.running_context.attribute("user");
   // Without User=, a service runs as the user of its service manager.
   const auto default_user = unit.is_user_unit ? user : "0";
   const auto next_user = unit["User"].empty() ? default_user : unit["UserId"];
   if (unit["DynamicUser"] != "yes" && !user.empty() && !next_user.empty() && user != next_user)
     report_change("User", user, next_user);
+
   const auto group = unit.running_context.attribute("group");
   if (unit["DynamicUser"] != "yes" && !group.empty() && !unit["GroupId"].empty()) {
     if (group != unit["GroupId"]) report_change("Group", group, unit["GroupId"]);
@@ -208,10 +215,12 @@ void check_running_context(AuditReport& report, const SystemdUnit& unit) {
         report_change("SupplementaryGroups", id, unit["GroupIds"]);
     }
   }
+
   for (const std::string key : {"UMask", "Nice"}) {
     const auto now = unit.running_context.attribute(base::lower(key));
     if (!now.empty() && !unit[key].empty() && now != unit[key]) report_change(key, now, unit[key]);
   }
+
   const auto next_directory = unit["WorkingDirectory"].empty() ? "/" : unit["WorkingDirectory"];
   const auto directory = unit.running_context.directory.string();
   if (!directory.empty() && next_directory.front() == '/' && directory != next_directory)
@@ -226,6 +235,7 @@ std::string take_value(std::string_view& text, char end) {
     text.remove_prefix(1);
     return first;
   };
+
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   const char quote = text.starts_with('"') || text.starts_with('\'') ? take() : '\0';
   std::string value;
@@ -250,6 +260,7 @@ std::map<std::string, std::string> variables_of(const SystemdUnit& unit) {
     if (const auto equals = word.find('='); equals != word.npos)
       variables[word.substr(0, equals)] = word.substr(equals + 1);
   }
+
   static const std::regex assignment(R"(\s*(\w+)\s*=)");
   for (std::string_view text = unit.environment_files; !text.empty();) {
     const std::string line(text.substr(0, text.find('\n')));
@@ -289,6 +300,7 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
                "Create the file, make it readable by natsctl's user, or use --sudo.");
     return;
   }
+
   const auto next = variables_of(unit);
   std::vector<std::string> changes;
   for (const auto& [name, value] : next) {
@@ -300,6 +312,7 @@ void check_variables(AuditReport& report, const SystemdUnit& unit) {
     if (!next.contains(name) && !is_automatic_variable(unit, name))
       changes.push_back(name + " is removed");
   }
+
   if (changes.empty()) return;
   report.add(
       kEnvironmentChanges,

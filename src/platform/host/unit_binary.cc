@@ -125,6 +125,7 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
                                      const plan::Release& release) {
   AuditReport report{node.name};
   if (program.path.empty()) return {};  // a missing unit or server is reported elsewhere
+
   const auto& installed = program.installed_version;
   const auto& running = program.running_version;
   const bool was_replaced = !installed.empty() && !running.empty() && installed != running;
@@ -141,6 +142,7 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
     report.add(
         kProgramMayChange, replaced, "Do not restart the server manually before the upgrade.");
   }
+
   if (installed == release.version || running == release.version) return report.found;
   check_replaceable(report, program);
   if (!program.other_units.empty()) {
@@ -152,6 +154,7 @@ findings::Findings audit_unit_binary(const UnitBinary& program,
         fmt::format("The units {} share the binary {}.", base::first_few(units, 3), program.path),
         "Upgrade all of these units in one run, or give each its own binary.");
   }
+
   if (program.link.empty() && !installed.empty() &&
       program.path.find(installed) != std::string::npos)
     report.add(
@@ -171,6 +174,7 @@ std::string describe_binary_change(const UnitBinary& program, const plan::Releas
         program.path,
         program.package.empty() ? "" : "; dpkg-divert stops apt from overwriting it");
   }
+
   auto package = release.package;
   std::replace(package.begin(), package.end(), '=', ' ');
   const bool is_installed = release.package == program.package + "=" + program.package_version;
@@ -189,6 +193,7 @@ std::vector<std::string> binary_follow_ups(const UnitBinary& program) {
                     " sudo SYSTEMD_OFFLINE=1 dpkg --configure -a",
                     program.package)};
   }
+
   if (!program.diverted.empty()) {
     return {
         fmt::format("A diversion keeps apt from updating {0}. Once the package {1} is at {2} or "
@@ -200,6 +205,7 @@ std::vector<std::string> binary_follow_ups(const UnitBinary& program) {
                     base::shell_word(program.diverted),
                     base::shell_word(program.original))};
   }
+
   if (program.rpm.empty() || program.package_version == program.release) return {};
   return {fmt::format(
       "Updating the package {0} would overwrite {1}, possibly with an older version. Lock the "

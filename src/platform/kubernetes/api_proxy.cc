@@ -69,12 +69,14 @@ ApiProxy::ApiProxy(const plan::ExecutorSpec& spec) : spec_(spec), process_(proxy
 Result<ApiProxy::Location> ApiProxy::location() {
   const std::lock_guard guard(mutex_);
   if (location_) return *location_;
+
   // Disable keep_alive, because renewing a lease needs the mutex that is held here.
   const base::WaitScope scope({.stop = base::wait_context().stop});
   base::Command view{.argv = kubectl_command(spec_), .separate_stderr = true};
   view.argv.insert(view.argv.end(), {"config", "view", "--minify", "-o", "json"});
   const auto parsed = base::Json::parse(TRY(base::run_command(view)).output);
   const auto config = parsed ? *parsed : base::Json();  // kubectl in a Pod has no kubeconfig
+
   Location found{.prefix = {}, .name_space = spec_.name_space};
   for (const auto& cluster : config["clusters"].items()) {
     const auto url = cluster["cluster"]["server"].text();
@@ -82,6 +84,7 @@ Result<ApiProxy::Location> ApiProxy::location() {
     found.prefix = url.substr(std::min(url.size(), url.find('/', url.find("//") + 2)));
   }
   if (found.prefix.ends_with('/')) found.prefix.pop_back();
+
   for (const auto& context : config["contexts"].items()) {
     if (found.name_space.empty())
       found.name_space = context["context"]["namespace"].text("default");
@@ -89,6 +92,7 @@ Result<ApiProxy::Location> ApiProxy::location() {
   if (found.name_space.empty())
     found.name_space = base::read_or_empty(kServiceAccount / "namespace");
   if (found.name_space.empty()) found.name_space = "default";
+
   location_ = found;
   return found;
 }
@@ -99,6 +103,7 @@ Result<ApiProxy::Location> ApiProxy::location() {
 Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
   const auto where = TRY(location());
   request.path.insert(0, where.prefix);
+
   net::HttpClient::Server server{.max_response_bytes = kMaxApiResponseBytes};
   const auto port = base::parse_int(base::environment_variable("KUBERNETES_SERVICE_PORT"));
   // Read the token each time, because the kubelet rotates it.
@@ -111,6 +116,7 @@ Result<net::HttpResponse> ApiProxy::send(net::HttpRequest request) {
     server.tls.emplace().ca = kServiceAccount / "ca.crt";
     request.headers["Authorization"] = "Bearer " + std::string(base::trim(*token));
   }
+
   if (!server.tls || request.method != "GET")
     return net::HttpClient(std::move(server)).request(request);
   std::unique_lock lock(mutex_);

@@ -91,6 +91,7 @@ std::vector<std::string> values_for_image(const Json& release,
   if (found.size() != 1) return {};
   const auto& [path, values] = found.front();
   if (!is_plain_value(path + image)) return {};
+
   const auto name = plan::split_image(image);
   const bool has_full_name = !values["fullImageName"].text().empty();
   if (has_full_name || name.repository != plan::split_image(former_image).repository ||
@@ -102,6 +103,7 @@ std::vector<std::string> values_for_image(const Json& release,
     if (!values.find("digest") && official_chart_version(release).empty()) return {};
     return {path + "digest=" + name.digest};
   }
+
   // Put any digest in `tag`. Setting `digest` would drop the tag and change the template again.
   std::vector<std::string> result = {path + "tag=" + image.substr(name.repository.size() + 1)};
   if (!values["digest"].text().empty()) result.push_back(path + "digest=");

@@ -40,7 +40,7 @@ enum HttpStatus {
 };
 
 // Returns the API group of a resource that natsctl uses; empty for the core group.
-std::string group_of(const std::string& resource) {
+std::string api_group_of(const std::string& resource) {
   if (resource == "leases") return "coordination.k8s.io";
   return resource == "statefulsets" || resource == "controllerrevisions" ? "apps" : "";
 }
@@ -49,17 +49,17 @@ bool is_success(const net::HttpResponse& response) {
   return response.status / 100 == 2;
 }
 
-net::HttpRequest with_body(std::string method,
-                           std::string path,
-                           const Json& body,
-                           std::string type = kJsonType) {
+net::HttpRequest json_request(std::string method,
+                              std::string path,
+                              const Json& body,
+                              std::string type = kJsonType) {
   return {.method = std::move(method),
           .path = std::move(path),
           .body = body.dump(),
           .type = std::move(type)};
 }
 
-std::string as_natsctl(const std::string& path) {
+std::string with_field_manager(const std::string& path) {
   return fmt::format("{}?fieldManager={}", path, kFieldManager);
 }
 
@@ -70,6 +70,7 @@ Error api_error(const net::HttpResponse& response) {
   if (response.failure == Failure::canceled) return {ErrorCode::canceled, "canceled"};
   if (response.failure != Failure::none)
     return {ErrorCode::timeout, "the Kubernetes API server is not responding"};
+
   const auto status = Json::parse(response.body);
   const auto text = status ? (*status)["message"].text() : std::string(base::trim(response.body));
   if (response.status == HttpStatus::not_found) return {ErrorCode::not_found, text};
@@ -78,6 +79,7 @@ Error api_error(const net::HttpResponse& response) {
     return {ErrorCode::refused, "Kubernetes rejected kubectl's credentials; log in again"};
   if (response.status == HttpStatus::too_many_requests) return {ErrorCode::timeout, text};
   if (response.status < HttpStatus::server_error) return {ErrorCode::refused, text};
+
   // kubectl reports its own failures as plain text.
   const auto has = [&](const char* part) { return text.find(part) != std::string::npos; };
   const bool is_permanent = has("no such host") || has("x509: ") || has("admission webhook");
@@ -109,12 +111,14 @@ Result<std::string> Kubectl::send(const net::HttpRequest& request) {
   const auto key = request.method + " " + request.path;
   auto limited = request;
   limited.timeout = kApiResponseTimeout;
+
   // Retry denials until this time, because they may come from an API server that is still starting.
   auto denials_end = clock.now();
   std::unique_lock lock(mutex_);
   if (allowed_requests_.contains(key)) denials_end += kAuthorizationStartTimeout;
   const bool has_responded = !allowed_requests_.empty();
   lock.unlock();
+
   net::HttpResponse response;
   const auto is_final = [&]() -> Result<bool> {
     response = TRY(proxy_->request(limited));
@@ -125,6 +129,7 @@ Result<std::string> Kubectl::send(const net::HttpRequest& request) {
   };
   TRY(base::wait_until({"waiting for the Kubernetes API server", kOutageTimeout, kRetryInterval},
                        is_final));
+
   if (!is_success(response)) return api_error(response);
   lock.lock();
   allowed_requests_.insert(key);
@@ -145,7 +150,7 @@ Result<std::string> Kubectl::name_space() {
 
 Result<std::string> Kubectl::path_of(const std::string& kind, const std::string& name) {
   const auto resource = base::lower(kind) + "s";
-  const auto group = group_of(resource);
+  const auto group = api_group_of(resource);
   if (resource == "nodes") return "/api/v1/nodes/" + base::url_encode(name);
   const auto own_namespace = TRY(name_space());
   return fmt::format("{}/v1/namespaces/{}/{}{}",
@@ -189,17 +194,17 @@ Result<Json> Kubectl::list(const std::string& kind, const std::string& selector)
 
 Result<Json> Kubectl::create(const Json& object) {
   const auto path = TRY(path_of(object["kind"].text()));
-  return send_json(with_body("POST", as_natsctl(path), object));
+  return send_json(json_request("POST", with_field_manager(path), object));
 }
 
 Result<Json> Kubectl::try_create(const Json& object) {
   const auto path = TRY(path_of(object["kind"].text()));
-  return send_json(with_body("POST", as_natsctl(path) + "&dryRun=All", object));
+  return send_json(json_request("POST", with_field_manager(path) + "&dryRun=All", object));
 }
 
 Result<Json> Kubectl::replace(const Json& object) {
   const auto path = TRY(path_of(object["kind"].text(), object["metadata"]["name"].text()));
-  return send_json(with_body("PUT", as_natsctl(path), object));
+  return send_json(json_request("PUT", with_field_manager(path), object));
 }
 
 Result<Json> Kubectl::patch(const std::string& kind,
@@ -207,11 +212,11 @@ Result<Json> Kubectl::patch(const std::string& kind,
                             const Json& change,
                             Merge merge) {
   const auto path = TRY(path_of(kind, name));
-  return send_json(with_body("PATCH",
-                             as_natsctl(path),
-                             change,
-                             merge == Merge::strategic ? "application/strategic-merge-patch+json"
-                                                       : "application/merge-patch+json"));
+  return send_json(json_request("PATCH",
+                                with_field_manager(path),
+                                change,
+                                merge == Merge::strategic ? "application/strategic-merge-patch+json"
+                                                          : "application/merge-patch+json"));
 }
 
 Result<void> Kubectl::remove_if(const Json& object,
@@ -221,7 +226,7 @@ Result<void> Kubectl::remove_if(const Json& object,
       {{"apiVersion", "v1"}, {"kind", "DeleteOptions"}, {"preconditions", preconditions}});
   if (grace) options.set("gracePeriodSeconds", std::int64_t{grace->count()});
   const auto path = TRY(path_of(object["kind"].text(), object["metadata"]["name"].text()));
-  const auto removed = send(with_body("DELETE", path, options));
+  const auto removed = send(json_request("DELETE", path, options));
   if (removed || removed.error().code == ErrorCode::not_found) return {};
   return removed.error();
 }
@@ -279,6 +284,7 @@ Result<base::WallTime> Kubectl::change_time(const Json& object) {
   const auto minor = TRY(send_json({.path = "/version"}, Age::recent))["minor"].text();  // or "28+"
   if (TRY(base::parse_int(minor.substr(0, minor.find('+')))) < kMinMinorVersion)
     return Error(ErrorCode::io, "Kubernetes before 1.25 does not record the time of each change");
+
   std::string latest;  // RFC 3339 in UTC sorts by time
   for (const auto& entry : object["metadata"]["managedFields"].items()) {
     if (entry["fieldsV1"].find("f:data")) latest = std::max(latest, entry["time"].text());
@@ -296,7 +302,7 @@ Result<bool> Kubectl::is_allowed(const Permission& permission) {
   const auto own_namespace = TRY(name_space());
   const auto attributes = Json::object({{"namespace", own_namespace},
                                         {"verb", permission.verb},
-                                        {"group", group_of(parts.front())},
+                                        {"group", api_group_of(parts.front())},
                                         {"resource", parts.front()},
                                         {"subresource", parts.size() > 1 ? parts.back() : ""},
                                         {"name", permission.name}});
@@ -304,7 +310,7 @@ Result<bool> Kubectl::is_allowed(const Permission& permission) {
                                     {"kind", "SelfSubjectAccessReview"},
                                     {"spec", Json::object({{"resourceAttributes", attributes}})}});
   const auto response = TRY(send_json(
-      with_body("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review)));
+      json_request("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review)));
   return response["status"]["allowed"].boolean();
 }
 

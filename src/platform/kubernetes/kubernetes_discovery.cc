@@ -69,6 +69,7 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
       !is_object_name(service)
           ? pod.address
           : fmt::format("{}.{}.{}.svc.{}", pod.name, service, name_space, kDefaultClusterDomain);
+
   std::vector<plan::Address> listens;
   for (const auto& port : container["ports"].items()) {
     if (port["protocol"].text("TCP") == "TCP")
@@ -76,6 +77,7 @@ Candidate candidate_of(const StatefulSet& set, const Pod& pod, plan::ExecutorSpe
   }
   const plan::Address default_monitor{host, kDefaultMonitorPort};
   if (!base::contains(listens, default_monitor)) listens.push_back(default_monitor);
+
   // Use the template, so that the config is read as it will be at the next start.
   const auto& next = container_in(set.object["spec"]["template"]["spec"], spec.container);
   const bool is_pending = set.strategy == kOnDelete && set.image != pod.image;
@@ -107,6 +109,7 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
                ? Error(found.error()).in(kubectl.scope())
                : explain_denial(kubectl, first, found.error());
   };
+
   const auto object = TRY(get("statefulset", stateful_set));
   const auto name = search.containers.empty() ? server_container(object["spec"]["template"]["spec"])
                                               : search.containers.front();
@@ -119,6 +122,7 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
             stateful_set,
             name.empty() ? "with a nats image" : name));
   }
+
   auto spec = search.kubernetes;
   spec.type = "kubernetes";
   first.executor.pod = first.name = set.pod_name(0);
@@ -132,6 +136,7 @@ Result<std::vector<Candidate>> find_pods(const Search& search) {
     pod.name = pod_name;
     candidates.push_back(candidate_of(set, pod, spec));
   }
+
   if (!candidates.empty() && !candidates.front().installation.is_down &&
       !TRY(kubectl.is_allowed(tunnel_permission(first.name))) &&
       !net::is_reachable(candidates.front().listens.front()))

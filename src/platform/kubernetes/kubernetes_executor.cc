@@ -53,8 +53,7 @@ constexpr base::nanoseconds kMaxPortAge = std::chrono::seconds(5);
 constexpr int kMaxDeletionAttempts = 20;  // conflicts with the kubelet's updates of the Pod
 constexpr int kMaxPodErrorLines = 15;
 
-// Returns whether the output is the kubelet's message that it has deleted the log. The message
-// takes the place of the log.
+// Returns whether the output is the error message that the kubelet sends instead of a deleted log.
 // Source: kubernetes pkg/kubelet/kuberuntime/kuberuntime_container.go, GetContainerLogs
 bool is_log_deleted(const std::string& output) {
   return output.find("unable to retrieve container logs for") != std::string::npos ||
@@ -108,6 +107,7 @@ std::vector<int> KubernetesExecutor::open_ports(const Pod& pod) {
 Result<Facts> KubernetesExecutor::facts() {
   const auto [stateful_set, found] = TRY(client_.set_and_pod());
   const auto record = TRY(read_record(stateful_set, pod_));
+
   Facts facts;
   facts.os = "linux";
   TRY(base::create_directory(dir_));
@@ -126,6 +126,7 @@ Result<Facts> KubernetesExecutor::facts() {
   if (found) facts.machine = found->node_name;
   facts.is_outdated = found && found->revision != stateful_set.revision;
   facts.is_ready = found && found->ready;
+
   if (!found || !found->running) return facts;
   RunningServer server{.id = process_of(*found),
                        .binary = kImagePrefix + found->image,
@@ -253,6 +254,7 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
   const auto rollout = stateful_set ? read_rollout(*stateful_set) : stateful_set.error();
   const auto pods = rollout ? client_.find_pods(*stateful_set) : rollout.error();
   if (!pods) return {};
+
   std::vector<std::string> left;
   const bool has_new_image =
       stateful_set->image == rollout->image && rollout->image != rollout->former_image;
@@ -262,6 +264,7 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
                                              node_.executor,
                                              read_helm_release(kubectl_, *stateful_set)));
   }
+
   std::vector<std::string> outdated;
   for (const auto& pod : *pods) {
     if (pod.revision != stateful_set->revision) outdated.push_back(pod.name);
@@ -284,6 +287,7 @@ std::vector<std::string> KubernetesExecutor::manual_follow_ups() {
                     stateful_set->image));
     return left;
   }
+
   const auto patch =
       Json::object({{"spec", Json::object({{"updateStrategy", rollout->former_strategy}})}});
   left.push_back(
@@ -396,6 +400,7 @@ Result<void> KubernetesExecutor::drain_without_prestop(const Pod& pod, std::chro
       TRY(start_lame_duck());
       drained = process_of(current);
     }
+
     const auto removed = kubectl_.remove_unchanged(current.object, grace);
     if (removed) return {};
     if (removed.error().code != ErrorCode::protocol || attempts_left == 0)
@@ -495,6 +500,7 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
     found = TRY(client_.pod());
     const bool is_next = found && !found->terminating;
     if (is_next && found->running) return true;
+
     const auto* awaited = is_next ? "start" : found ? "be deleted" : "be created";
     const auto rejection =
         blocked.update(kubectl_, TRY(client_.set(Age::recent)), found.value_or(Pod{.name = pod_}));
@@ -506,6 +512,7 @@ Result<base::ProcessId> KubernetesExecutor::wait_for_next_pod() {
     if (is_next && !is_pending(*found)) return start_error(*found);
     return Error(ErrorCode::inconclusive, "timed out " + state);
   };
+
   TRY(base::wait_until(wait, is_running));
   return process_of(*found);
 }
@@ -528,6 +535,7 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
   auto release = planned;
   const auto recent = TRY(client_.set(Age::recent));
   if (release.image.empty() || !needs_pin(recent, release.image)) return stage_image(release);
+
   // The first Pod to be staged resolves the digest for all Pods.
   static std::mutex first;
   std::unique_lock lock(first);
@@ -537,6 +545,7 @@ Result<void> KubernetesExecutor::stage(const plan::Release& planned) {
     lock.unlock();
     return stage_image(release);
   }
+
   const auto image_id = TRY(verify_image(planned, {{"-v"}}));
   const auto digest = plan::split_image(image_id).digest;
   if (digest.empty()) {
@@ -567,6 +576,7 @@ Result<void> KubernetesExecutor::stage_image(plan::Release release) {
                              stateful_set.image,
                              release.image));
   }
+
   std::vector<std::vector<std::string>> arguments = {version_arguments(stateful_set, container_)};
   // Include the config test, whose result is needed next.
   if (!node_.config.empty()) arguments.push_back({"-t", "-c", node_.config.string()});
@@ -577,6 +587,7 @@ Result<void> KubernetesExecutor::stage_image(plan::Release release) {
                          !node_.config.empty() && release.image_id.empty();
     if (!is_risk) return verified.error();
   }
+
   return client_.write_record(
       [&](PodRecord& latest) { latest.stage(release.version, release.image); });
 }
@@ -592,6 +603,7 @@ Result<std::string> KubernetesExecutor::verify_image(
                              release.image,
                              first_line_of(*tried)));
   }
+
   if (version != release.version) {
     return Error(ErrorCode::refused,
                  fmt::format("{}: {} reports version '{}', expected {}; check release.version and "
@@ -601,6 +613,7 @@ Result<std::string> KubernetesExecutor::verify_image(
                              base::trim(tried->output).substr(0, 200),
                              release.version));
   }
+
   // `errors` ends with the image ID reported by the kubelet.
   if (!release.image_id.empty() && !tried->errors.ends_with(release.image_id)) {
     return Error(ErrorCode::refused,
@@ -644,6 +657,7 @@ Result<base::CommandResult> KubernetesExecutor::try_image(
       TRY(kubectl_.is_allowed({"create", "pods/exec", pod_}))) {
     if (auto result = run_in_server_pod(*server_pod, arguments.front())) return result;
   }
+
   // Use the Pod's Kubernetes node only if the Pod is ready. Otherwise that node may be down.
   std::vector<Trial> trials;
   for (const auto& args : arguments) {
@@ -702,6 +716,7 @@ Result<std::string> KubernetesExecutor::read_file(const plan::fs::path& file) {
   auto mounted = read_mounted_file(kubectl_, stateful_set, node_.executor, file);
   if (!mounted) return std::move(mounted).error().in(file.string());
   if (*mounted) return std::move((*mounted)->text);
+
   auto read = kubectl_.exec(pod_, container_, {"cat", "--", file.string()});
   if (read) return read;
   // An image without `cat` has almost no files, so treat the file as missing.

@@ -45,6 +45,7 @@ std::string helm_advice(const StatefulSet& set,
                        values.empty() ? "the image " + set.image : base::join(values, ","),
                        name);
   }
+
   std::vector<std::string> words = {
       "helm", "upgrade", name, "nats/nats", "--version", version, "-n", meta["namespace"].text()};
   if (!spec.context.empty()) words.insert(words.end(), {"--kube-context", spec.context});
@@ -100,6 +101,7 @@ Removal removal_of(const StatefulSet& set, const std::string& pod) {
                   .has_begun = !set.has_pod(pod)};
   for (int higher = index + 1; index >= 0 && higher < set.replicas; ++higher)
     removal.along.push_back(set.pod_name(higher));
+
   const auto& spec = set.object["spec"];
   std::vector<std::string> claims;
   for (const auto& claim : spec["volumeClaimTemplates"].items())

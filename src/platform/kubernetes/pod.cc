@@ -42,6 +42,7 @@ void read_failure(Pod& pod, const Json& status) {
                     exited["message"].text());
     return;
   }
+
   for (const auto& condition : pod.object["status"]["conditions"].items()) {
     if (condition["type"].text() != "PodScheduled" || condition["status"].text() == "True")
       continue;
@@ -49,6 +50,7 @@ void read_failure(Pod& pod, const Json& status) {
     pod.message = join_reason(pod.reason, condition["message"].text());
     return;
   }
+
   for (const auto& init_container : pod.object["status"]["initContainerStatuses"].items()) {
     if (init_container["ready"].boolean()) continue;
     const auto& state = init_container["state"];
@@ -59,6 +61,7 @@ void read_failure(Pod& pod, const Json& status) {
                               join_reason(pod.reason, details["message"].text()));
     return;
   }
+
   pod.reason = waiting["reason"].text(pod.object["status"]["reason"].text("Pending"));
   pod.message =
       join_reason(pod.reason, waiting["message"].text(pod.object["status"]["message"].text()));
@@ -83,6 +86,7 @@ Pod read_pod(const Json& object, const std::string& container) {
   pod.grace_period =
       std::chrono::seconds(object["spec"]["terminationGracePeriodSeconds"].integer(30));
   pod.terminating = meta["deletionTimestamp"].is_text();
+
   const auto& status = container_status(object, container);
   const auto& running = status["state"]["running"];
   pod.running = running.is_object();
@@ -290,10 +294,10 @@ std::string server_container(const Json& spec) {
   return result;
 }
 
-Json evictable(Json metadata,
-               const std::string& kind,
-               const std::string& name,
-               const std::string& uid) {
+Json with_eviction_metadata(Json metadata,
+                            const std::string& kind,
+                            const std::string& name,
+                            const std::string& uid) {
   auto owners = metadata["ownerReferences"];
   owners.push(Json::object(
       {{"apiVersion", "v1"}, {"kind", kind}, {"name", name}, {"uid", uid}, {"controller", true}}));

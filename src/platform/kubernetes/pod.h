@@ -139,10 +139,10 @@ std::string server_container(const base::Json& spec);
 // standalone Pod, and returns the result. Both require a controller owner reference, which is built
 // from `kind`, `name` and `uid`. The owner must not be the StatefulSet, which would orphan any Pod
 // that does not match its selector.
-base::Json evictable(base::Json metadata,
-                     const std::string& kind,
-                     const std::string& name,
-                     const std::string& uid);
+base::Json with_eviction_metadata(base::Json metadata,
+                                  const std::string& kind,
+                                  const std::string& name,
+                                  const std::string& uid);
 
 // Returns the mount points of volumes that outlive the Pod.
 std::vector<std::string> persistent_directories(const Pod& pod, const std::string& container);

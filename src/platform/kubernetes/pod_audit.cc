@@ -105,6 +105,7 @@ void check_pod_stop(AuditReport& report,
     }
     return;
   }
+
   const std::chrono::seconds grace(spec["terminationGracePeriodSeconds"].integer(30));
   if (grace >= lame_duck_duration) return;
   report.add(kAbruptStop,
@@ -124,6 +125,7 @@ void check_probes(AuditReport& report, const Json& container, const PodAuditCont
                     base::format_duration(probe_timeout(liveness))),
         "Use /healthz?js-enabled-only=true for the livenessProbe.");
   }
+
   const auto& startup = container["startupProbe"];
   if (requires_current_jetstream(startup) && probe_timeout(startup) < kMinStartupTimeout) {
     report.add(
@@ -145,6 +147,7 @@ void check_rollout(AuditReport& report, const StatefulSet& set, const std::vecto
         "natsctl restores the original strategy once a run has updated all Pods.");
     return;
   }
+
   std::vector<std::string> outdated;
   for (const auto& pod : pods) {
     if (pod.revision != set.revision) outdated.push_back(pod.name);
@@ -171,6 +174,7 @@ void check_owner(AuditReport& report, const StatefulSet& set) {
                      "`natsctl restart`. Alternatively, suspend syncing."
                    : "After an upgrade, set the new image in the Helm values.");
   }
+
   for (const auto& owner : set.object["metadata"]["ownerReferences"].items()) {
     if (!owner["controller"].boolean()) continue;
     report.add(kManagedStatefulSet,

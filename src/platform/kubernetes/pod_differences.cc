@@ -73,6 +73,7 @@ std::string PodDifferences::explain_file(const plan::fs::path& file) const {
   if (injected && !find_named(server["volumeMounts"], (*injected)["name"].text()))
     return fmt::format(
         "{} is on the injected volume {}", path.string(), (*injected)["name"].text());
+
   if (const auto* mount = find_mount(server, path)) {
     const auto name = (*mount)["name"].text();
     const auto* volume = find_named(template_spec_["volumes"], name);

@@ -22,7 +22,7 @@ Json without_claims(const Json& volumes) {
   return result;
 }
 
-void copy(Json& to, const Json& from, const std::vector<std::string>& keys) {
+void copy_fields(Json& to, const Json& from, const std::vector<std::string>& keys) {
   for (const auto& key : keys) {
     if (const auto* value = from.find(key)) to.set(key, *value);
   }
@@ -41,6 +41,7 @@ ServerCommand read_server_command(const Json& container) {
   if (words.empty()) words.emplace_back();
   for (auto& argument : container["args"].texts())
     words.push_back(std::move(argument));
+
   const auto program = plan::fs::path(words.front()).filename();
   if (program == "sh" || program == "bash" || program == "ash") {
     static const std::regex kAbsolutePath(R"((?:^|\s)(/\S*/nats-server)\s+-)");
@@ -48,6 +49,7 @@ ServerCommand read_server_command(const Json& container) {
     const bool has_path = std::regex_search(words.back(), match, kAbsolutePath);
     return {.wrapper = words.front(), .binary = has_path ? match.str(1) : "nats-server"};
   }
+
   // Stop at the first flag, because a later match may be a value, as in `--name nats-server`.
   auto server = std::ranges::find_if(words, [](const std::string& word) {
     return word.ends_with("nats-server") || (word.starts_with('-') && word != "--");
@@ -67,36 +69,39 @@ PodTemplateParts copy_pod_template(const StatefulSet& set, const std::string& co
   PodTemplateParts parts{
       .container = Json::object(),
       .spec = Json::object({{"restartPolicy", "Never"}, {"automountServiceAccountToken", false}})};
-  copy(parts.container,
-       model,
-       {"env",
-        "envFrom",
-        "securityContext",
-        "imagePullPolicy",
-        "volumeMounts",
-        "resources",
-        "workingDir"});
+
+  copy_fields(parts.container,
+              model,
+              {"env",
+               "envFrom",
+               "securityContext",
+               "imagePullPolicy",
+               "volumeMounts",
+               "resources",
+               "workingDir"});
   if (const auto binary = read_server_command(model).binary; !binary.empty())
     parts.container.set("command", Json(std::vector<std::string>{binary}));
+
   auto volumes = without_claims(pods["volumes"]);
   for (const auto& claim : set.object["spec"]["volumeClaimTemplates"].items())
     volumes.push(Json::object({{"name", claim["metadata"]["name"]}, {"emptyDir", Json::object()}}));
   parts.spec.set("volumes", volumes);
-  copy(parts.spec,
-       pods,
-       {"imagePullSecrets",
-        "serviceAccountName",
-        "securityContext",
-        "runtimeClassName",
-        "hostUsers",
-        "resources",
-        "dnsPolicy",
-        "dnsConfig",
-        "hostAliases",
-        "enableServiceLinks",
-        "schedulerName",
-        "tolerations",
-        "nodeSelector"});
+
+  copy_fields(parts.spec,
+              pods,
+              {"imagePullSecrets",
+               "serviceAccountName",
+               "securityContext",
+               "runtimeClassName",
+               "hostUsers",
+               "resources",
+               "dnsPolicy",
+               "dnsConfig",
+               "hostAliases",
+               "enableServiceLinks",
+               "schedulerName",
+               "tolerations",
+               "nodeSelector"});
   if (const auto* nodes = pods["affinity"].find("nodeAffinity"))
     parts.spec.set("affinity", Json::object({{"nodeAffinity", *nodes}}));
   return parts;

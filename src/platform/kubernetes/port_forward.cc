@@ -134,11 +134,13 @@ Result<void> relay_frames(int api, int local, const std::string& first_data) {
     std::array<pollfd, 2> sockets{{{api, POLLIN, 0}, {local, POLLIN, 0}}};
     if (::poll(sockets.data(), sockets.size(), -1) < 0 && errno != EINTR) return {};
     const auto deadline = net::deadline_in(kRelayTimeout);
+
     if (sockets[0].revents != 0) {
       const auto frame = TRY(receive_frame(api, deadline));
       if (frame.kind == kDataStream) TRY(net::send_all(local, frame.payload, deadline));
       if (frame.ends_data() || frame.kind == kErrorStream) return {};
     }
+
     if (sockets[1].revents != 0) {
       const auto count = ::recv(local, buffer.data(), buffer.size(), 0);
       if (count <= 0) return {};

@@ -140,15 +140,18 @@ Result<void> StatefulSetClient::change_set(
   auto waits = base::wait_context();
   waits.keep_alive = [] {};
   const base::WaitScope scope(std::move(waits));
+
   return retry_conflicts([&]() -> Result<void> {
     const auto before = TRY(set());
     const auto wanted = TRY(change(before));
     if (wanted.annotations.is_null() && wanted.spec.is_null()) return {};
+
     auto patch =
         Json::object({{"metadata", if_unchanged(before, "annotations", wanted.annotations)}});
     if (!wanted.spec.is_null()) patch.set("spec", wanted.spec);
     auto patched = kubectl_.patch("statefulset", before.name, patch, Kubectl::Merge::strategic);
     if (!patched) return std::move(patched).error().in("StatefulSet " + before.name);
+
     if (!wanted.spec.is_null()) {  // annotations alone cannot cause ownership conflicts
       const base::CleanupScope cleanup;
       TRY(restore_owners(before));
@@ -167,6 +170,7 @@ void add_event(Kubectl& kubectl, const StatefulSet& set, const Event& event) {
                                      {"namespace", meta["namespace"]},
                                      {"name", set.name},
                                      {"uid", meta["uid"]}});
+
   const auto event_name = fmt::format("{}.{:x}", set.name, now.time_since_epoch().count());
   static_cast<void>(
       kubectl.create(Json::object({{"apiVersion", "v1"},
@@ -284,6 +288,7 @@ Result<void> StatefulSetClient::update_template_image(const std::string& image) 
   return change_set([&](const StatefulSet& stateful_set) -> Result<Change> {
     if (stateful_set.image == image) return Change();
     TRY(check_unchanged(stateful_set));
+
     auto rollout = TRY(read_rollout(stateful_set));
     if (stateful_set.strategy != kOnDelete)
       rollout.former_strategy = stateful_set.object["spec"]["updateStrategy"];
@@ -291,6 +296,7 @@ Result<void> StatefulSetClient::update_template_image(const std::string& image) 
     rollout.image = image;
     if (!rollout.fingerprint.empty())
       rollout.fingerprint = fingerprint_of(stateful_set, name, image, kOnDelete);
+
     const auto container = Json::object({{"name", name}, {"image", image}});
     const auto pods = Json::object({{"containers", Json(Json::Array{container})}});
     const auto strategy = Json::object({{"type", kOnDelete}, {"rollingUpdate", nullptr}});

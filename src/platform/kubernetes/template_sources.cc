@@ -84,6 +84,7 @@ std::vector<FileKey> keys_of_file(const StatefulSet& set,
   const plan::fs::path at = (*mount_point)["mountPath"].text();
   plan::fs::path inside = (*mount_point)["subPath"].text();
   if (file != at) inside /= file.lexically_relative(at);
+
   std::vector<FileKey> keys;
   for (const auto& volume : pods["volumes"].items()) {
     if (volume["name"].text() != (*mount_point)["name"].text()) continue;
@@ -119,6 +120,7 @@ Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
     if (const auto* secret = from.find("secretRef"))
       sources.push_back({"secret", (*secret)["name"].text()});
   }
+
   for (const auto& volume : pods["volumes"].items()) {
     const auto of_volume = sources_of(volume);
     if (of_volume.empty() && !volume.find("emptyDir") && !volume.find("persistentVolumeClaim"))
@@ -127,6 +129,7 @@ Result<std::vector<base::Json>> read_sources(Kubectl& kubectl,
     for (const auto& source : of_volume)
       sources.push_back({source.kind, source.name()});
   }
+
   std::vector<base::Json> objects;
   for (const auto& [kind, name] : sources)
     objects.push_back(TRY(kubectl.get(kind, name, Age::recent)));
@@ -185,6 +188,7 @@ Result<ServerContext> read_template_context(Kubectl& kubectl,
   context.directory = container["workingDir"].text();
   auto& result = context.environment;
   result = read_env_from(kubectl, container);
+
   for (const auto& variable : container["env"].items()) {
     const auto& from = variable["valueFrom"];
     const auto field = from["fieldRef"]["fieldPath"].text();
@@ -202,6 +206,7 @@ Result<ServerContext> read_template_context(Kubectl& kubectl,
       result[name] = secret ? TRY(base::from_base64(text)) : text;
     }
   }
+
   for (const auto& argument : container["args"].texts())
     context.arguments.push_back(expanded(argument, result));
   return context;

@@ -57,9 +57,11 @@ Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
       resources.set("limits", Json::object({{"cpu", "200m"}, {"memory", "192Mi"}}));
     container.set("resources", resources);
   }
+
   const auto drain = Json::object({{"command", Json::Array{"nats-server", "--signal", "ldm=1"}}});
   container.set("lifecycle", Json::object({{"preStop", Json::object({{"exec", drain}})}}));
   spec.set("activeDeadlineSeconds", std::int64_t{temporary.lifetime.count()});
+
   // A mounted Secret is read-only, but the server may need to write next to its config. Therefore
   // the files are mounted individually into a writable directory.
   auto mounts = container["volumeMounts"].is_null() ? Json::array() : container["volumeMounts"];
@@ -71,19 +73,23 @@ Json pod_of(const StatefulSet& set, const TemporaryPod& temporary) {
                               {"readOnly", true}}));
   }
   container.set("volumeMounts", mounts);
+
   auto volumes = spec["volumes"];
   volumes.push(Json::object({{"name", kDirectoryVolume}, {"emptyDir", Json::object()}}));
   volumes.push(Json::object(
       {{"name", kFilesVolume}, {"secret", Json::object({{"secretName", temporary.name}})}}));
   spec.set("volumes", volumes);
+
   spec.set("containers", Json(Json::Array{container}));
   if (const auto* grace = template_spec.find("terminationGracePeriodSeconds"))
     spec.set("terminationGracePeriodSeconds", *grace);
+
   return Json::object(
       {{"apiVersion", "v1"},
        {"kind", "Pod"},
        {"metadata",
-        evictable(meta_of(set, temporary), "Secret", temporary.name, temporary.secret_uid)},
+        with_eviction_metadata(
+            meta_of(set, temporary), "Secret", temporary.name, temporary.secret_uid)},
        {"spec", spec}});
 }
 

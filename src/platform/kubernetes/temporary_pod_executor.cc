@@ -122,6 +122,7 @@ Result<Facts> TemporaryPodExecutor::facts() {
   for (const auto& [version, image] : pod_record.releases)
     facts.releases.push_back(version);
   facts.machine = pod.node_name;
+
   if (!pod.running) return facts;
   RunningServer server{
       .id = process_of(pod),
@@ -138,12 +139,14 @@ Result<findings::Findings> TemporaryPodExecutor::audit(const ConfigSummary& /*co
   auto denied = TRY(check_permissions(
       kubectl_, temporary_pod_permissions(temporary_.name), "rbac-temp-node.yml"));
   if (!denied.empty() || !TRY(current_pod()).name.empty()) return denied;
+
   const auto stateful_set = TRY(set());
   auto model = temporary_;
   model.image = stateful_set.image;
   if (const auto secret = TRY(find("secret")))
     model.secret_uid = (*secret)["metadata"]["uid"].text();
   model.lifetime = std::chrono::ceil<std::chrono::seconds>(kMinTemporaryPodLifetime);
+
   const auto pod = admitted_pod(kubectl_, stateful_set, model);
   if (pod) return findings::Findings();
   if (pod.error().code != ErrorCode::refused) return pod.error();
@@ -196,6 +199,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   const auto staged = pod_record.releases.find(pod_record.active);
   if (staged == pod_record.releases.end())
     return Error(ErrorCode::not_found, node_.name + ": no nats-server version has been activated");
+
   auto server_pod = temporary_;
   server_pod.image = staged->second;
   server_pod.args = spec.args;
@@ -206,6 +210,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
     server_pod.files.push_back(file);
   server_pod.secret_uid = (*secret)["metadata"]["uid"].text();
   const auto stateful_set = TRY(set());
+
   PodStartTimeout timeout;
   const auto is_deleted = [&]() -> Result<bool> {
     const auto existing = TRY(current_pod());
@@ -218,6 +223,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   TRY(base::wait_until({.progress = node_.name + ": waiting for the previous Pod to be deleted",
                         .interval = kTemporaryPodPollInterval},
                        is_deleted));
+
   const base::Wait members{
       node_.name + ": waiting for the StatefulSet's Pods to be scheduled first",
       std::chrono::minutes(1),
@@ -226,6 +232,7 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
         return !TRY(has_blocked_member(kubectl_, stateful_set));
       })))
     return pod_error("not created, because a Pod of the StatefulSet is waiting for resources");
+
   // Recreate an existing Service: it may point elsewhere, and members would send their route
   // password there.
   if (const auto service = TRY(find("service"))) TRY(kubectl_.remove(*service));

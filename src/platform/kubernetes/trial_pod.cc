@@ -22,6 +22,7 @@ void shrink_resources(Json& owner) {
       Json::object({{"requests", Json::object({{"cpu", "10m"}, {"memory", "32Mi"}})},
                     {"limits", Json::object({{"cpu", "250m"}, {"memory", "256Mi"}})}});
   if (!owner.find("resources")) return;
+
   auto small = Json::object();
   for (const auto* kind : {"cpu", "memory"}) {
     const auto add = [&](const char* bound) {
@@ -69,19 +70,22 @@ Json trial_pod(const StatefulSet& set, const Trial& trial) {
   container.set("name", kTrialContainer);
   container.set("image", trial.image);
   container.set("args", Json(trial.args));
+
   spec.set("activeDeadlineSeconds", kMaxLifetimeSeconds);
   spec.set("terminationGracePeriodSeconds", 0);
   spec.set("containers", Json(Json::Array{container}));
   if (!trial.node_name.empty()) spec.set("nodeName", trial.node_name);
+
   // Identical trials from one natsctl process get the same name.
   const auto digest = base::sha256(fmt::format("{} {}", ::getpid(), spec.dump()));
   const auto name = fmt::format("natsctl-trial-{}-{}", trial.target_pod, digest.substr(0, 6));
   const auto meta =
       Json::object({{"name", name}, {"labels", Json::object({{kTrialLabel, trial.target_pod}})}});
-  return Json::object({{"apiVersion", "v1"},
-                       {"kind", "Pod"},
-                       {"metadata", evictable(meta, "Pod", trial.target_pod, trial.target_uid)},
-                       {"spec", spec}});
+  return Json::object(
+      {{"apiVersion", "v1"},
+       {"kind", "Pod"},
+       {"metadata", with_eviction_metadata(meta, "Pod", trial.target_pod, trial.target_uid)},
+       {"spec", spec}});
 }
 
 std::vector<std::string> version_arguments(const StatefulSet& set, const std::string& container) {

@@ -113,6 +113,7 @@ Result<base::CommandResult> result_of_trial(Kubectl& kubectl, const Json& object
                    "the trial Pod is blocked by the injected " + pod.message);
     return Error(ErrorCode::refused, "the trial Pod did not run: " + pod.message);
   }
+
   const auto logs = kubectl.logs(pod.name, kTrialContainer, kMaxTrialLines);
   base::CommandResult result{.status = static_cast<int>(terminated["exitCode"].integer()),
                              .output = logs ? *logs : ""};
@@ -154,7 +155,7 @@ Result<Json> wait_for_trial(Kubectl& kubectl, const Json& trial) {
 
 // Makes the trial more like the server's next Pod: first unpins the node, then uses a member's
 // resources. Returns false if both are already done.
-bool make_more_faithful(Trial& trial) {
+bool make_trial_more_realistic(Trial& trial) {
   if (!std::exchange(trial.node_name, {}).empty()) return true;
   return std::exchange(trial.size, Trial::Size::member) == Trial::Size::small;
 }
@@ -191,19 +192,21 @@ Result<base::CommandResult> run_trial(Kubectl& kubectl, const StatefulSet& set, 
     }
     if (!created) {
       if (created.error().code != ErrorCode::refused) return created.error();
-      if (make_more_faithful(trial)) continue;
+      if (make_trial_more_realistic(trial)) continue;
       return explain_rejection(kubectl, set, created.error())
           .in("Kubernetes rejected the trial Pod");
     }
+
     const auto ended = wait_for_trial(kubectl, *created);
     auto result = ended ? result_of_trial(kubectl, *ended) : ended.error();
     const base::CleanupScope cleanup;
     TRY(kubectl.remove(*created, std::chrono::seconds(0)));
     last_removal = base::current_clock().now();
+
     // The server's node may be full or draining, or may no longer match the template.
     const bool is_displaced =
         ended ? is_terminated_by_kubelet(*ended) : ended.error().code == ErrorCode::not_found;
-    if (!is_displaced || !make_more_faithful(trial)) return result;
+    if (!is_displaced || !make_trial_more_realistic(trial)) return result;
   }
 }
 
@@ -237,10 +240,12 @@ Result<base::CommandResult> TrialRunner::run(const StatefulSet& set,
   };
   if (const auto known = results_.find(key_of(trials.front())); known != results_.end())
     return known->second;
+
   TRY(remove_finished_trials(kubectl_, trials.front().target_pod));
   const auto results = base::map_concurrently(trials, trials.size(), [&](const Trial& trial) {
     return run_and_evaluate(kubectl_, set, trial);
   });
+
   for (std::size_t i = 0; i < trials.size() && sources; ++i) {
     if (results[i] ? results[i]->ok() : results[i].error().code == ErrorCode::inconclusive)
       results_.insert_or_assign(key_of(trials[i]), results[i]);

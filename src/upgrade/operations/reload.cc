@@ -88,6 +88,7 @@ rules::ReloadPrediction predict_reload(const Session& session,
                                     cluster::has_jetstream(sample),
                                     next,
                                     change.differences);
+
   for (const auto listener : config::kListeners) {
     const auto tls = next.tls(listener);
     const auto is_new = [&](const std::string& file) {
@@ -97,6 +98,7 @@ rules::ReloadPrediction predict_reload(const Session& session,
     if (tls && std::ranges::any_of(tls->certificates, is_new))
       facts.changes.push_back({(block.empty() ? "" : block + ".") + "tls.cert_file"});
   }
+
   if (const auto clients = session.poller->clients(node.name)) {
     for (const auto& client : *clients)
       facts.clients.push_back(client.lang);
@@ -120,10 +122,12 @@ Examination examine_server(const Session& session,
   const config::ServerOnHost server{node, *sample->varz, executor};
   Examination result{.change = {}, .is_known = true};
   auto& change = result.change;
+
   for (const auto& [file, text] : next->new_files())
     change.replaced.push_back(file.string());
   const auto* present = change.replaced.empty() ? &*next : next->replaced();
   if (present) change.differences = config::differences_between(*present, *next);
+
   const auto edit = present ? config::find_pending_edit(server, *present)
                             : config::PendingEdit{{node.config.string()}};
   if (edit) {
@@ -134,6 +138,7 @@ Examination examine_server(const Session& session,
     if (!next->new_text_of(file) && config::may_have_changed(server, *next, file))
       change.edited.push_back(file);
   }
+
   change.prediction = predict_reload(session, node, *sample, *next, change);
   // If unsure, assume a change: a split cluster is worse than not being able to stop after one
   // server.
@@ -147,9 +152,9 @@ Examination examine_server(const Session& session,
 
 // Returns the distinct results of `texts_of` for all servers. With `names_nodes`, a text that
 // applies to only some servers lists them.
-Texts collect(const Review& review,
-              Texts (*texts_of)(const ConfigChange&),
-              bool names_nodes = false) {
+Texts collect_distinct_texts(const Review& review,
+                             Texts (*texts_of)(const ConfigChange&),
+                             bool names_nodes = false) {
   Texts all;
   std::map<std::string, Texts> nodes;
   for (const auto& [node, change] : review.config_changes) {
@@ -239,6 +244,7 @@ class Reload final : public Operation {
     std::vector<const plan::Node*> nodes;
     for (const auto& node : session.plan.nodes)
       nodes.push_back(&node);
+
     const bool must_restart = session.plan.policy.accept.mentions(actions::kRestartRequired.id);
     std::mutex mutex;
     bool has_restarts = false;
@@ -257,6 +263,7 @@ class Reload final : public Operation {
       view.toggles_jetstream = view.toggles_jetstream || result.toggles_jetstream;
       review.config_changes[node.name] = change;
     });
+
     view.reloads_together = view.reloads_together && !has_restarts;
     view.toggles_jetstream = view.toggles_jetstream && !may_have_streams(review.now);
     // An earlier run may have stopped halfway, with a meta group that has no quorum.
@@ -264,7 +271,7 @@ class Reload final : public Operation {
       session.poller->ignore_jetstream(true);
       review.now = session.poller->fetch();
     }
-    review.change_lines = collect(review, lines_of_change, true);
+    review.change_lines = collect_distinct_texts(review, lines_of_change, true);
     view.left_over.restarted.clear();  // only the loaded config counts, not earlier restarts
   }
 
@@ -281,12 +288,14 @@ class Reload final : public Operation {
         review.preview,
         review.now,
         {.changes = review.change_lines,
-         .edited = collect(review, [](const ConfigChange& change) { return change.edited; }),
-         .restart_reasons = collect(
+         .edited = collect_distinct_texts(review,
+                                          [](const ConfigChange& change) { return change.edited; }),
+         .restart_reasons = collect_distinct_texts(
              review, [](const ConfigChange& change) { return change.prediction.restart_reasons; }),
-         .caveats =
-             collect(review, [](const ConfigChange& change) { return change.prediction.caveats; }),
-         .replaced = collect(review, [](const ConfigChange& change) { return change.replaced; }),
+         .caveats = collect_distinct_texts(
+             review, [](const ConfigChange& change) { return change.prediction.caveats; }),
+         .replaced = collect_distinct_texts(
+             review, [](const ConfigChange& change) { return change.replaced; }),
          .kept_online = review.subjects_of(checks::kStreamCopied),
          .predecessor = review.predecessor},
         session.settings.terminal());
@@ -304,10 +313,10 @@ class Reload final : public Operation {
   std::string result(const Review& review) const override {
     constexpr std::size_t kMaxNames = 4;
     Texts parts;
-    if (const auto keys = collect(review, keys_of_change); !keys.empty())
+    if (const auto keys = collect_distinct_texts(review, keys_of_change); !keys.empty())
       parts.push_back((is_rollback(review) ? "the previous " : "the new ") +
                       base::first_few(keys, kMaxNames));
-    if (const auto files = collect(review, other_files_of); !files.empty())
+    if (const auto files = collect_distinct_texts(review, other_files_of); !files.empty())
       parts.push_back("the current " + base::first_few(files, kMaxNames));
     return name_of_cluster(review.plan) + " has loaded " +
            (parts.empty() ? "its config" : base::join(parts, " and "));

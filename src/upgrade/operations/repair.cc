@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kMaxNamedStreams = 3;
 
-std::vector<std::string> work_of(const Review& review) {
+std::vector<std::string> describe_repairs(const Review& review) {
   std::vector<std::string> parts;
   for (const auto& [kind, done] : {std::pair(&checks::kStreamCopied, "repaired "),
                                    std::pair(&checks::kPeerDataLost, "removed ")}) {
@@ -77,7 +77,7 @@ class Repair final : public Operation {
   }
 
   std::optional<std::string> describe_idle(const Session&, const Review& review) const override {
-    if (!work_of(review).empty()) return std::nullopt;
+    if (!describe_repairs(review).empty()) return std::nullopt;
     const auto unknown = review.subjects_of(cluster::kStreamNotCompared);
     if (unknown.empty())
       return "nothing to repair: no replica is missing messages, and no peer needs removal";
@@ -103,7 +103,7 @@ class Repair final : public Operation {
   }
 
   std::string result(const Review& review) const override {
-    return base::join(work_of(review), "; ");
+    return base::join(describe_repairs(review), "; ");
   }
 };
 

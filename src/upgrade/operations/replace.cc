@@ -22,7 +22,7 @@ namespace upgrade {
 
 namespace {
 
-base::Error misuse(std::string what) {
+base::Error replace_usage_error(std::string what) {
   return {base::ErrorCode::invalid, std::move(what)};
 }
 
@@ -31,7 +31,7 @@ base::Result<void> exclude_server(plan::Plan& plan, const std::string& name) {
   const auto node = std::ranges::find(plan.nodes, name, &plan::Node::name);
   if (node == plan.nodes.end()) return {};
   if (plan.nodes.size() == 1)
-    return misuse(name + " is the only server; start its replacement first");
+    return replace_usage_error(name + " is the only server; start its replacement first");
   plan.excluded_servers.push_back(name);
   plan.excluded_nodes.push_back(*node);
   plan.nodes.erase(node);
@@ -53,10 +53,10 @@ class Replace final : public Operation {
   base::Result<void> prepare_plan(plan::Plan& plan, const PlanSource& source) const override {
     const auto& names = source.replacement;
     if (base::contains(names.all(), names.successor))
-      return misuse("--with: the replacement server must have a different name");
+      return replace_usage_error("--with: the replacement server must have a different name");
     if (!names.ahead.empty() &&
         !platform::traits_of(plan.nodes.front().executor).starts_from_template)
-      return misuse(
+      return replace_usage_error(
           "removing several servers at once is supported only on Kubernetes; replace servers one "
           "at a time");
     for (const auto& name : names.all())
@@ -73,7 +73,8 @@ class Replace final : public Operation {
                                       const Session& session) const override {
     const auto& source = session.source;
     if (!source.replacement)
-      return misuse("the replace playbook can only be run with `natsctl replace SERVER`");
+      return replace_usage_error(
+          "the replace playbook can only be run with `natsctl replace SERVER`");
     playbook::add_arguments(playbook, source.replacement);
     return {};
   }
@@ -106,9 +107,9 @@ class Replace final : public Operation {
     std::vector<std::string> members;
     for (const auto& node : review.plan.nodes)
       members.push_back(node.name);
-    return misuse(fmt::format("the cluster has no server {}; its servers are {}",
-                              names.front(),
-                              base::join(members, ", ")));
+    return replace_usage_error(fmt::format("the cluster has no server {}; its servers are {}",
+                                           names.front(),
+                                           base::join(members, ", ")));
   }
 
   std::string overview(const Session& session, const Review& review) const override {
