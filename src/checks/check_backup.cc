@@ -73,6 +73,7 @@ findings::Findings check_backup(const Input& input) {
   if (directory.empty() || !changes_a_member(input)) return {};
   if (!playbook::has_effect(input.steps, playbook::Effect::backs_up_streams))
     return {missing_step("backup", "backup-streams")};
+
   findings::Findings found;
   PlannedAccess access(input);
   std::uint64_t bytes = 0;
@@ -84,6 +85,7 @@ findings::Findings check_backup(const Input& input) {
       found.push_back(kNotBackedUp.at(stream.path(), "This memory stream cannot be backed up."));
     }
   }
+
   const auto size =
       fmt::format("The backup needs about {} in {}", base::format_bytes(bytes), directory.string());
   const auto available = base::free_space(directory);
@@ -101,6 +103,7 @@ findings::Findings check_content_verification(const Input& input) {
   const auto& patterns = input.plan.policy.jetstream.verify_content;
   if (!patterns.empty() && !playbook::has_effect(input.steps, playbook::Effect::reads_replicas))
     return {missing_step("verify_content", "verify-content")};
+
   findings::Findings found;
   PlannedAccess access(input);
   const auto streams = streams_in(input.now);
@@ -108,6 +111,7 @@ findings::Findings check_content_verification(const Input& input) {
     if (plan::matches_asset(patterns, stream.account, stream.stream))
       add_if_unreadable(found, access, stream);
   }
+
   for (const auto& pattern : patterns) {
     const bool matches = std::ranges::any_of(streams, [&](const auto& entry) {
       return plan::matches_asset({pattern}, entry.second.account, entry.second.stream);

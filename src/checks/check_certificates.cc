@@ -57,6 +57,7 @@ class CertificateCheck {
         check_certificate(listener, *tls, file);
       check_ca_file(listener, *tls);
     }
+
     for (auto tls : running_.config.tls_of_remotes()) {
       tls.certificates.push_back(tls.ca_file);
       for (const auto& file : tls.certificates) {
@@ -73,11 +74,13 @@ class CertificateCheck {
     if (!pem) return;  // reported by nats-server -t
     const auto next = net::certificate_in(*pem);
     if (!next) return;
+
     if (!next->is_current)
       report_invalid(
           file, "or its chain is expired or not yet valid. The expiry date is " + next->expires_at);
     // Servers of a cluster verify each other with the same ca_file.
     if (listener == Listener::cluster) report_invalid(file, find_ca_mismatch(tls, *pem));
+
     // A server logs an error for each handshake without a client certificate.
     if ((listener != Listener::clients || tls.verifies) && !may_be_another_certificate(file))
       return;
@@ -87,10 +90,10 @@ class CertificateCheck {
         report_not_compared(file, "only the first entry in `certs` can be compared");
     } else if (const auto served = served_tls(listener, tls)) {
       if (served->certificate == *next) return;
-      const auto loss = find_loss(listener, served->certificate, *next);
+      const auto loss = find_dropped_host_or_usage(listener, served->certificate, *next);
       const bool has_same_issuer = next->issuer == served->certificate.issuer;
-      report_invalid(file,
-                     loss.empty() ? find_distrust(listener, tls, *pem, has_same_issuer) : loss);
+      report_invalid(
+          file, loss.empty() ? find_trust_problem(listener, tls, *pem, has_same_issuer) : loss);
     } else if (may_be_another_certificate(file)) {
       report_not_compared(
           file, "natsctl cannot compare it with the certificate in use: " + served.error().what);
@@ -98,9 +101,9 @@ class CertificateCheck {
   }
 
   // Describes a host name or key usage that the current certificate has and the new one is missing.
-  static std::string find_loss(Listener listener,
-                               const net::Certificate& present,
-                               const net::Certificate& next) {
+  static std::string find_dropped_host_or_usage(Listener listener,
+                                                const net::Certificate& present,
+                                                const net::Certificate& next) {
     for (const auto& host : present.hosts) {
       if (!next.hosts.contains(host))
         return "is missing " + host + ", which is present in the current certificate";
@@ -115,10 +118,10 @@ class CertificateCheck {
   }
 
   // Returns why peers that trust the current certificate may not trust the one in `pem`.
-  std::string find_distrust(Listener listener,
-                            const TlsOptions& tls,
-                            const std::string& pem,
-                            bool has_same_issuer) const {
+  std::string find_trust_problem(Listener listener,
+                                 const TlsOptions& tls,
+                                 const std::string& pem,
+                                 bool has_same_issuer) const {
     if (listener == Listener::cluster && !tls.ca_file.empty()) return {};
     if (listener == Listener::clients && !auth_.ca.empty()) {
       if (net::is_signed_by(pem, base::read_or_empty(auth_.ca))) return {};
@@ -145,12 +148,14 @@ class CertificateCheck {
     if (tls.ca_file.empty() || (!tls.verifies && !connects_to_peers(listener))) return;
     if (listener == Listener::clients && !auth_.cert.empty())
       report_invalid(auth_.cert, find_ca_mismatch(tls, base::read_or_empty(auth_.cert)));
+
     // All route peers are members, and check_certificate() verifies each against this CA file.
     if (listener == Listener::cluster && running_.input.plan.excluded_servers.empty() &&
         std::ranges::none_of(tls.certificates,
                              [&](const auto& file) { return may_be_another_certificate(file); }))
       return;
     if (!may_be_another_certificate(tls.ca_file)) return;
+
     const auto pem = read(tls.ca_file);
     if (!pem) return;  // reported by nats-server -t
     const auto served = served_tls(listener, tls);
@@ -205,6 +210,7 @@ class CertificateCheck {
     const auto handshake =
         sends_info && !tls.handshake_first ? net::Handshake::after_info : net::Handshake::first;
     if (listener == Listener::clients) return net::served_tls(net::client_address(node), handshake);
+
     const auto bound = running_.config.address(listener);
     if (bound.port <= 0 || platform::traits_of(node.executor).has_own_network) {
       return base::Error(base::ErrorCode::not_found,

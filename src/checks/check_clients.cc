@@ -77,6 +77,7 @@ void check_single_url_clients(findings::Findings& found,
       });
     }
   }
+
   if (ignoring.empty()) return;
   found.push_back(
       kSingleUrlClients.at("",
@@ -92,12 +93,14 @@ void check_advertised_addresses(findings::Findings& found,
                                 const cluster::Snapshot& now) {
   // From outside the servers' network, natsctl cannot tell which addresses clients can reach.
   if (net::tunnel_status(plan.nodes).is_used) return;
+
   std::set<std::string> urls;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);
     if (sample && sample->varz)
       urls.insert(sample->varz->connect_urls.begin(), sample->varz->connect_urls.end());
   }
+
   const auto end = base::current_clock().now() + kAddressesTimeout;
   std::set<std::string> reachable_ids;
   std::vector<std::string> unreachable;
@@ -111,6 +114,7 @@ void check_advertised_addresses(findings::Findings& found,
     if (is_unclear || base::current_clock().now() > end) return;
     if (!info) unreachable.push_back(url);
   }
+
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);
     if (!sample || !sample->varz || unreachable.empty() ||
@@ -157,12 +161,14 @@ findings::Findings check_clients(const Input& input) {
     if (sample->varz->connect_urls.empty() && !cluster::route_peers(*sample).empty())
       not_advertising.push_back(node.name);
   }
+
   std::mutex mutex;
   platform::for_each_node_parallel(responsive, [&](const plan::Node& node) {
     auto clients = clients::movable_clients(*input.poller, node.name);
     const std::lock_guard guard(mutex);
     if (clients) by_node[node.name] = *std::move(clients);
   });
+
   findings::Findings found;
   if (std::ranges::all_of(by_node, [](const auto& at) { return at.second.empty(); })) return found;
   const bool has_others =

@@ -101,7 +101,7 @@ const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node)
 
 findings::Finding unreachable_server(const plan::Node& node, const cluster::Sample* sample) {
   const auto reason = sample ? sample->error : "no sample";
-  // Errors from the system account already name it as the source.
+  // An error from the system account already names its source.
   if (!node.monitor)
     return kServerUnreachable.at(node.name,
                                  "There is no monitoring data: " + reason + ".",
@@ -159,6 +159,7 @@ void check_duplicates(findings::Findings& found, const Input& input) {
                           "Give each node its own `monitor` in the plan."));
       continue;
     }
+
     const auto [same_name, first_name] = by_name.emplace(varz->server_name, node.name);
     if (!first_name) {
       found.push_back(kDuplicateServerName.at(
@@ -169,6 +170,7 @@ void check_duplicates(findings::Findings& found, const Input& input) {
     }
     if (input.plan.cluster_of(node.name).empty()) by_cluster.emplace(varz->cluster.name, node.name);
   }
+
   if (by_cluster.size() < 2) return;
   std::vector<std::string> names;
   for (const auto& [cluster, node] : by_cluster)
@@ -185,6 +187,7 @@ void add_health_problem(findings::Findings& found,
   const auto& sample = *now.find(result.node);
   if (!sample.healthz || sample.healthz->ok())
     return found.push_back(to_finding(kServerUnhealthy, result, "Run the check again."));
+
   const auto& error = sample.healthz->error;
   const auto assets = gates::find_unhealthy_assets(*sample.healthz);
   for (const auto& asset : assets) {
@@ -202,6 +205,7 @@ void add_health_problem(findings::Findings& found,
         repair.empty() ? "Wait, then check again." : repair));
   }
   if (!assets.empty()) return;
+
   if (cluster::is_recovering_store(sample)) {
     found.push_back(
         kServerUnhealthy.at(result.node,
@@ -226,6 +230,7 @@ void check_mesh(findings::Findings& found, const Input& input) {
     std::erase_if(*list, [&](const auto& node) { return !varz_of(input.now, node.name); });
   for (const auto& result : preview_gate({"healthz-ok"}, responsive, input.now))
     add_health_problem(found, result, input.now);
+
   // A server opens its routes only after it has recovered its store.
   for (auto* list : {&responsive.nodes, &responsive.excluded_nodes})
     std::erase_if(*list, [&](const auto& node) {
@@ -297,9 +302,9 @@ void check_single_servers(findings::Findings& found, const Input& input) {
 }
 
 // Returns the node whose /varz has `value` in `field`, or an empty string.
-std::string node_with(const cluster::Snapshot& now,
-                      std::string nats::Varz::*field,
-                      const std::string& value) {
+std::string find_node_by_varz_field(const cluster::Snapshot& now,
+                                    std::string nats::Varz::*field,
+                                    const std::string& value) {
   for (const auto& [node, sample] : now.nodes) {
     if (sample.varz && *sample.varz.*field == value) return node;
   }
@@ -312,10 +317,11 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
   if (const auto id = input.executors.at(node.name)->ask_server_id(); id && !id->empty()) {
     // The server may have restarted since its sample.
     if (*id == watched->server_id ||
-        node_with(input.poller->fetch(cluster::Freshness::health()), &nats::Varz::server_id, *id) ==
-            node.name)
+        find_node_by_varz_field(input.poller->fetch(cluster::Freshness::health()),
+                                &nats::Varz::server_id,
+                                *id) == node.name)
       return {};
-    const auto other = node_with(input.now, &nats::Varz::server_id, *id);
+    const auto other = find_node_by_varz_field(input.now, &nats::Varz::server_id, *id);
     return {kWrongServer.at(
         node.name,
         fmt::format("Host {} runs {}, but this node's addresses point to another server.",
@@ -323,10 +329,11 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
                     other.empty() ? "a different server" : "node " + other),
         "Correct executor.host or the addresses in the plan.")};
   }
+
   // Fall back to the config. If it names another running server, the executor is the wrong one.
   const auto config = input.configs.find(node.name);
   const auto name = config != input.configs.end() && config->second ? config->second->name() : "";
-  const auto other = node_with(input.now, &nats::Varz::server_name, name);
+  const auto other = find_node_by_varz_field(input.now, &nats::Varz::server_name, name);
   if (name.empty() || name == watched->server_name || other.empty()) return {};
   return {kWrongServer.at(
       node.name,

@@ -212,6 +212,7 @@ void add_changed_settings(ConfigChanges& changes,
   for (const auto& [key, present, on_disk] :
        config::changed_settings(running.node, running.sample, accounts, running.config)) {
     if (key == "authorization" && stays_open(running)) continue;
+
     ConfigChange change{
         key,
         fmt::format(
@@ -220,6 +221,7 @@ void add_changed_settings(ConfigChanges& changes,
       if (disruptive.key == change.key && disruptive.applies(present, on_disk))
         change.impact = disruptive.impact;
     }
+
     // See cluster/io/fetch_interest.h.
     if (key == "accounts" && running.varz.subscriptions.value_or(0) > cluster::kMaxSubscriptions) {
       change.impact =
@@ -239,6 +241,7 @@ void add_changed_secret(ConfigChanges& changes, const RunningNode& running, plan
   if (!logins || !logins->passwords.contains(auth.user)) return;
   const auto secret = net::read_secret(auth.user.empty() ? auth.token : auth.password);
   if (!secret || secret->empty() || *secret == logins->passwords.at(auth.user)) return;
+
   const auto what =
       auth.user.empty() ? "the client token" : fmt::format("the password of user {}", auth.user);
   net::ConnectSettings settings;
@@ -299,11 +302,13 @@ std::set<std::string> users_with_new_password(const RunningNode& running,
 base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode& running) {
   const auto logins = running.config.leaf_node_auth();
   if (!running.sample.leafz || !logins || !logins->needed || logins->token) return {};
+
   std::set<std::string> accounts;
   for (const auto& leaf : running.sample.leafz->leafs) {
     if (leaf.is_spoke != true) accounts.insert(leaf.account);
   }
   if (accounts.empty() || !running.pending_edit()) return {};
+
   const auto with_new_password =
       users_with_new_password(running, &config::ServerConfig::leaf_node_auth);
   std::vector<std::string> rejected;
@@ -321,6 +326,7 @@ base::Result<void> add_lost_leaf_nodes(ConfigChanges& changes, const RunningNode
             "{} ({})", leaf.name.empty() ? "a leaf node" : "leaf node " + leaf.name, leaf.ip));
     }
   }
+
   if (!rejected.empty())
     changes.push_back({"authorization",
                        "rejects the current credentials of " + base::first_few(rejected, 5),
@@ -335,6 +341,7 @@ void add_lost_clients(ConfigChanges& changes,
                       const std::vector<nats::ConnInfo>& clients) {
   const auto logins = running.config.client_auth();
   if (!logins || logins->token) return;
+
   std::vector<std::string> rejected;
   std::vector<std::string> moved;
   const auto with_new_password =
@@ -348,6 +355,7 @@ void add_lost_clients(ConfigChanges& changes,
     const auto name = client.name.empty() ? fmt::format("cid:{}", client.cid) : client.name;
     (next ? moved : rejected).push_back(fmt::format("{} ({})", name, client.ip));
   }
+
   if (!rejected.empty()) {
     changes.push_back({"authorization",
                        "rejects the current credentials of " + base::first_few(rejected, 5),
@@ -372,6 +380,7 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
           .value_or(false) &&
       !running.pending_edit())
     return {};
+
   std::vector<std::string> lost;
   std::vector<std::string> added;
   constexpr std::size_t kMaxRequests = 4;
@@ -380,6 +389,7 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
                                          cluster::MonitoringEndpoint::accountz,
                                          base::Json::object({{"account", account}}));
   });
+
   for (std::size_t i = 0; i < accounts.size(); ++i) {
     const auto& account = accounts[i];
     const auto accountz = TRY(std::move(responses[i]));
@@ -390,6 +400,7 @@ base::Result<void> add_changed_flows(ConfigChanges& changes,
       return mapping.starts_with(account + " maps ") && !present.mappings.contains(mapping);
     });
   }
+
   const auto add = [&](const std::string& verb, const std::vector<std::string>& flows) {
     if (flows.empty()) return;
     changes.push_back({"imports_and_mappings",
@@ -417,7 +428,8 @@ base::Result<ConfigChanges> find_config_changes(const RunningNode& running) {
 }
 
 // Uses the config key as the finding's subject, so that accepting it once covers all servers.
-findings::Finding finding_about(const ConfigChange& change, const std::vector<std::string>& nodes) {
+findings::Finding config_change_finding(const ConfigChange& change,
+                                        const std::vector<std::string>& nodes) {
   const auto what = fmt::format("The config on {} {}.", base::first_few(nodes, 5), change.what);
   if (change.impact.empty()) return kHarmlessConfigChange.at(change.key, what);
   auto finding = kConfigChange.at(change.key, what, change.remedy);
@@ -448,7 +460,7 @@ findings::Findings check_config_changes(const Input& input) {
     return {};
   });
   for (const auto& [change, nodes] : nodes_by_change)
-    found.push_back(finding_about(change, {nodes.begin(), nodes.end()}));
+    found.push_back(config_change_finding(change, {nodes.begin(), nodes.end()}));
   return found;
 }
 

@@ -181,7 +181,7 @@ plan::fs::path binary_to_test(const RunningNode& running) {
   return running.host.running ? running.host.running->binary : plan::fs::path();
 }
 
-findings::Finding untested(const plan::Node& node, const base::Error& cause) {
+findings::Finding untested_config_finding(const plan::Node& node, const base::Error& cause) {
   return kConfigUntested.at(node.name,
                             fmt::format("The config cannot be tested: {}.", cause.what),
                             "Review the config yourself.");
@@ -200,16 +200,19 @@ findings::Findings check_unreadable_config(const Input& input,
                                            const platform::Facts& host) {
   const auto& config = input.configs.at(node.name);
   if (config) return {};
+
   const bool is_new = !playbook::file_source_of(input.steps).empty();
   if (!is_new && host.running && is_missing_input(config.error()) &&
       platform::traits_of(node.executor).starts_from_template) {
     const auto rejection =
         config::find_rejection(*input.executors.at(node.name), node, host.running->binary);
     if (rejection && rejection->empty())
-      return {untested(node, base::Error(config.error()).in("natsctl cannot read it"))};
+      return {
+          untested_config_finding(node, base::Error(config.error()).in("natsctl cannot read it"))};
     if (!rejection && rejection.error().code == base::ErrorCode::inconclusive)
-      return {untested(node, rejection.error())};
+      return {untested_config_finding(node, rejection.error())};
   }
+
   return {kConfigUnreadable.at(
       node.name,
       fmt::format("The {}config cannot be read: {}.", is_new ? "new " : "", config.error().what),
@@ -222,9 +225,10 @@ findings::Findings check_release_accepts_config(const RunningNode& running) {
   const auto rejection =
       config::find_rejection(running.executor, running.node, binary, running.config);
   const auto& version = running.input.plan.release.version;
+
   if (!rejection) {
     if (rejection.error().code == base::ErrorCode::inconclusive)
-      return {untested(running.node, rejection.error())};
+      return {untested_config_finding(running.node, rejection.error())};
     return {kConfigTestBlocked.at(
         running.node.name,
         fmt::format("The config cannot be tested with {}: {}.", version, rejection.error().what))};
@@ -289,7 +293,7 @@ base::Result<findings::Findings> test_config(platform::Executor& executor,
                                              const std::string& version) {
   auto rejection = config::find_rejection(executor, node, TRY(executor.program(version)));
   if (!rejection && rejection.error().code == base::ErrorCode::inconclusive)
-    return findings::Findings{untested(node, rejection.error())};
+    return findings::Findings{untested_config_finding(node, rejection.error())};
   if (!rejection) return std::move(rejection).error().in(node.name + ": cannot test the config");
   if (rejection->empty()) return findings::Findings();
   return base::Error(base::ErrorCode::refused,
@@ -350,6 +354,7 @@ findings::Findings check_jetstream_toggle(const Input& input) {
                                        "The edited configs enable JetStream.",
                                        "Apply that change with `natsctl reload` first.")};
     }
+
     if (!cluster::has_jetstream(running.sample)) return {};
     std::vector<std::string> streams;
     for (const auto& [key, group] : cluster::raft_groups(input.now)) {

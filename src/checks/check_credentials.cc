@@ -74,6 +74,7 @@ findings::Findings find_auth_failures(const plan::Plan& plan, const cluster::Sna
     const auto* sample = now.find(node.name);
     if (sample != nullptr && sample->varz) nodes.push_back(&node);
   }
+
   std::mutex mutex;
   std::map<std::pair<std::string, std::size_t>, base::Error> failures;  // by node and index
   platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
@@ -93,6 +94,7 @@ findings::Findings find_auth_failures(const plan::Plan& plan, const cluster::Sna
       failures.emplace(std::pair(node.name, i), std::move(error));
     }
   });
+
   findings::Findings found;
   for (const auto& [key, error] : failures) {
     const auto& login = logins[key.second];

@@ -58,6 +58,7 @@ findings::Findings find_missing_directories(const RunningNode& running) {
   // A systemd unit may create directories when it starts, so check it only before a reload. It may
   // also have private mounts.
   if (traits.is_supervised && running.input.occasion != Occasion::before_reload) return {};
+
   const plan::fs::path root =
       traits.is_supervised ? fmt::format("/proc/{}/root", running.host.running->id.pid) : "/";
   findings::Findings found;
@@ -71,6 +72,7 @@ findings::Findings find_missing_directories(const RunningNode& running) {
                              fmt::format("The parent directory of {} does not exist.", file),
                              "Create the directory and make it writable by the server's user."));
   }
+
   if (traits.is_supervised || !has_file_streams(running.sample)) return found;
   const auto& reported = running.sample.jetstream->jsz.config.store_dir;
   if (reported.empty()) return found;

@@ -34,16 +34,16 @@ const findings::Kind kMetaGroupUnhealthy(
                     "of its servers must have JetStream enabled and agree on a leader, and the "
                     "group must have no extra peers."});
 
-const nats::MetaCluster* meta_of(const cluster::Sample& sample) {
+const nats::MetaCluster* meta_group_of(const cluster::Sample& sample) {
   const auto* jsz = sample.jetstream ? &sample.jetstream->jsz : nullptr;
   return jsz && jsz->meta_cluster ? &*jsz->meta_cluster : nullptr;
 }
 
 // Returns the running servers of the meta group that are not in the plan.
-std::vector<std::string> not_in_plan(const plan::Plan& plan, const cluster::Snapshot& now) {
+std::vector<std::string> unlisted_meta_peers(const plan::Plan& plan, const cluster::Snapshot& now) {
   std::set<std::string> names;
   for (const auto& [node, sample] : now.nodes) {
-    const auto* meta = meta_of(sample);
+    const auto* meta = meta_group_of(sample);
     if (meta && !meta->leader.empty()) names.insert(meta->leader);
     if (!cluster::led_meta_group(sample)) continue;
     for (const auto& peer : meta->replicas) {
@@ -51,6 +51,7 @@ std::vector<std::string> not_in_plan(const plan::Plan& plan, const cluster::Snap
         names.insert(peer.name);
     }
   }
+
   for (const auto* list : {&plan.nodes, &plan.excluded_nodes}) {
     for (const auto& node : *list)
       names.erase(node.name);
@@ -59,17 +60,17 @@ std::vector<std::string> not_in_plan(const plan::Plan& plan, const cluster::Snap
   return {names.begin(), names.end()};
 }
 
-bool is_pair(const cluster::Snapshot& now) {
+bool has_two_server_meta_group(const cluster::Snapshot& now) {
   return std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& node) {
-    return cluster::led_meta_group(node.second) && meta_of(node.second)->cluster_size == 2;
+    return cluster::led_meta_group(node.second) && meta_group_of(node.second)->cluster_size == 2;
   });
 }
 
 // Reports unmet conditions. Skips unknown results, since other findings cover servers without data,
 // and damage, which check_damage() reports.
-void add_unmet(findings::Findings& found,
-               const std::vector<std::string>& conditions,
-               const Input& input) {
+void add_unmet_conditions(findings::Findings& found,
+                          const std::vector<std::string>& conditions,
+                          const Input& input) {
   for (const auto& result : preview_gate(conditions, input.plan, input.now)) {
     if (result.status == gates::ConditionStatus::not_met && !result.is_damage && !result.is_lasting)
       found.push_back(to_finding(kMetaGroupUnhealthy, result));
@@ -83,7 +84,7 @@ bool are_all_servers_seen(const Input& input) {
   });
 }
 
-bool is_on_one_of(const cluster::RaftGroupView& group, const std::vector<std::string>& servers) {
+bool has_peer_among(const cluster::RaftGroupView& group, const std::vector<std::string>& servers) {
   return std::ranges::any_of(
       servers, [&](const auto& server) { return cluster::is_peer_of(group, server); });
 }
@@ -97,9 +98,10 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
   for (const auto& [key, group] : *jetstream.groups) {
     if (gates::may_be_incomplete(jetstream, key)) continue;
     const auto* leader = group.leader();
-    const bool is_being_moved = leader && is_on_one_of(group, leaving) &&
+    const bool is_being_moved = leader && has_peer_among(group, leaving) &&
                                 std::ssize(leader->replicas()) >= group.expected_replicas();
     if (is_being_moved) continue;  // by an earlier attempt
+
     // Source: nats-server PR 8464
     if (group.expected_replicas() > 1 && group.storage() != cluster::Storage::replicated) {
       if (group.consumer.empty() && is_restarted(input, group.replicas.front().node))
@@ -137,7 +139,8 @@ findings::Findings check_jetstream(const Input& input) {
                                "Run the check again."));
   }
   if (!found.empty()) return found;
-  auto others = not_in_plan(input.plan, input.now);
+
+  auto others = unlisted_meta_peers(input.plan, input.now);
   for (const auto& peer : playbook::repair_options_of(input.steps).peers)
     std::erase(others, peer);
   if (!others.empty()) {
@@ -148,13 +151,16 @@ findings::Findings check_jetstream(const Input& input) {
           "Pass the server's host or URL, or add the server to `nodes` in the plan."));
     return found;
   }
-  add_unmet(found, {"jetstream-enabled", "meta-leader-agreed"}, input);
+
+  add_unmet_conditions(found, {"jetstream-enabled", "meta-leader-agreed"}, input);
   // A repair or a replacement may be about to remove a peer.
-  if (playbook::operation_of(input.steps).is_rolling) add_unmet(found, {"meta-peers-match"}, input);
+  if (playbook::operation_of(input.steps).is_rolling)
+    add_unmet_conditions(found, {"meta-peers-match"}, input);
   if (are_all_servers_seen(input)) add_unhealthy_groups(found, input);
+
   const bool restarts_a_node = std::ranges::any_of(
       input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });
-  if (restarts_a_node && are_all_servers_seen(input) && is_pair(input.now))
+  if (restarts_a_node && are_all_servers_seen(input) && has_two_server_meta_group(input.now))
     found.push_back(
         cluster::kJetStreamApiOffline.at("",
                                          "The JetStream meta group has only two servers.",

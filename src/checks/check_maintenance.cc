@@ -82,6 +82,7 @@ findings::Findings check_maintenance(const Input& input) {
         step.args.contains(playbook::kRun) && !why.empty())
       found.push_back(kCannotRunCommand.at(node->name, why + ".", "Use --run-local."));
   }
+
   std::map<std::string, findings::Findings> by_node;
   std::mutex mutex;
   platform::for_each_node_parallel(rebooted, [&](const plan::Node& node) {

@@ -106,6 +106,7 @@ findings::Findings check_members(const Input& input) {
       "Pass the hosts or URLs of the missing servers. In a plan, add them to `nodes`, or exclude "
       "them with the line " +
       plan.line_excluding(missing);
+
   if (!servers.empty()) {
     found.push_back(kUnlistedServers.at(
         "", "The plan is missing these servers: " + server_names(servers) + ".", remedy));
@@ -117,6 +118,7 @@ findings::Findings check_members(const Input& input) {
         "The plan is missing these clusters, which are connected by gateways: " + names + ".",
         remedy));
   }
+
   for (const auto& name : unknown_exclusions(plan, unlisted)) {
     found.push_back(kUnknownExclusion.at(
         name,
@@ -139,6 +141,7 @@ std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& p
   static_cast<void>(base::wait_until(
       {"waiting for stale routes to close", kRoutesTimeout, kRecheckInterval}, are_gone));
   if (servers.empty()) return {};
+
   std::vector<std::string> names;
   for (const auto& server : servers)
     names.push_back(server.label());

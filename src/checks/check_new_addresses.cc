@@ -34,6 +34,7 @@ findings::Findings check_addresses_of(const plan::Node& node,
         fmt::format("The config changes the client port from {} to {}.", node.client.port, port),
         "Restore the previous port."));
   }
+
   const auto running = config::settings_of(sample);
   for (const auto& [key, text] : config::settings_in(config)) {
     const bool is_listener = key == "http" || key == "https" || key.ends_with("listen");

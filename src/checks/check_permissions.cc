@@ -112,6 +112,7 @@ findings::Findings check_permissions(const Input& input) {
     if (!clients) return {clients_not_listed(running.node.name, clients.error())};
     const auto* replaced = running.config.replaced();
     auto current = replaced ? config::permissions_by_user(*replaced) : next;
+
     const std::lock_guard guard(mutex);
     std::set<std::string> compared;
     for (const auto& client : *clients) {
@@ -128,6 +129,7 @@ findings::Findings check_permissions(const Input& input) {
     }
     return {};
   });
+
   findings::append(found, report_revocations(by_user));
   return found;
 }

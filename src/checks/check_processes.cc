@@ -87,6 +87,7 @@ void check_listeners(findings::Findings& found,
                         : platform::server_not_found(node));
     return;
   }
+
   const auto& server = *facts.running;
   if (!base::contains(server.listens, node.client.port))
     found.push_back(not_accepting_clients(node));
@@ -147,6 +148,7 @@ findings::Findings check_command(const plan::Node& node,
   if (traits.uses_images) return {};
   if (!traits.takes_plan_arguments)
     return facts.running ? check_config_path(node, *facts.running, executor) : findings::Findings();
+
   auto command = platform::start_spec(node).args;
   if (command.empty()) {
     return {kCommandUnknown.at(
@@ -155,6 +157,7 @@ findings::Findings check_command(const plan::Node& node,
         "Set `config` or `args`, or run `natsctl discover` with access to the server's host.")};
   }
   if (!facts.running) return {};
+
   command.insert(command.begin(), "nats-server");
   const auto planned = config::read_command_line(plan::without_secrets(command), {});
   const auto running = config::read_command_line(plan::without_secrets(facts.running->command), {});

@@ -67,6 +67,7 @@ findings::Findings check_pending_release(const Input& input) {
     return step.action == playbook::kVerify;
   });
   if (!(keeps_release && restarts) && !is_complete_upgrade) return {};
+
   for (const auto* node : input.nodes) {
     const auto* host = input.host(node->name);
     if (!host || !host->running || host->next_image.empty()) continue;
@@ -92,11 +93,13 @@ findings::Findings check_release_change(const Input& input) {
   const bool is_half_done = std::ranges::any_of(input.now.nodes, [&](const auto& node) {
     return node.second.varz && node.second.varz->version == planned;
   });
+
   for (const auto* node : input.nodes) {
     const auto* sample = input.now.find(node->name);
     if (!sample || !sample->varz || sample->varz->version == planned) continue;
     const auto running = nats::Version::parse(sample->varz->version);
     if (!running || !target) continue;
+
     const bool is_downgrade = *target < *running;
     const auto what = fmt::format(
         "The server runs {}, but the plan specifies {}.", sample->varz->version, planned);

@@ -68,7 +68,7 @@ const findings::Kind kSourceMaySkip(
                     "again. The messages remain in the origin stream.",
      .source = "seen with 2.11.17, 2.12.15 and 2.14.5"});
 
-std::string describe(const cluster::OrphanedStreams& orphaned) {
+std::string describe_orphaned_streams(const cluster::OrphanedStreams& orphaned) {
   constexpr std::size_t kMaxNames = 10;
   if (orphaned.names.empty())
     return orphaned.is_complete
@@ -120,8 +120,9 @@ findings::Finding assess_data_loss(const Input& input, const cluster::MetaPeer& 
   });
   if (!knows_accounts || !orphaned.is_complete || !orphaned.names.empty() ||
       !cluster::raft_groups(input.now).empty())
-    return kPeerDataLost.at(
-        gone.label(), describe(orphaned), platform::missing_server_remedy(input.plan));
+    return kPeerDataLost.at(gone.label(),
+                            describe_orphaned_streams(orphaned),
+                            platform::missing_server_remedy(input.plan));
   auto note = kPeerDataLost.at(gone.label(), "The cluster has no streams.");
   note.severity = findings::Severity::note;
   note.why = "Removing this peer loses no data.";
@@ -136,6 +137,7 @@ findings::Findings check_peers(const Input& input, const playbook::RepairOptions
       found.push_back(kCannotRepair.at(
           name, "This server is still the meta leader.", "Stop the server, then check again."));
   }
+
   for (const auto& gone : cluster::peers_outside_of(input.now)) {
     const auto& name = gone.label();
     if (!is_to_be_removed(options, gone)) {
@@ -164,10 +166,10 @@ int count_jetstream_servers(const Input& input, const cluster::RaftGroupView& gr
 }
 
 // Returns why the stream cannot be repaired; empty if it can.
-std::string find_obstacle(const Input& input,
-                          cluster::Placement& placement,
-                          const cluster::RaftGroupView& stream,
-                          const std::string& good) {
+std::string find_repair_obstacle(const Input& input,
+                                 cluster::Placement& placement,
+                                 const cluster::RaftGroupView& stream,
+                                 const std::string& good) {
   if (!stream.replica_on(good)) return "it has no replica on " + good;
   const auto obstacle = cluster::scaling_obstacle(input.now);
   return obstacle.empty()
@@ -176,11 +178,11 @@ std::string find_obstacle(const Input& input,
 }
 
 // `good` is the node whose replica is expected to be kept.
-void add_risks(findings::Findings& found,
-               const Input& input,
-               const cluster::RaftGroups& groups,
-               const cluster::RaftGroupView& stream,
-               const std::string& good) {
+void add_repair_risks(findings::Findings& found,
+                      const Input& input,
+                      const cluster::RaftGroups& groups,
+                      const cluster::RaftGroupView& stream,
+                      const std::string& good) {
   if (!cluster::supports_backup(stream, input.now))
     found.push_back(kNoBackup.at(stream.path(), "This memory stream cannot be backed up."));
   if (stream.leader() && !stream.leader()->stream->sources.empty())
@@ -205,6 +207,7 @@ findings::Findings check_streams_to_repair(const Input& input,
   const auto groups = cluster::raft_groups(input.now);
   cluster::Placement placement(input.plan, input.now);
   PlannedAccess access(input);
+
   for (const auto& [key, stream] : groups) {
     if (!stream.consumer.empty()) continue;
     const auto path = stream.path();
@@ -214,23 +217,25 @@ findings::Findings check_streams_to_repair(const Input& input,
           cluster::kStreamUnhealthy.at(path,
                                        "Too few servers would remain for the stream's replicas.",
                                        "Start another server first."));
+
     const auto damage = damages.find(key);
     if (damage == damages.end() && !options.names_stream(path)) continue;
     const auto named = options.good_server(path);
     const auto good = named.empty() ? cluster::likely_good(stream, damage->second) : named;
-    auto obstacle = find_obstacle(input, placement, stream, good);
+    auto obstacle = find_repair_obstacle(input, placement, stream, good);
     if (obstacle.empty()) obstacle = access.obstacle(stream);
     if (!obstacle.empty()) {
       found.push_back(kCannotRepair.at(path, "The stream cannot be repaired: " + obstacle + "."));
       continue;
     }
+
     found.push_back(kStreamCopied.at(
         path,
         fmt::format("{}{} holds {}.",
                     damage == damages.end() ? "" : damage->second.describe() + " ",
                     named.empty() ? "The stream" : "The good replica on " + named,
                     base::format_bytes(stream.replica_on(good)->stream->state.bytes))));
-    add_risks(found, input, groups, stream, good);
+    add_repair_risks(found, input, groups, stream, good);
     if (const auto defect = placement.find_defect(stream, 1); !defect.empty())
       found.push_back(kUnsafeScaling.at(path,
                                         "The repair has to scale the stream, but " + defect + ".",
@@ -257,6 +262,7 @@ findings::Findings check_named_streams(const Input& input, const playbook::Repai
              (is_for_all ? !options.names_stream(path) : one.names_stream(path)) &&
              options.good_server(path) != server;
     };
+
     if (!input.plan.is_member(server)) {
       found.push_back(kCannotRepair.at(entry, "The cluster has no server " + server + "."));
     } else if (!exists) {

@@ -76,8 +76,8 @@ class ReplacementCheck {
         names_{leaving, playbook::replacement_of(input.steps).successor},
         groups_(cluster::raft_groups(input.now)),
         node_(input.plan.find(names_.leaving)),
-        old_(responding(names_.leaving)),
-        successor_(responding(names_.successor)) {}
+        old_(responsive_sample(names_.leaving)),
+        successor_(responsive_sample(names_.successor)) {}
 
   findings::Findings run() {
     check_other_peers();
@@ -85,23 +85,25 @@ class ReplacementCheck {
         input_.executors.contains(names_.leaving)) {
       // An earlier attempt already removed this server from the meta group.
       const auto removal = input_.executors.at(names_.leaving)->removal_by_owner();
-      if (removal && *removal && !(*removal)->remains.empty()) add_reference((*removal)->remains);
+      if (removal && *removal && !(*removal)->remains.empty())
+        add_cleanup_note((*removal)->remains);
       return found_;
     }
     if (!old_) {
       check_stopped_server();
       return found_;
     }
+
     check_platform();
     if (!names_.successor.empty()) check_successor();
     if (old_->jetstream) check_meta_group();
     if (findings::with_id(found_, "cannot-replace").empty()) check_moves();
-    add_references();
+    add_cleanup_notes();
     return found_;
   }
 
  private:
-  const cluster::Sample* responding(const std::string& node) const {
+  const cluster::Sample* responsive_sample(const std::string& node) const {
     const auto* sample = input_.now.find(node);
     return sample && sample->varz ? sample : nullptr;
   }
@@ -110,7 +112,7 @@ class ReplacementCheck {
     found_.push_back(kCannotReplace.at(subject, what, remedy));
   }
 
-  void add_reference(const std::string& what) {
+  void add_cleanup_note(const std::string& what) {
     found_.push_back(kStillReferenced.at(names_.leaving, what));
   }
 
@@ -146,17 +148,19 @@ class ReplacementCheck {
              platform::missing_server_remedy(input_.plan) +
                  " If the server is permanently gone, use natsctl repair --remove-peer " +
                  names_.leaving + ".");
-    add_reference("Remove " + names_.leaving +
-                  " from the other servers' routes and from your client URLs.");
+
+    add_cleanup_note("Remove " + names_.leaving +
+                     " from the other servers' routes and from your client URLs.");
     if (std::ranges::any_of(input_.now.nodes,
                             [](const auto& node) { return cluster::has_jetstream(node.second); }))
-      add_reference("The old store is still on disk. Do not start a server on it.");
+      add_cleanup_note("The old store is still on disk. Do not start a server on it.");
   }
 
   void check_platform() {
     const auto removal = input_.executors.at(node_->name)->removal_by_owner();
     if (!removal) return found_.push_back(host_unreachable(node_->name, removal.error()));
     removal_ = *removal;
+
     if (removal_ && !std::ranges::all_of(removal_->along, [&](const auto& pod) {
           return base::contains(all_, pod);
         }))
@@ -168,6 +172,7 @@ class ReplacementCheck {
     if (const auto why = platform::find_retirement_blocker(*node_); !removal_ && !why.empty())
       return refuse(node_->name,
                     "natsctl replaces only processes, systemd units and Pods, and " + why + ".");
+
     const auto facts = input_.executors.at(node_->name)->facts();
     if (!facts) return found_.push_back(host_unreachable(node_->name, facts.error()));
     if (!facts->running) found_.push_back(platform::server_not_found(*node_));
@@ -184,6 +189,7 @@ class ReplacementCheck {
           "No server with this name is running in the same cluster as " + node_->name + ".",
           "Start the new server with a route to the cluster, and add its host or URL to the "
           "natsctl command line.");
+
     const auto from = nats::Version::parse(old_->varz->version);
     const auto to = nats::Version::parse(successor_->varz->version);
     if (from && to && *to < *from)
@@ -197,6 +203,7 @@ class ReplacementCheck {
              "The replacement server does not have JetStream enabled in the same domain as " +
                  node_->name + ".",
              "Enable JetStream in that domain.");
+
     const auto config = config::read_server_config(*node_);
     if (config && input_.configs.at(name)) compare_accounts(*config, *input_.configs.at(name));
     if (from && to && *from < *to) check_rules(to->text());
@@ -234,6 +241,7 @@ class ReplacementCheck {
     if (!meta)
       return refuse(node_->name,
                     "JetStream is not clustered on this server, so its streams cannot be moved.");
+
     const auto remaining =
         meta->cluster_size - std::ranges::count_if(all_, [&](const auto& server) {
           return !cluster::has_left_meta_group(input_.now, server);
@@ -245,24 +253,25 @@ class ReplacementCheck {
     if (remaining == 2)
       found_.push_back(cluster::kJetStreamApiOffline.at(
           "", "The meta group will have only two servers.", "Start a replacement server first."));
+
     if (!input_.plan.system_auth && !gets_access(input_))
       refuse(node_->name,
              "Moving streams requires system account access, which natsctl does not have.",
              "Pass credentials with --system-user or --system-creds.");
-    if (mixes(rules::kScalesByDesiredState, rules::kScalesByDesiredState))
+    if (mixes_versions(rules::kScalesByDesiredState, rules::kScalesByDesiredState))
       refuse(node_->name,
              "Stream moves stall when 2.15 runs alongside an older version.",
              "Replace servers within the same minor version, and use natsctl upgrade to move to "
              "2.15.");
     // A moved stream never elects a leader. Seen from 2.9.10 and 2.9.25 to 2.10.27.
-    if (mixes(rules::kVotesWithTerm, rules::kIgnoresOldVotes))
+    if (mixes_versions(rules::kVotesWithTerm, rules::kIgnoresOldVotes))
       refuse(node_->name,
              "Stream moves stall when a version before 2.10.10 runs alongside a newer one.",
              "First upgrade to the latest 2.10 patch with natsctl upgrade.");
   }
 
   // Returns whether one JetStream server predates the first change while another has the second.
-  bool mixes(const rules::Change& lacking, const rules::Change& present) const {
+  bool mixes_versions(const rules::Change& lacking, const rules::Change& present) const {
     bool has_older = false;
     bool has_newer = false;
     for (const auto& [name, sample] : input_.now.nodes) {
@@ -273,7 +282,7 @@ class ReplacementCheck {
     return has_older && has_newer;
   }
 
-  void check_place(const cluster::RaftGroupView& stream) {
+  void check_placement(const cluster::RaftGroupView& stream) {
     // An earlier attempt already started moving this stream.
     if (std::ssize(stream.replicas) > stream.expected_replicas() || !stream.replica_on(node_->name))
       return;
@@ -292,7 +301,7 @@ class ReplacementCheck {
   void check_moves() {
     const auto damages = cluster::compare_streams(*input_.poller).damages;
     for (const auto* stream : cluster::streams_on(groups_, node_->name)) {
-      check_place(*stream);
+      check_placement(*stream);
       const bool is_moving = std::ssize(stream->replicas) > stream->expected_replicas();
       if (const auto damage = damages.find(stream->key()); damage != damages.end() && !is_moving)
         refuse(stream->path(),
@@ -311,35 +320,38 @@ class ReplacementCheck {
                      *route == plan::Address{node_->executor.host_name(), node_->route.port});
   }
 
-  void add_references() {
+  void add_cleanup_notes() {
     if (removal_) {  // the Pod's owner also manages the routes and the Service
-      if (!removal_->remains.empty()) add_reference(removal_->remains);
+      if (!removal_->remains.empty()) add_cleanup_note(removal_->remains);
       return;
     }
+
     std::vector<std::string> routed;
     for (const auto& node : input_.plan.nodes) {
-      const auto* server = responding(node.name);
+      const auto* server = responsive_sample(node.name);
       if (!server) continue;
       const auto& urls = server->varz->cluster.urls;
       const auto count =
           std::ranges::count_if(urls, [&](const auto& url) { return leads_to_old_server(url); });
       if (count > 0) routed.push_back(node.name);
       if (count > 0 && count == std::ssize(urls))
-        add_reference(
+        add_cleanup_note(
             fmt::format("{}'s only route points to {}. Add another route before the next restart.",
                         node.name,
                         node_->name));
     }
+
     if (!routed.empty())
-      add_reference(fmt::format("Remove the route to {} from the config of {}.",
-                                node_->route.text(),
-                                base::join(routed, ", ")));
-    add_reference(
+      add_cleanup_note(fmt::format("Remove the route to {} from the config of {}.",
+                                   node_->route.text(),
+                                   base::join(routed, ", ")));
+    add_cleanup_note(
         fmt::format("Remove {} from your client URLs and load balancers.", node_->client.text()));
     if (old_->jetstream)
-      add_reference(fmt::format("The old store remains in {} on {}. Do not start a server on it.",
-                                old_->jetstream->jsz.config.store_dir,
-                                node_->executor.host_name()));
+      add_cleanup_note(
+          fmt::format("The old store remains in {} on {}. Do not start a server on it.",
+                      old_->jetstream->jsz.config.store_dir,
+                      node_->executor.host_name()));
   }
 
   const Input& input_;

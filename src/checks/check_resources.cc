@@ -26,6 +26,7 @@ findings::Findings check_resources(const Input& input) {
   const bool has_clients = std::ranges::any_of(
       input.now.nodes, [](const auto& node) { return cluster::client_count(node.second) > 0; });
   const auto release = nats::Version::parse(input.plan.release.version);
+
   auto found = check_running_nodes(input, [&](const RunningNode& running) {
     // Without streams or clients, the server needs no additional resources.
     if (!running.host.running || (!cluster::has_jetstream(running.sample) && !has_clients))
@@ -41,6 +42,7 @@ findings::Findings check_resources(const Input& input) {
                                   .release_bytes = bytes_to_stage(running),
                                   .release = release ? std::optional(*release) : std::nullopt});
   });
+
   // A reload needs no resources, but its config must still fit the store.
   std::erase_if(found, [&](const findings::Finding& finding) {
     return input.occasion == Occasion::before_reload && finding.id != "storage-limit" &&

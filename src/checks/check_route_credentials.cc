@@ -110,6 +110,7 @@ std::optional<bool> changes_route_credentials(const plan::Plan& plan,
   const auto peer = std::ranges::find_if(
       peers, [&](const auto* other) { return other->name != node.name && other->route; });
   if (peer == peers.end()) return false;
+
   const auto logins = config.route_credentials();
   std::optional<bool> differs_from_files;
   const auto* current = config.replaced();
@@ -117,6 +118,7 @@ std::optional<bool> changes_route_credentials(const plan::Plan& plan,
     differs_from_files = !current->route_credentials().empty() &&
                          !are_same_credentials(current->route_credentials(), logins);
   if (differs_from_files == true || logins.empty()) return differs_from_files.value_or(false);
+
   // The peer logs each test as an error, so rely on the config files if the server has loaded them.
   if (current && !config::find_pending_edit(server, *current)) return false;
   // Testing a TLS route needs the private key, which `reload --edit` promises not to read.

@@ -41,7 +41,7 @@ std::map<std::string, std::string> stores_without_volume(const Input& input) {
   return stores;
 }
 
-bool gets_other_store(const Input& input, const plan::Node& node) {
+bool changes_store_dir(const Input& input, const plan::Node& node) {
   const auto& config = input.configs.at(node.name);
   const auto* sample = input.now.find(node.name);
   return config && sample != nullptr &&
@@ -61,10 +61,11 @@ findings::Findings check_store(const Input& input) {
     causes[node] = fmt::format("{} on {}, which is not on a volume", store, node);
   }
   for (const auto* node : input.nodes) {
-    if (gets_other_store(input, *node))
+    if (changes_store_dir(input, *node))
       causes.try_emplace(node->name, "the store that " + node->name + " will no longer use");
   }
   if (causes.empty()) return found;
+
   const auto planned = planned_replicas(input);
   for (const auto& [key, group] : cluster::raft_groups(input.now)) {
     if (!group.consumer.empty() || group.storage() != cluster::Storage::one_disk) continue;

@@ -53,7 +53,7 @@ struct StoredAssets {
   std::size_t consumers = 0;
 };
 
-StoredAssets assets_of(const cluster::Sample& sample) {
+StoredAssets count_stored_assets(const cluster::Sample& sample) {
   StoredAssets assets;
   if (!sample.jetstream) return assets;
   for (const auto& account : sample.jetstream->jsz.account_details) {
@@ -66,10 +66,11 @@ StoredAssets assets_of(const cluster::Sample& sample) {
 }
 
 findings::Findings check_membership(const RunningNode& running) {
-  const auto streams = assets_of(running.sample).streams;
+  const auto streams = count_stored_assets(running.sample).streams;
   const bool is_member = running.varz.cluster.cluster_port > 0;
   if (streams == 0 || is_member == (running.config.address(config::Listener::cluster).port != 0))
     return {};
+
   const auto count = base::count_of(streams, "stream");
   if (is_member) {
     return {kStreamsOrphaned.at(
@@ -86,7 +87,9 @@ findings::Findings check_membership(const RunningNode& running) {
 
 findings::Findings check_previous_key(const RunningNode& running) {
   const auto& node = running.node.name;
-  if (running.varz.cluster.cluster_port == 0 && assets_of(running.sample).consumers == 0) return {};
+  if (running.varz.cluster.cluster_port == 0 && count_stored_assets(running.sample).consumers == 0)
+    return {};
+
   const auto& version = running.input.plan.release.version;
   const auto* remedy = "Restore the key. See `natsctl explain store-locked` for how to rotate it.";
   // A version newer than the rule catalog may re-encrypt the entire store.
@@ -110,6 +113,7 @@ findings::Findings check_store_key(const RunningNode& running) {
   using config::StoreAccess;
   const auto& node = running.node;
   if (running.config.jetstream().key.empty() || !running.pending_edit()) return {};
+
   const auto access =
       config::find_store_access(running.executor, node, running.sample, running.config);
   // In a Pod without a shell, every file seems to be missing.
@@ -123,6 +127,7 @@ findings::Findings check_store_key(const RunningNode& running) {
         "Make sure that jetstream.key is unchanged. If you change it, set prev_key to the old "
         "key.")};
   }
+
   if (*access == StoreAccess::previous_key) return check_previous_key(running);
   if (*access != StoreAccess::none) return {};
   return {

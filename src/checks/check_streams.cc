@@ -86,6 +86,7 @@ findings::Findings check_streams(const Input& input) {
         "",
         "The playbook adds replicas but never removes them.",
         "Add a restore-replicas step after the playbook's each-node block."));
+
   const auto planned = planned_replicas(input);
   PlannedAccess access(input);
   for (const auto& [key, group] : cluster::raft_groups(input.now)) {
@@ -100,12 +101,14 @@ findings::Findings check_streams(const Input& input) {
             group, denied, "Set `auth` to a user in the stream's account."));
       }
     }
+
     if (input.occasion == Occasion::before_run && forgets_message_ids(group.replicas.front()) &&
         has_restarted_replica(input, group))
       found.push_back(kDuplicateWindowReset.at(
           group.path(),
           "A restart clears the IDs of acked messages from the stream's duplicate window.",
           "Make sure the stream's consumers tolerate duplicates."));
+
     const auto* risk = cluster::restart_risk(group);
     const auto obstacle = planned.obstacle_of(key, group);
     if (obstacle && obstacle->empty()) {

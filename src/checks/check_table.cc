@@ -120,6 +120,7 @@ findings::Findings run_checks(const Input& input) {
       }
     });
   }
+
   findings::Findings found;
   std::set<std::string> lines;  // deduplicates `found`
   for (auto& some : by_row) {
@@ -127,6 +128,7 @@ findings::Findings run_checks(const Input& input) {
       if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
   }
+
   // Missing permissions or a failed tunnel make other checks fail too. Report only the root cause.
   const auto is_cause = [](const findings::Finding& finding) {
     return finding.id == platform::kKubernetesPermissions.id || finding.id == kTunnelFailed.id;

@@ -22,6 +22,7 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
   if (!facts) return {host_unreachable(node.name, facts.error())};
   // The temporary node is already running, so its ports are expected to be in use.
   if (facts->running && !facts->running->release.empty()) return {};
+
   const bool has_own_network = platform::traits_of(node.executor).has_own_network;
   findings::Findings found;
   // Do not audit an unrelated process on the node's port. The conflict is reported below.
@@ -30,6 +31,7 @@ findings::Findings check_temp_host(const plan::Node& node, platform::Executor& e
     found = audit ? *audit : findings::Findings{host_unreachable(node.name, audit.error())};
   }
   if (has_own_network) return found;
+
   if (!facts->may_write) found.push_back(directory_not_writable(node));
   for (const auto& address : {node.client, node.route, node.monitor}) {
     if (!address) continue;
@@ -68,6 +70,7 @@ findings::Findings check_temp_node(const Input& input) {
   if (!temp || added == input.steps.list.end()) return {};
   const auto& node = temp->node;
   auto found = check_temp_host(node, *input.executors.at(node.name));
+
   const bool is_pod = platform::traits_of(input.plan.nodes.front().executor).starts_from_template;
   // Unreadable configs have their own finding, which can be accepted only for Pods.
   const bool has_configs =
@@ -76,6 +79,7 @@ findings::Findings check_temp_node(const Input& input) {
   const auto config = playbook::is_access_only(*added)
                           ? config::write_access_config(input.plan, input.configs, &of_config)
                           : config::write_temp_config(input.plan, input.configs, &of_config);
+
   const bool lacks_acceptance = !config && !config.error().risks.empty();
   if (config || (lacks_acceptance && temp->use != plan::TempNode::Use::automatic)) {
     findings::append(found, std::move(of_config));
@@ -93,6 +97,7 @@ findings::Findings check_temp_node(const Input& input) {
         node.name,
         fmt::format("The temporary node's config cannot be created: {}.", config.error().what)));
   }
+
   if (config && is_pod) findings::append(found, check_temp_certificates(input, *config));
   if (const auto release = release::release_of_temp(input.plan); !release) {
     found.push_back(platform::kWrongRelease.at(

@@ -40,6 +40,7 @@ findings::Findings test_running_binaries(const Input& input, rules::Facts& facts
     const auto running = nats::Version::parse(server.version);
     const auto target = nats::Version::parse(facts.target);
     if (!server.config || !running || !target || *running == *target) return;
+
     const auto error = test_with_running_binary(input, node);
     const std::lock_guard guard(mutex);
     if (!error) {
@@ -68,6 +69,7 @@ findings::Findings check_versions(const Input& input) {
     found = test_running_binaries(input, facts);
   }
   findings::append(found, rules::evaluate_upgrade(rules::built_in_rules(), facts));
+
   // A restart takes its version from the Pod template, so the template must follow the upgrade
   // path.
   const auto hops = rules::recommended_hops(rules::built_in_rules(), facts);

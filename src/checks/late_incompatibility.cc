@@ -41,6 +41,7 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
   if (cluster::raft_groups(now).empty()) return {};
   auto facts = version_facts(plan, now, config::read_server_configs(plan));
   if (!facts.assets) return {};  // verification reports the missing data
+
   const auto baseline = before.find(cluster::kWholeCluster);
   const bool compares = playbook::has_effect(steps, playbook::Effect::reads_replicas);
   for (const auto& [key, group] : cluster::raft_groups(now)) {
@@ -53,10 +54,12 @@ findings::Findings find_late_incompatibilities(const plan::Plan& plan,
       asset->settings.set("publishers", true);  // even if they have since disconnected
     }
   }
+
   for (auto& server : facts.servers) {
     if (const auto at = before.find(server.name); at != before.end())
       server.version = at->second.version;
   }
+
   const auto mixed_mesh = rules::built_in_rules().only(rules::Kind::mixed_mesh);
   const auto found = rules::evaluate_rules(mixed_mesh, facts);
   facts.assets->clear();

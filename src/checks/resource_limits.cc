@@ -75,7 +75,7 @@ constexpr std::uint64_t kMinFreeAtStart = 16 * 1024 * 1024;  // for logs of Raft
 // A recreated index has at most 1/100 of the size of the data.
 constexpr std::uint64_t kMinDataPerIndexByte = 100;
 
-bool recovers_all(const NextStart& next) {
+bool recovers_streams_over_limit(const NextStart& next) {
   return next.release && rules::kRecoversBeyondLimit.is_in(*next.release);
 }
 
@@ -121,8 +121,9 @@ void check_limit(findings::Findings& found,
   const bool is_overcommitted = use.reserved > limit.bytes;
   const bool is_full = use.used > 0 && use.used >= limit.bytes;
   if (!is_overcommitted && !is_full) return;
+
   const auto required = std::max({limit.now, use.reserved, use.used / 3 * 4});
-  const bool loses_streams = is_overcommitted && !recovers_all(next);
+  const bool loses_streams = is_overcommitted && !recovers_streams_over_limit(next);
   const auto usage = is_full && !loses_streams ? "the streams already use " + bytes(use.used)
                                                : fmt::format("{} reserve {} with max_bytes",
                                                              base::first_few(use.reserving, 5),
@@ -150,6 +151,7 @@ std::optional<StorageLimit> file_limit(const NextStart& next,
     limit.reason = "max_file_store is " + bytes(limit.bytes);
     return limit;
   }
+
   if (!next.resources.free_bytes) return std::nullopt;
   auto free = free_at_start(next);
   limit.reason =
@@ -205,6 +207,7 @@ void check_account_reservations(findings::Findings& found,
                                 std::uint64_t file_limit) {
   const auto accounts = next.config.jetstream_accounts();
   if (!accounts) return;
+
   std::uint64_t total = 0;
   for (const auto& [name, limits] : *accounts) {
     if (!limits.file) continue;
@@ -218,7 +221,7 @@ void check_account_reservations(findings::Findings& found,
         use.reserved += replicas * static_cast<std::uint64_t>(stream.config.max_bytes);
       }
     }
-    if (use.reserved <= *limits.file || recovers_all(next)) continue;
+    if (use.reserved <= *limits.file || recovers_streams_over_limit(next)) continue;
     found.push_back(kStorageLimit.at(
         next.node.name,
         fmt::format(
@@ -228,6 +231,7 @@ void check_account_reservations(findings::Findings& found,
             bytes(use.reserved)),
         fmt::format("Set jetstream {{ max_file: {} }} in that account.", use.reserved)));
   }
+
   const bool is_standalone = next.sample.varz->cluster.cluster_port == 0;
   if (!is_standalone || total <= file_limit) return;
   found.push_back(kStorageLimit.at(
@@ -248,6 +252,7 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
     check_limit(found, next, *limit, storage_use(jsz, "file"));
     check_account_reservations(found, next, jsz, limit->bytes);
   }
+
   // The default is three quarters of the host's memory. Use the running server's value for it.
   const auto memory = options.limits.memory.value_or(jsz.config.max_memory);
   const auto in_memory = storage_use(jsz, "memory");
@@ -266,6 +271,7 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
                     bytes(*next.resources.max_memory)),
         "Raise the cgroup memory limit."));
   }
+
   if (next.resources.has_encrypted_streams && options.key.empty()) {
     found.push_back(
         kEncryptionKeyMissing.at(next.node.name,
@@ -278,6 +284,7 @@ void check_store_of(findings::Findings& found, const NextStart& next) {
 void check_open_files(findings::Findings& found, const NextStart& next) {
   const auto members = next.plan.nodes_of_cluster(next.plan.cluster_of(next.node.name));
   if (members.size() < 2 || !next.resources.open_files || !next.resources.max_open_files) return;
+
   std::uint64_t clients = 0;
   for (const auto* member : members) {
     if (const auto* sample = next.now.find(member->name))
@@ -287,6 +294,7 @@ void check_open_files(findings::Findings& found, const NextStart& next) {
   const auto others = *next.resources.open_files - std::min(own, *next.resources.open_files);
   const auto required = others + std::max(own, clients / (members.size() - 1) + 1);
   if (required <= *next.resources.max_open_files) return;
+
   found.push_back(kOpenFilesLimit.at(
       next.node.name,
       fmt::format(

@@ -37,6 +37,7 @@ class CombinedState {
     for (const auto& [key, holds] : derived) {
       if (holds) true_keys_.insert(key);
     }
+
     is_unused_ = is_unused_ && state.last_seq == 0;
     max_consumer_count_ = std::max(max_consumer_count_, state.consumer_count);
     for (const auto& consumer : replica.consumer_detail)
@@ -57,9 +58,9 @@ class CombinedState {
   bool is_unused_ = true;
 };
 
-AssetFacts asset_of(const std::string& name,
-                    const nats::StreamSettings& stream,
-                    const nats::ConsumerDetail& consumer) {
+AssetFacts make_consumer_facts(const std::string& name,
+                               const nats::StreamSettings& stream,
+                               const nats::ConsumerDetail& consumer) {
   AssetFacts asset{.name = name + "/" + consumer.name,
                    .level = nats::required_level(consumer.config.metadata),
                    .settings = consumer.config.reported,
@@ -89,7 +90,7 @@ class Assets {
         states_[asset.name].add(stream,
                                 has_clients_ && nats::was_written_recently(stream, jsz.now));
         for (const auto& consumer : stream.consumer_detail)
-          add_asset(asset_of(asset.name, stream.config, consumer));
+          add_asset(make_consumer_facts(asset.name, stream.config, consumer));
         add_asset(std::move(asset));
       }
     }
@@ -98,6 +99,7 @@ class Assets {
   std::vector<AssetFacts> take() {
     for (const auto& [name, state] : states_)
       state.add_keys_to(by_name_.at(name).settings);
+
     const auto by_origin = sources_by_origin();
     std::vector<AssetFacts> list;
     for (auto& [name, asset] : by_name_) {
@@ -163,9 +165,9 @@ std::string domain_prefix(const cluster::Snapshot& now, const cluster::Sample& s
   return !domain.empty() && std::ranges::any_of(now.nodes, is_in_other_domain) ? domain + "/" : "";
 }
 
-rules::ServerFacts server_of(const plan::Node& node,
-                             const cluster::Sample* sample,
-                             const config::ServerConfigs& configs) {
+rules::ServerFacts make_server_facts(const plan::Node& node,
+                                     const cluster::Sample* sample,
+                                     const config::ServerConfigs& configs) {
   rules::ServerFacts server{.name = node.name};
   if (const auto at = configs.find(node.name); at != configs.end() && at->second)
     server.config = at->second->tree();
@@ -193,7 +195,7 @@ rules::Facts version_facts(const plan::Plan& plan,
   bool all_known = true;
   for (const auto& node : plan.nodes) {
     const auto* sample = now.find(node.name);
-    facts.servers.push_back(server_of(node, sample, configs));
+    facts.servers.push_back(make_server_facts(node, sample, configs));
     if (facts.servers.back().jetstream == false) continue;
     const auto* jsz = sample && sample->jetstream ? &sample->jetstream->jsz : nullptr;
     all_known = all_known && jsz && !jsz->disabled;

@@ -57,7 +57,7 @@ std::string sort_key(const ConfigValue& value) {
 
 // Normalizes the value of `key` for comparison: sorts keys and lists, wraps a single subject in a
 // list, and moves bare subjects under `allow`.
-ConfigValue comparable(ConfigValue value, const std::string& key = {}) {
+ConfigValue normalize_for_comparison(ConfigValue value, const std::string& key = {}) {
   if (value.is(ConfigValue::Kind::map)) {
     std::map<std::string, ConfigValue> fields;
     for (const auto& field : value.fields()) {
@@ -65,19 +65,21 @@ ConfigValue comparable(ConfigValue value, const std::string& key = {}) {
       const bool is_variable = key == "accounts" && field.used_as_variable;
       const bool is_local = key == "resolver" && (name == "dir" || name == "interval");
       if (!is_variable && !is_local && !base::contains(kIgnoredKeys, name))
-        fields[name] = comparable(field.value, name);
+        fields[name] = normalize_for_comparison(field.value, name);
     }
     auto map = ConfigValue::map();
     for (auto& [name, inner] : fields)
       map.set(name, std::move(inner));
     return map;
   }
+
   if (is_bcrypt_hash(value.as_text())) return ConfigValue::text("bcrypt");
   if (value.is(ConfigValue::Kind::text) && base::contains(kListKeys, key))
     value = ConfigValue::list({value});
   for (auto& item : value.items())
-    item = comparable(item);
+    item = normalize_for_comparison(item);
   std::ranges::sort(value.items(), {}, sort_key);
+
   if (key != "publish" && key != "subscribe") return value;
   auto allowed = ConfigValue::map();
   allowed.set("allow", std::move(value));
@@ -90,7 +92,7 @@ NamedValues access_settings(const ServerConfig& config) {
   NamedValues settings;
   for (const auto key : kAccessKeys) {
     if (const auto* value = config.tree().find(key))
-      settings.emplace(key, comparable(*value, std::string(key)));
+      settings.emplace(key, normalize_for_comparison(*value, std::string(key)));
   }
   // A resolver with a directory uses the accounts stored there. Preloading only initializes it.
   if (value_at(config.tree(), "resolver").is(ConfigValue::Kind::map))
@@ -110,9 +112,9 @@ NamedValues users_by_label(const ConfigValue& block) {
 
 // `describe` returns the differences of two unequal values with the same name.
 template <class Describe>
-std::vector<std::string> differences(const NamedValues& a,
-                                     const NamedValues& b,
-                                     Describe describe) {
+std::vector<std::string> diff_named_values(const NamedValues& a,
+                                           const NamedValues& b,
+                                           Describe describe) {
   std::vector<std::string> found;
   for (const auto& [name, value] : a) {
     if (!b.contains(name)) {
@@ -138,7 +140,7 @@ std::vector<std::string> describe_user(const std::string& name,
 std::vector<std::string> describe_setting(const std::string& key,
                                           const ConfigValue& a,
                                           const ConfigValue& b) {
-  auto details = differences(users_by_label(a), users_by_label(b), describe_user);
+  auto details = diff_named_values(users_by_label(a), users_by_label(b), describe_user);
   if (value_at(a, "auth_callout") != value_at(b, "auth_callout"))
     details.emplace_back("auth_callout differs");
   if (value_at(a, "token") != value_at(b, "token"))
@@ -156,7 +158,7 @@ bool is_generated_user(const std::string& user) {
 }  // namespace
 
 std::vector<std::string> access_differences(const ServerConfig& a, const ServerConfig& b) {
-  return differences(access_settings(a), access_settings(b), describe_setting);
+  return diff_named_values(access_settings(a), access_settings(b), describe_setting);
 }
 
 std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
@@ -169,6 +171,7 @@ std::vector<std::string> protected_by_secrets(const ServerConfig& config) {
       {"gateway", "gateways"},
       {"leafnodes", "leaf nodes"},
       {"jetstream", "stored streams"}};
+
   auto redacted = config;
   ConfigEditor(redacted).remove_secrets();
   std::vector<std::string> found;

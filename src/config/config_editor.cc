@@ -70,7 +70,7 @@ nats::Url first_url_in(const ConfigValue& value) {
 }
 
 // Returns a URL for each address, with the scheme and credentials of `url`.
-ConfigValue urls_like(nats::Url url, const Addresses& addresses) {
+ConfigValue urls_for_addresses(nats::Url url, const Addresses& addresses) {
   // Reset an invalid scheme such as "//example.net/", which nats-server would parse as the host.
   if (url.scheme != base::url_encode(url.scheme)) url.scheme = "nats";
   auto urls = ConfigValue::list();
@@ -82,8 +82,8 @@ ConfigValue urls_like(nats::Url url, const Addresses& addresses) {
   return urls;
 }
 
-ConfigValue redirected(ConfigValue remote, const Addresses& addresses) {
-  put(remote, "urls", urls_like(first_url_in(remote), addresses));
+ConfigValue redirect_remote(ConfigValue remote, const Addresses& addresses) {
+  put(remote, "urls", urls_for_addresses(first_url_in(remote), addresses));
   remote.remove("url");
   return remote;
 }
@@ -219,7 +219,7 @@ void ConfigEditor::set_routes(const Addresses& routes) {
     url.password = text_at(tree_, "cluster.authorization.password");
     url.has_user = url.has_password = true;
   }
-  put(tree_, "cluster.routes", urls_like(url, routes));
+  put(tree_, "cluster.routes", urls_for_addresses(url, routes));
 }
 
 void ConfigEditor::hide_from_clients() {
@@ -234,7 +234,7 @@ void ConfigEditor::set_gateways(const std::map<std::string, Addresses>& clusters
       if (text_at(previous, "name") == cluster) gateway = previous;
     }
     put(gateway, "name", cluster);
-    gateways.items().push_back(redirected(gateway, addresses));
+    gateways.items().push_back(redirect_remote(gateway, addresses));
   }
   put(tree_, "gateway.gateways", std::move(gateways));
 }
@@ -248,7 +248,7 @@ void ConfigEditor::redirect_leaf_remotes(
     for (const auto& url : urls_in(remote))
       previous.push_back({url.host, url.port == 0 ? kDefaultLeafPort : url.port});
     if (const auto next = redirect(previous); !next.empty())
-      remotes.items().push_back(redirected(remote, next));
+      remotes.items().push_back(redirect_remote(remote, next));
   }
   put(tree_, "leafnodes.remotes", std::move(remotes));
 }
@@ -297,6 +297,7 @@ bool ConfigEditor::add_user(const std::string& account,
   } else {
     return false;
   }
+
   auto user = make_user(name, password);
   put(user, "permissions.publish", ">");  // overrides the default permissions
   put(user, "permissions.subscribe", ">");

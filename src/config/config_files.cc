@@ -24,7 +24,7 @@ namespace {
 constexpr int kCannotExecuteStatus = 126;  // shell exit status
 
 // The cache key for the digest printed by the most recent config test, with any binary.
-platform::HostQuery digest_question(const plan::Node& node) {
+platform::HostQuery digest_cache_key(const plan::Node& node) {
   return {"config-digest", node.config.string()};
 }
 
@@ -53,7 +53,7 @@ base::Result<base::CommandResult> test_config(platform::Executor& executor,
   return result.status == kCannotExecuteStatus ? base::CommandResult() : result;
 }
 
-std::string reason_of(const base::CommandResult& failed_test) {
+std::string rejection_reason(const base::CommandResult& failed_test) {
   const auto reason = explain_config_error(failed_test.output);
   return reason.empty() ? "exit status " + std::to_string(failed_test.status) : reason;
 }
@@ -85,10 +85,10 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
   if (node.config.empty()) return std::string();
   const auto outcome = TRY(test_config(executor, node, binary));
   if (outcome.ok()) {
-    platform::cache_response(node.executor, digest_question(node), digest_in(outcome.output));
+    platform::cache_response(node.executor, digest_cache_key(node), digest_in(outcome.output));
     return std::string();
   }
-  return reason_of(outcome);
+  return rejection_reason(outcome);
 }
 
 // New config files cannot be tested unchanged in a temporary directory, because they use absolute
@@ -99,6 +99,7 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
                                          const plan::fs::path& binary,
                                          const ServerConfig& config) {
   if (config.new_files().empty()) return find_rejection(executor, node, binary);
+
   const auto directory = "/tmp/natsctl-" + base::to_base64url(base::random_bytes(12)) + "/";
   platform::Files files;
   std::map<std::string, std::string> originals;
@@ -111,13 +112,15 @@ base::Result<std::string> find_rejection(platform::Executor& executor,
     originals[moved] = path;
     return moved;
   });
+
   auto command = test_command(node, binary);
   command.argv.back() = directory + "test.conf";
   files[command.argv.back()] = trial.text();
   const auto outcome = TRY(executor.run_with_files(command, files));
   if (outcome.ok()) return std::string();
-  auto reason =
-      std::regex_replace(reason_of(outcome), std::regex(command.argv.back() + R"(:\d+:\d+: )"), "");
+
+  auto reason = std::regex_replace(
+      rejection_reason(outcome), std::regex(command.argv.back() + R"(:\d+:\d+: )"), "");
   for (const auto& [moved, path] : originals)
     reason = base::replace_all(reason, moved, path);
   return reason;
@@ -141,7 +144,7 @@ std::optional<bool> has_same_digest(const ServerOnHost& server) {
   const auto loaded = server.varz.config_digest.value_or("");
   if (loaded.empty() || server.node.config.empty()) return std::nullopt;
   // A mismatch proves nothing, because other versions may compute the digest differently.
-  if (platform::find_cached_response(server.node.executor, digest_question(server.node)) == loaded)
+  if (platform::find_cached_response(server.node.executor, digest_cache_key(server.node)) == loaded)
     return true;
   if (platform::traits_of(server.node.executor).uses_images) {
     const auto text = server.executor.read_file(server.node.config);
@@ -159,6 +162,7 @@ std::optional<PendingEdit> find_pending_edit(const ServerOnHost& server,
     if (config.new_text_of(file)) replacement.files.push_back(file);
   }
   if (!replacement.files.empty()) return replacement;
+
   const auto is_same = has_same_digest(server);
   if (is_same.value_or(false)) return std::nullopt;
   PendingEdit edit{.is_certain = is_same.has_value()};

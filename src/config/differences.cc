@@ -34,7 +34,7 @@ struct Part {
   bool has_name = true;                // false for a list item identified by its value
 };
 
-std::string in_one_line(const ConfigValue* value) {
+std::string format_on_one_line(const ConfigValue* value) {
   if (value == nullptr) return "***";
   auto map = ConfigValue::map();
   map.set("value", *value);
@@ -50,7 +50,7 @@ std::string in_one_line(const ConfigValue* value) {
   return base::redacted_output(base::replace_all(text, kRemovedSecret, "***"));
 }
 
-std::map<std::string, Part> parts_of(const Part& whole) {
+std::map<std::string, Part> children_by_name(const Part& whole) {
   std::map<std::string, Part> parts;
   for (const auto& field : whole.real->fields()) {
     const auto same = std::ranges::find(whole.shown->fields(), field.key, &nats::ConfigField::key);
@@ -60,7 +60,7 @@ std::map<std::string, Part> parts_of(const Part& whole) {
   for (std::size_t i = 0; i < whole.real->items().size(); ++i) {
     const auto& shown = whole.shown->items()[i];
     const auto name = text_at(shown, "user", text_at(shown, "nkey", text_at(shown, "name")));
-    parts[name.empty() ? in_one_line(&shown) : name] = {
+    parts[name.empty() ? format_on_one_line(&shown) : name] = {
         &whole.real->items()[i], &shown, !name.empty()};
   }
   return parts;
@@ -70,16 +70,17 @@ bool is_block(const Part& part) {
   return !part.has_name || part.real->is(ConfigValue::Kind::map);
 }
 
-void compare(const std::string& key,
-             const Part& present,
-             const Part& next,
-             std::vector<Difference>& found) {
+void collect_differences(const std::string& key,
+                         const Part& present,
+                         const Part& next,
+                         std::vector<Difference>& found) {
   if (*present.real == *next.real) return;
+
   const auto kind = next.real->kind();
   if (present.shown == nullptr || next.shown == nullptr || !present.real->is(kind) ||
       (kind != ConfigValue::Kind::map && kind != ConfigValue::Kind::list)) {
-    const auto from = in_one_line(present.shown);
-    const auto to = in_one_line(next.shown);
+    const auto from = format_on_one_line(present.shown);
+    const auto to = format_on_one_line(next.shown);
     found.push_back({key,
                      from != to         ? from + " → " + to
                      : present.has_name ? "changed"
@@ -87,25 +88,27 @@ void compare(const std::string& key,
                      classify_edit(from, to)});
     return;
   }
-  const auto before = parts_of(present);
-  const auto after = parts_of(next);
+
+  const auto before = children_by_name(present);
+  const auto after = children_by_name(next);
   const auto key_of = [&](const std::string& name, const Part& part) {
     return !part.has_name ? key : key.empty() ? name : key + "." + name;
   };
   for (const auto& [name, part] : before) {
     if (after.contains(name)) {
-      compare(key_of(name, part), part, after.at(name), found);
+      collect_differences(key_of(name, part), part, after.at(name), found);
     } else {
       found.push_back({key_of(name, part),
-                       is_block(part) ? "removed " + in_one_line(part.shown)
-                                      : in_one_line(part.shown) + " → unset",
+                       is_block(part) ? "removed " + format_on_one_line(part.shown)
+                                      : format_on_one_line(part.shown) + " → unset",
                        rules::Edit::removed});
     }
   }
+
   for (const auto& [name, part] : after) {
     if (!before.contains(name))
       found.push_back({key_of(name, part),
-                       (is_block(part) ? "added " : "unset → ") + in_one_line(part.shown),
+                       (is_block(part) ? "added " : "unset → ") + format_on_one_line(part.shown),
                        rules::Edit::added});
   }
 }
@@ -123,7 +126,7 @@ ConfigValue normalized_tree(const ServerConfig& config) {
   return tree;
 }
 
-ConfigValue shown_of(ServerConfig config) {
+ConfigValue redacted_tree(ServerConfig config) {
   ConfigEditor(config).remove_secrets();
   auto tree = normalized_tree(config);
   remove_unknown_keys(tree);
@@ -133,12 +136,12 @@ ConfigValue shown_of(ServerConfig config) {
 }  // namespace
 
 std::vector<Difference> differences_between(const ServerConfig& present, const ServerConfig& next) {
-  const auto shown_now = shown_of(present);
-  const auto shown_next = shown_of(next);
+  const auto shown_now = redacted_tree(present);
+  const auto shown_next = redacted_tree(next);
   std::vector<Difference> found;
   const auto tree_now = normalized_tree(present);
   const auto tree_next = normalized_tree(next);
-  compare({}, {&tree_now, &shown_now}, {&tree_next, &shown_next}, found);
+  collect_differences({}, {&tree_now, &shown_now}, {&tree_next, &shown_next}, found);
   return found;
 }
 

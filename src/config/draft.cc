@@ -95,6 +95,7 @@ base::Result<platform::Files> fetch_editable_files(const plan::fs::path& directo
   const auto read_from_host = platform::reader_for(node);
   // Variables cannot affect which files are included.
   const auto any_variable = [](const std::string&) { return std::optional<std::string>("0"); };
+
   const auto draft = read_draft(directory, node.name);
   platform::Files files;
   for (const auto& edits : {SuppliedFiles(), draft ? *draft : SuppliedFiles()}) {
@@ -133,6 +134,7 @@ base::Result<std::vector<std::string>> write_draft(const plan::fs::path& directo
   std::error_code failure;
   plan::fs::permissions(directory, plan::fs::perms::owner_all, failure);
   if (failure) return base::Error(base::ErrorCode::io, failure.message()).in(directory.string());
+
   const auto previous = read_manifest(directory);
   auto manifest = base::Json::object();
   std::set<std::string> copies;
@@ -154,6 +156,7 @@ base::Result<std::vector<std::string>> write_draft(const plan::fs::path& directo
     }
     manifest.set(node, std::move(entries));
   }
+
   TRY(base::write_file(directory / kManifest, manifest.dump(), base::FileMode::secret));
   return std::vector(copies.begin(), copies.end());
 }

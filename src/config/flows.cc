@@ -81,6 +81,7 @@ void add_mapping(Flows& flows,
                                       weight == 100 ? "" : fmt::format(" ({} %)", weight),
                                       cluster.empty() ? "" : " in cluster " + cluster));
   };
+
   std::map<std::string, std::int64_t> total;  // by cluster
   bool keeps_some = false;
   for (const auto& [subject, cluster, weight] : destinations) {
@@ -145,6 +146,7 @@ Flows flows_of(const base::Json& account) {
     if (is_internal(exported) && (local.empty() || is_internal(local))) continue;
     flows.imports.insert(import_text(name, type, import["account"].text(), exported, local));
   }
+
   for (const auto& [from, reported] : account["mappings"].fields()) {
     std::vector<Destination> destinations;
     std::map<std::string, std::int64_t> total;  // by cluster; reported weights are cumulative

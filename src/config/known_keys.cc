@@ -239,7 +239,7 @@ const KnownKey* find_known_key(Block block, const std::string& word) {
 }
 
 // For a block with user-defined keys, returns the block kind of its values.
-std::optional<Block> held_by_names(Block block) {
+std::optional<Block> block_of_named_values(Block block) {
   if (block == Block::accounts) return Block::account;
   if (block == Block::mappings) return Block::destination;
   if (block == Block::names) return Block::none;
@@ -292,7 +292,7 @@ void rename_keys(ConfigValue& value, Block block) {
   for (auto& item : value.items())
     rename_keys(item, block);
   for (auto& field : value.fields()) {
-    if (const auto held = held_by_names(block)) {
+    if (const auto held = block_of_named_values(block)) {
       rename_keys(field.value, *held);
     } else if (const auto* key = find_known_key(block, lower_like_go(field.key))) {
       field.key = key->name;
@@ -304,7 +304,7 @@ void rename_keys(ConfigValue& value, Block block) {
   merge_equal_keys(value);
 }
 
-bool leads_upwards(const std::string& path) {
+bool has_path_traversal(const std::string& path) {
   return base::contains(base::split(path, '/'), "..");
 }
 
@@ -334,11 +334,12 @@ class KeyFilter {
       filter(item, block, path);
     for (auto& field : std::exchange(value.fields(), {})) {
       const auto* key = find_known_key(block, field.key);
-      const auto held = key ? key->holds : held_by_names(block);
+      const auto held = key ? key->holds : block_of_named_values(block);
       if (field.used_as_variable && (!held || block == Block::accounts)) continue;
       // Account names become directory names in the store, so reject path traversal.
-      const bool is_kept = key ? admits(key->reach, field.value)
-                               : held && (block == Block::mappings || !leads_upwards(field.key));
+      const bool is_kept =
+          key ? admits(key->reach, field.value)
+              : held && (block == Block::mappings || !has_path_traversal(field.key));
       if (!is_kept) {
         result_.removed_keys.insert(path + field.key);
         continue;
@@ -353,7 +354,7 @@ class KeyFilter {
     if (reach == Reach::jwt) return has_only_jwts(value);
     if (reach == Reach::outside) return value == ConfigValue::boolean(false);
     const auto& file = value.as_text();
-    if (file.starts_with(prefix_) && !leads_upwards(file.substr(prefix_.size()))) return true;
+    if (file.starts_with(prefix_) && !has_path_traversal(file.substr(prefix_.size()))) return true;
     if (reach == Reach::directory || tls_files_ == TlsFiles::remove) return false;
     result_.kept_files.insert(file);
     return true;

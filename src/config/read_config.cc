@@ -93,6 +93,7 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
   const auto mistake = [](std::string what) {
     return base::Error(base::ErrorCode::invalid, std::move(what));
   };
+
   if (path.empty()) return SuppliedFiles();
   if (is_draft(path)) return read_draft(path, node.name);
   if (node.config.empty()) return mistake(node.name + " is running without a config file");
@@ -101,6 +102,7 @@ base::Result<SuppliedFiles> read_supplied_files(const plan::Node& node, const st
   std::error_code failure;
   if (!plan::fs::is_directory(from, failure))
     return SuppliedFiles{{config, {.text = TRY(base::read_file(from))}}};
+
   SuppliedFiles files;
   plan::fs::recursive_directory_iterator entry(from, failure);
   for (; !failure && entry != end(entry); entry.increment(failure)) {
@@ -186,6 +188,7 @@ class NextFiles {
     if (!source_.restores.empty())
       next = TRY(read_if_present(platform::backup_path(node_, source_.restores, file)));
     if (!next) return next;
+
     const auto current = TRY(read_if_present(file));
     if (next == current) return next;
     if (supplied != supplied_.end() && supplied->second.conflicts_with(current.value_or("")))
@@ -247,6 +250,7 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
   ServerProcessContext process(node);
   NextFiles files(node, source, TRY(read_supplied_files(node, source.path)));
   const auto read = [&](const plan::fs::path& file) { return files.read(file); };
+
   const plan::fs::path argument = find_config_argument(node.args);
   const auto file = argument.empty() ? node.config : process.absolute(argument);
   auto tree = nats::ConfigValue::map();
@@ -256,6 +260,7 @@ base::Result<ServerConfig> read_server_config(const plan::Node& node,
     if (!parsed) return describe_config_error(parsed.error(), process);
     tree = *std::move(parsed);
   }
+
   const auto arguments = TRY(process.arguments());
   ServerConfig config(std::move(tree), arguments);
   ConfigEditor editor(config);

@@ -305,6 +305,7 @@ std::optional<AuthSettings> ServerConfig::client_auth() const {
   if (is_operator_mode() || has_key(tree_, "authorization.auth_callout") ||
       value_at(tree_, "tls.verify_and_map").as_boolean())
     return std::nullopt;
+
   AuthSettings result{.token = has_token()};
   add_credentials(result, value_at(tree_, "authorization"), nats::kGlobalAccount);
   for (const auto& user : value_at(tree_, "authorization.users").items())
@@ -313,6 +314,7 @@ std::optional<AuthSettings> ServerConfig::client_auth() const {
     for (const auto& user : value_at(account->value, "users").items())
       add_credentials(result, user, account->key);
   }
+
   result.needed = result.token || !result.accounts.empty();
   const auto no_auth_user = result.accounts.find(text_at(tree_, "no_auth_user"));
   const auto is_system_user = [&](const auto& user) { return user.second == system_account(); };

@@ -43,7 +43,7 @@ constexpr auto kLimits = std::to_array<std::pair<const char*, std::int64_t>>({
 });
 
 // /varz and /jsz report the directory that nats-server creates inside the configured one.
-std::string store_of_server(const std::string& reported) {
+std::string configured_store_dir(const std::string& reported) {
   const std::filesystem::path directory(reported);
   const bool is_created_by_server =
       directory.filename() == "jetstream" && reported != kDefaultStore;
@@ -153,6 +153,7 @@ Settings settings_of(const cluster::Sample& sample) {
   set_address(settings, "listen", {varz.host, varz.port});
   set_address(settings, "http", {varz.http_host, varz.http_port});
   set_address(settings, "https", {varz.http_host, varz.https_port});
+
   const auto& cluster = varz.cluster;
   set_address(settings, "cluster.listen", {cluster.addr, cluster.cluster_port});
   if (cluster.cluster_port > 0) {
@@ -167,6 +168,7 @@ Settings settings_of(const cluster::Sample& sample) {
     if (varz.remotes.value_or(0) > 0 && knows_addresses)
       settings["cluster.no_advertise"] = on_or_off(varz.connect_urls.empty());
   }
+
   const std::pair<const char*, const base::Json&> listeners[] = {
       {"gateway.listen", varz.gateway},
       {"leafnodes.listen", varz.leaf},
@@ -178,6 +180,7 @@ Settings settings_of(const cluster::Sample& sample) {
   }
   settings["gateway.name"] = varz.gateway["name"].text();
   settings["leafnodes.remotes"] = std::to_string(varz.leaf["remotes"].items().size());
+
   const std::pair<const char*, std::int64_t> limits[] = {
       {"max_connections", varz.max_connections},
       {"max_payload", varz.max_payload},
@@ -188,17 +191,19 @@ Settings settings_of(const cluster::Sample& sample) {
     if (reported != 0) settings[key] = std::to_string(reported);
   }
   settings["max_subscriptions"] = std::to_string(varz.max_subscriptions);
+
   settings["tls"] = on_or_off(varz.tls_required);
   settings["tls.verify"] = on_or_off(varz.tls_verify);
   settings["authorization"] = on_or_off(varz.auth_required);
   if (!varz.system_account.empty()) settings["system_account"] = varz.system_account;
   settings["ping_interval"] = base::format_duration(varz.ping_interval);
   settings["write_deadline"] = base::format_duration(varz.write_deadline);
+
   settings["jetstream"] = on_or_off(cluster::has_jetstream(sample));
   // Use /jsz: /varz caches the JetStream settings at its first request, possibly during startup.
   if (!sample.jetstream || sample.jetstream->jsz.config.store_dir.empty()) return settings;
   const auto& config = sample.jetstream->jsz.config;
-  settings["jetstream.store_dir"] = normalize_directory(store_of_server(config.store_dir));
+  settings["jetstream.store_dir"] = normalize_directory(configured_store_dir(config.store_dir));
   settings["jetstream.domain"] = config.domain;
   settings["jetstream.max_file_store"] = std::to_string(config.max_storage);
   settings["jetstream.max_memory_store"] = std::to_string(config.max_memory);

@@ -64,7 +64,7 @@ bool opens_with_aes(const DerivedKey& key, Bytes sealed) {
 }
 
 // Returns the key derivation context of each key file, by its directory in the store.
-std::map<std::string, std::string> key_files_of(const cluster::Sample& sample) {
+std::map<std::string, std::string> key_file_contexts(const cluster::Sample& sample) {
   std::map<std::string, std::string> contexts;
   for (const auto& account : sample.jetstream->jsz.account_details) {
     const auto& name = account.id.empty() ? account.name : account.id;
@@ -100,7 +100,8 @@ base::Result<StoreAccess> find_store_access(platform::HostAccess& host,
   if (!options.enabled ||
       (store != options.store_dir && store != plan::fs::path(options.store_dir) / "jetstream"))
     return access;
-  for (const auto& [directory, context] : key_files_of(sample)) {
+
+  for (const auto& [directory, context] : key_file_contexts(sample)) {
     const auto sealed = host.read_file(store / directory / "meta.key");
     if (!sealed && sealed.error().code == base::ErrorCode::not_found) continue;
     if (!sealed) return sealed.error();

@@ -88,7 +88,7 @@ Addresses routes_of_temp_node(const ServerConfig& model, Addresses planned) {
   return routes;
 }
 
-const plan::Node& model_of(const plan::Plan& plan) {
+const plan::Node& copied_member(const plan::Plan& plan) {
   const auto* model = plan.find(plan.temp_node->copy_from);
   return model ? *model : plan.nodes.front();
 }
@@ -130,8 +130,9 @@ Result<ServerConfig> derive_from_member(const plan::Plan& plan, const ServerConf
   if (!plan.temp_node) return Error(ErrorCode::invalid, "the plan has no temporary node");
   const auto& node = plan.temp_node->node;
   const auto& cluster = plan.cluster_of(node.name);
-  auto config = TRY(configs.at(model_of(plan).name));
-  preload_from_directory(config, model_of(plan));
+  auto config = TRY(configs.at(copied_member(plan).name));
+  preload_from_directory(config, copied_member(plan));
+
   ConfigEditor editor(config);
   editor.set_name(node.name);
   editor.set_tags({cluster::kTakesClientsTag});
@@ -156,10 +157,11 @@ std::string quoted_list(const std::set<std::string>& texts) {
 // Restricts the config's access to the host if the temporary node's privileges differ from those of
 // the member it is copied from.
 findings::Findings confine_if_foreign(ServerConfig& config, const plan::Plan& plan) {
-  if (platform::temp_node_runs_as(plan, model_of(plan))) return {};
+  if (platform::temp_node_runs_as(plan, copied_member(plan))) return {};
   const auto& node = plan.temp_node->node;
-  const auto& model = model_of(plan).name;
+  const auto& model = copied_member(plan).name;
   const auto confined = ConfigEditor(config).confine(node.executor.dir, TlsFiles::keep);
+
   findings::Findings found;
   if (!confined.removed_keys.empty()) {
     found.push_back(
@@ -186,7 +188,7 @@ std::string text_with_header(const plan::Plan& plan, const ServerConfig& config)
       "is deleted when the server is removed.\n{}",
       base::quoted(config.name()),  // an unescaped newline would end the comment
       base::quoted(plan.cluster_of(config.name())),
-      base::quoted(model_of(plan).name),
+      base::quoted(copied_member(plan).name),
       config.text());
 }
 
@@ -209,7 +211,7 @@ void add_access_users(ServerConfig& config, const std::string& password) {
 }  // namespace
 
 bool can_share_temp_node(const plan::Plan& plan, const ServerConfigs& configs) {
-  const auto model = plan.temp_node ? configs.find(model_of(plan).name) : configs.end();
+  const auto model = plan.temp_node ? configs.find(copied_member(plan).name) : configs.end();
   if (model == configs.end() || !model->second) return false;
   const auto& config = *model->second;
   const auto is_of_applications = [&](const std::string& account) {
@@ -237,6 +239,7 @@ Result<std::string> write_temp_config(const plan::Plan& plan,
   auto config = TRY(derive_from_member(plan, configs));
   const auto confined = confine_if_foreign(config, plan);
   if (found) findings::append(*found, confined);
+
   for (const auto* member : plan.nodes_of_cluster(plan.cluster_of(config.name()))) {
     const auto own = TRY(configs.at(member->name));
     const auto differences = access_differences(own, config);
@@ -249,6 +252,7 @@ Result<std::string> write_temp_config(const plan::Plan& plan,
                              base::join(differences, ", ")));
   }
   TRY(findings::refusal(confined, plan.policy.accept));
+
   if (can_share_temp_node(plan, configs)) {
     add_natsctl_users(config, new_password());
     ConfigEditor(config).set_tags({cluster::kTakesClientsTag, cluster::kGivesAccessTag});
@@ -265,14 +269,17 @@ Result<std::string> write_access_config(const plan::Plan& plan,
                  "in operator mode (JWT), access to the system account requires credentials: add "
                  "`system_auth` to the plan");
   }
+
   ConfigEditor editor(config);
   editor.remove_outputs();  // the monitoring port is unauthenticated
   editor.remove_users();
   const auto certificate = cluster::access_certificate_file(*plan.temp_node).string();
   editor.replace_client_tls({certificate, certificate});
+
   const auto confined = confine_if_foreign(config, plan);
   if (found) findings::append(*found, confined);
   TRY(findings::refusal(confined, plan.policy.accept));
+
   add_access_users(config, new_password());
   editor.add_user(nats::kGlobalAccount, kAnonymousUser, new_password());
   editor.set_no_auth_user(kAnonymousUser, true);

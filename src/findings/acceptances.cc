@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kMaxRefusalLines = 10;
 
-bool matches(std::string_view pattern, std::string_view subject) {
+bool matches_glob(std::string_view pattern, std::string_view subject) {
   // A plan can accept thousands of streams by name, so most mismatches must be cheap.
   const auto differs =
       std::mismatch(pattern.begin(), pattern.end(), subject.begin(), subject.end()).first;
@@ -31,8 +31,8 @@ bool matches(std::string_view pattern, std::string_view subject) {
 
 bool matches_with_or_without_account(std::string_view pattern, std::string_view subject) {
   const auto slash = subject.find('/');
-  return matches(pattern, subject) ||
-         (slash != std::string::npos && matches(pattern, subject.substr(slash + 1)));
+  return matches_glob(pattern, subject) ||
+         (slash != std::string::npos && matches_glob(pattern, subject.substr(slash + 1)));
 }
 
 }  // namespace
@@ -104,6 +104,7 @@ base::Result<void> refusal(const Findings& found, const Acceptances& accepted) {
     if (finding.severity == Severity::risk) risks.push_back(entry_for(finding));
   }
   if (lines.empty()) return {};
+
   const auto count = lines.size();
   if (count > kMaxRefusalLines) {
     lines.resize(kMaxRefusalLines);

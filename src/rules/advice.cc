@@ -11,7 +11,7 @@ namespace rules {
 
 namespace {
 
-auto rank_of(const Advisory* advisory) {
+auto severity_rank(const Advisory* advisory) {
   constexpr std::array<std::string_view, 3> kSeverities = {"critical", "high", "medium"};
   return std::ranges::find(kSeverities, advisory->severity) - kSeverities.begin();
 }
@@ -21,16 +21,19 @@ auto rank_of(const Advisory* advisory) {
 std::optional<Advice> advise(const Rules& rules, const Facts& facts) {
   const auto running = running_releases(facts);
   if (running.empty()) return std::nullopt;
+
   Advice advice{.running = *running.begin(), .series = rules.series_of(*running.begin())};
   // The defects of a release are those that an upgrade to it would report.
   const auto found = evaluate_rules(rules.only(Kind::new_release),
                                     facts_of_hop(facts, "0.0.0", advice.running.text()));
   for (const auto& defect : findings::with_id(found, kDefectiveRelease))
     advice.defects = defect.what;
+
   for (const auto& advisory : rules.advisories) {
     if (advisory.affects.contains(advice.running)) advice.advisories.push_back(&advisory);
   }
-  std::ranges::stable_sort(advice.advisories, {}, rank_of);
+  std::ranges::stable_sort(advice.advisories, {}, severity_rank);
+
   std::vector<nats::Version> supported;
   for (const auto& series : rules.series) {
     if (series.is_supported && series_number(series.last) >= series_number(*running.rbegin()))

@@ -68,7 +68,7 @@ bool releases_match(const Rule& rule, const Transition& transition) {
   return false;
 }
 
-// Returns what satisfies the conditions; nothing if one of them does not hold.
+// Returns the names that match the rule's conditions, or nullopt if any condition does not hold.
 std::optional<std::string> find_matches(const Rules& rules,
                                         const Incompatibility& own,
                                         const Rule& rule,
@@ -89,11 +89,14 @@ std::optional<std::string> find_matches(const Rules& rules,
     if (!result.names.empty())
       matches = std::move(result.names);  // the last condition is the most specific
   }
+
   if (!known) return "unknown, because /jsz did not respond";
   return base::first_few(matches, kMaxMatches);
 }
 
-std::string expand(std::string text, const Transition& transition, const std::string& matches) {
+std::string expand_placeholders(std::string text,
+                                const Transition& transition,
+                                const std::string& matches) {
   const std::pair<std::string_view, std::string> placeholders[] = {
       {"{from}", transition.from.text()}, {"{to}", transition.to.text()}, {"{matches}", matches}};
   for (const auto& [word, value] : placeholders)
@@ -123,7 +126,8 @@ void add_sentence(std::string& text, const std::string& sentence) {
 }
 
 // Returns the finding with this ID, which is added if there is none yet.
-findings::Finding& finding_in(findings::Findings& found, const findings::Description& kind) {
+findings::Finding& find_or_add_finding(findings::Findings& found,
+                                       const findings::Description& kind) {
   const auto at = std::ranges::find(found, kind.id, &findings::Finding::id);
   if (at != found.end()) return *at;
   found.push_back({.id = kind.id, .severity = kind.severity, .why = kind.why});
@@ -144,6 +148,7 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
   findings::Findings found;
   const auto target = Version::parse(facts.target);
   if (!target) return found;
+
   const auto transitions = transitions_of(facts, *target);
   for (const auto& own : rules.incompatibilities) {
     for (const auto& rule : own.rules) {
@@ -154,13 +159,15 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
         if (!releases_match(rule, transition)) continue;
         const auto matches = find_matches(rules, own, rule, facts, transition);
         if (!matches) continue;
+
         const auto& reported = *rules.find(reported_id(own.description, rule, facts, transition));
         const bool has_own_remedy = &reported == &own && !rule.remedy.empty();
         const std::string prefix = is_rollback ? "In a rollback, " : "";
-        auto& finding = finding_in(found, reported.description);
-        add_sentence(finding.what, prefix + expand(rule.what, transition, *matches));
+        auto& finding = find_or_add_finding(found, reported.description);
+        add_sentence(finding.what, prefix + expand_placeholders(rule.what, transition, *matches));
         add_sentence(finding.remedy,
-                     expand(has_own_remedy ? rule.remedy : reported.remedy, transition, *matches));
+                     expand_placeholders(
+                         has_own_remedy ? rule.remedy : reported.remedy, transition, *matches));
       }
     }
   }

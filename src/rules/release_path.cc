@@ -63,16 +63,19 @@ Hops hops_among(const Rules& rules, const Facts& facts, const std::vector<Versio
   const auto running = running_releases(facts);
   const auto target = Version::parse(facts.target);
   if (running.empty() || !target || *target <= *running.rbegin()) return {};
+
   const auto& newest = *running.rbegin();
   Hops hops;
   if (running.size() > 1 && !rules.is_defective(newest)) hops.push_back(newest);
   if (!has_clustered_jetstream(facts)) return hops;
+
   std::map<std::pair<int, int>, std::vector<Version>> by_series;
   for (const auto& release : available) {
     const auto series = series_number(release);
     if (newest < release && series < series_number(*target) && !rules.is_defective(release))
       by_series[series].push_back(release);
   }
+
   for (auto& [series, releases] : by_series) {
     std::ranges::sort(releases, std::greater());
     const auto safe = std::ranges::find_if(

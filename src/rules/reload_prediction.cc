@@ -39,12 +39,14 @@ ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts) {
     return rule.versions.contains(facts.version) &&
            (rule.when.is_null() || matches_pattern(settings, rule.when));
   };
+
   ReloadPrediction prediction;
   for (const auto& bug : rules.reload_bugs) {
     const auto is_affected = [&](const ChangedKey& change) { return covers_key(bug, change.key); };
     if (applies(bug) && (bug.keys.empty() || std::ranges::any_of(facts.changes, is_affected)))
       add_effect(prediction, bug, {});
   }
+
   ReloadRule unlisted;
   unlisted.effect = ReloadRule::Effect::restart;
   for (const auto& change : facts.changes) {
@@ -55,6 +57,7 @@ ReloadPrediction predict_reload(const Rules& rules, const ReloadFacts& facts) {
     });
     add_effect(prediction, rule == rules.reload_keys.end() ? unlisted : *rule, change.key);
   }
+
   if (!prediction.restart_reasons.empty()) prediction.caveats.clear();
   return prediction;
 }

@@ -11,12 +11,12 @@ namespace rules {
 
 namespace {
 
-std::tuple<int, int, int> numbers(const nats::Version& version) {
+std::tuple<int, int, int> version_tuple(const nats::Version& version) {
   return {version.major, version.minor, version.patch};
 }
 
 // "2.14" -> 2.14.0
-base::Result<nats::Version> release(std::string_view text) {
+base::Result<nats::Version> parse_partial_version(std::string_view text) {
   std::string whole(text);
   for (auto dots = std::count(whole.begin(), whole.end(), '.'); dots < 2; ++dots)
     whole += ".0";
@@ -32,6 +32,7 @@ base::Result<Range> Range::parse(std::string_view text) {
        {">", Comparison::more},
        {"<", Comparison::less},
        {"=", Comparison::equal}}};
+
   Range range;
   range.sides_.emplace_back();
   for (const auto& piece : base::split(text, ' ')) {
@@ -40,6 +41,7 @@ base::Result<Range> Range::parse(std::string_view text) {
       range.sides_.emplace_back();
       continue;
     }
+
     const auto sign = std::find_if(kSigns.begin(), kSigns.end(), [&](const auto& candidate) {
       return piece.starts_with(candidate.first);
     });
@@ -48,14 +50,15 @@ base::Result<Range> Range::parse(std::string_view text) {
           base::ErrorCode::invalid,
           "'" + piece + "' is not part of a version range; expected a range like '>=2.10 <2.14.7'");
     }
-    range.sides_.back().push_back({sign->second, TRY(release(piece.substr(sign->first.size())))});
+    range.sides_.back().push_back(
+        {sign->second, TRY(parse_partial_version(piece.substr(sign->first.size())))});
   }
   return range;
 }
 
 bool Range::contains(const nats::Version& version) const {
   const auto holds = [&](const Part& part) {
-    const auto order = numbers(version) <=> numbers(part.version);
+    const auto order = version_tuple(version) <=> version_tuple(part.version);
     switch (part.comparison) {
       case Comparison::less:
         return order < 0;
@@ -92,7 +95,7 @@ Rules Rules::only(Kind kind) const {
 Milestone Rules::milestone_at(const nats::Version& version) const {
   Milestone last;
   for (const auto& milestone : milestones) {
-    if (numbers(milestone.since) <= numbers(version)) last = milestone;
+    if (version_tuple(milestone.since) <= version_tuple(version)) last = milestone;
   }
   return last;
 }

@@ -94,6 +94,7 @@ Incompatibility read_incompatibility(const base::Yaml& yaml) {
   description.why = map.required("why").text();
   description.explanation = map.required("explanation").text();
   description.source = map.required("source").text();
+
   incompatibility.remedy = map.required("remedy").text();
   if (const auto ends = map.optional("ends_with_upgrade"))
     incompatibility.ends_with_upgrade = ends.flag();
@@ -159,6 +160,7 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
   Rules rules;
   const auto yaml = base::Yaml::read(file, text, problems);
   if (!yaml) return rules;
+
   base::YamlMap map(yaml);
   rules.reviewed = map.required("reviewed").text();
   for (const auto& item : map.required("series").items())
@@ -169,6 +171,7 @@ Rules read_rules(const std::string& file, const std::string& text, base::Problem
     rules.milestones.push_back(read_milestone(item));
   rules.reload_keys = read_reload_rules(map.required("reload_keys"));
   rules.reload_bugs = read_reload_rules(map.required("reload_bugs"));
+
   for (const auto& item : map.required("incompatibilities").items()) {
     auto incompatibility = read_incompatibility(item);
     const auto& id = incompatibility.description.id;
