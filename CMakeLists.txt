@@ -188,6 +188,7 @@ foreach(directory findings rules plan playbook net platform cluster probe releas
   add_subdirectory(src/${directory})
 endforeach()
 
+add_subdirectory(examples/jetstream)
 add_subdirectory(packaging)
 
 if(BUILD_TESTING)

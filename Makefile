@@ -14,11 +14,11 @@ help: ## List the targets
 	@echo "ONLY='a|b' selects tests by name, except in test-long. CI runs .ci/run."
 	@echo "The test targets install missing packages, and download nats-server."
 
-demo: ## Upgrade two local servers under traffic
+demo: ## Upgrade a core NATS and a JetStream cluster under traffic
 	@[ -x build/natsctl ] || echo "The demo first compiles natsctl: about $$((10 / $$(nproc) + 1)) min on $$(nproc) cores, only this once."
 	@$(MAKE) -s build/build.ninja
-	@$(BUILD)
-	@examples/two-nodes-local/demo
+	@$(BUILD) demo-orders
+	@examples/demo
 
 test: build/build.ninja ## Run unit, scenario, broker and smoke tests
 	@$(BUILD) unit_programs scenario_programs broker_programs fuzz_programs smoke_programs

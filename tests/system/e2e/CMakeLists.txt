@@ -8,7 +8,7 @@ set_target_properties(kill_at PROPERTIES PREFIX "")
 target_link_libraries(kill_at PRIVATE project_settings)
 
 if(TARGET e2e_tests)
-  add_dependencies(e2e_tests natsctl brokers kill_at)
+  add_dependencies(e2e_tests natsctl brokers kill_at demo-orders)
 endif()
 
 # Not registered with ctest, since it takes long: `make test-long SUITE=sweep` (tests/README.md).

@@ -95,22 +95,29 @@ TEST_SUITE("e2e: screens") {
     CHECK(after[4].ends_with("report.html"));
   }
 
-  TEST_CASE("the demo ends with balanced clients, and its summary shows the counts") {
+  TEST_CASE("the demo balances its clients, loses no JetStream message, and keeps its reports") {
     support::in_own_network([] {
-      const auto demo =
-          base::run_command({.argv = {support::in_project("examples/two-nodes-local/demo")},
-                             .timeout = std::chrono::minutes(3),
-                             .environment = {{"NATSCTL_BUILD", support::in_build(".")}}});
+      const support::TempDir dir;
+      const auto demo = base::run_command(
+          {.argv = {support::in_project("examples/demo")},
+           .timeout = std::chrono::minutes(6),
+           .environment = {{"NATSCTL_BUILD", support::in_build(".")}, {"TMPDIR", dir.path()}}});
       REQUIRE(demo);
       CAPTURE(demo->output);
       CHECK(demo->ok());
-      const auto line = demo->output.rfind("\nClients: ");
+      const auto line = demo->output.rfind("\nClients: A ");
       REQUIRE(line != std::string::npos);
       int on_a = 0;
       int on_b = 0;
       REQUIRE(std::sscanf(demo->output.c_str() + line, "\nClients: A %d, B %d", &on_a, &on_b) == 2);
       CHECK(on_a + on_b == 11);
       CHECK(std::max(on_a, on_b) <= 7);  // 1.2 times the mean, rounded up
+
+      CHECK(demo->output.find("acknowledged messages: 0 lost") != std::string::npos);
+      int reports = 0;
+      for (const auto& file : std::filesystem::recursive_directory_iterator(dir.path()))
+        reports += file.path().filename() == "report.html" ? 1 : 0;
+      CHECK(reports == 2);
     });
   }
 }
