@@ -109,6 +109,7 @@ TrialCluster::TrialCluster(Trial trial)
   cluster_.file("sys.password", "sesame\n");
   cluster_.file("C.conf", cluster_.config_of("C"));
   cluster_.change_plan("use: always", "use: " + trial_.temp_node);
+  if (!trial_.rebalance) cluster_.change_plan("policy: {", "policy: { rebalance: false,");
   for (std::size_t i = 0; i < trial_.leaf_ports.size(); ++i) {
     const auto& node = config_.members.at(i);
     cluster_.file(node + ".conf",

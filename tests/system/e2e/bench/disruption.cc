@@ -69,10 +69,13 @@ std::vector<Method> measure_against_manual(const std::string& table, const Trial
   manual.procedure = e2e::Procedure::documented;
   auto without_account = trial;
   without_account.system_account = false;
+  auto unbalanced = without_account;
+  unbalanced.rebalance = false;
   return measure(table,
                  {{"by hand, as documented", manual},
                   {"natsctl with a system account user", trial},
-                  {"natsctl, no system account", without_account}});
+                  {"natsctl, no system account", without_account},
+                  {"natsctl, no system account, no rebalancing", unbalanced}});
 }
 
 // As fractions of the manual procedure.
@@ -89,7 +92,8 @@ void check(const std::vector<Method>& methods, const Targets& targets) {
     CHECK(natsctl.median(kLost) <= manual.median(kLost) * targets.lost);
     CHECK(natsctl.median(kSeconds) <= manual.median(kSeconds) * targets.seconds);
     CHECK(natsctl.median(kFailedRequests) <= manual.median(kFailedRequests));
-    CHECK(natsctl.median(kImbalance) <= doctest::Approx(kMaxImbalance));
+    if (natsctl.trial.rebalance)
+      CHECK(natsctl.median(kImbalance) <= doctest::Approx(kMaxImbalance));
   }
 }
 

@@ -33,6 +33,7 @@ constexpr auto kSeconds = [](const Run& run) { return run.seconds; };
 constexpr auto kForecast = [](const Run& run) { return run.forecast; };
 constexpr auto kOwnCpu = [](const Run& run) { return run.own_cpu; };
 constexpr auto kFailed = [](const Run& run) { return run.load.failed_publishes; };
+constexpr auto kDelayed = [](const Run& run) { return run.load.delayed_messages; };
 constexpr auto kUnacknowledged = [](const Run& run) { return run.load.unacknowledged; };
 constexpr auto kLibnatsPause = [](const Run& run) { return run.load.libnats_pause; };
 constexpr auto kJsPause = [](const Run& run) { return run.load.js_pause; };
@@ -79,21 +80,24 @@ Run run_once(const e2e::Trial& trial, const e2e::StreamShape& shape) {
 std::string table_of(const std::vector<Method*>& methods) {
   const auto& manual = *methods.front();
   std::string text =
-      "| method | seconds | in each run | forecast | failed publishes | seconds without "
+      "| method | seconds | in each run | forecast | failed publishes | delayed messages | seconds "
+      "without "
       "acknowledgments | in each run "
       "| longest pause, libnats | longest pause, nats.js | ordered | KV watcher | mirror | CPU "
       "seconds of the servers | added by "
       "monitoring | CPU seconds of natsctl |\n"
-      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
+      "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
   for (const auto* method : methods) {
     const bool is_manual = method->trial.procedure != e2e::Procedure::natsctl;
     text += fmt::format(
-        "| {} | {} | {:.0f} | {} | {} | {} | {:.1f} | {} | {} | {} | {} | {} | {} | {} | {} |\n",
+        "| {} | {} | {:.0f} | {} | {} | {} | {} | {:.1f} | {} | {} | {} | {} | {} | {} | {} | {} "
+        "|\n",
         method->name,
         method->with_ratio(kSeconds, manual),
         fmt::join(method->sorted(kSeconds), ", "),
         is_manual ? "" : fmt::format("{:.0f}", method->median(kForecast)),
         method->median(kFailed),
+        method->median(kDelayed),
         method->with_ratio(kUnacknowledged, manual, 1),
         fmt::join(method->sorted(kUnacknowledged), ", "),
         method->with_ratio(kLibnatsPause, manual, 1),

@@ -210,9 +210,11 @@ void StreamLoad::publish(const std::stop_token& stop,
     int failed = 0;
     for (; !is_stored(*connection, subject, "message") && !stop.stop_requested(); ++failed)
       std::this_thread::sleep_for(kPublishInterval);
-    if (failed > 0 || Clock::now() - sent > kMaxAckTime) {
+    const bool is_delayed = Clock::now() - sent > kMaxAckTime;
+    if (failed > 0 || is_delayed) {
       const std::lock_guard lock(mutex_);
       result_.failed_publishes += failed;
+      result_.delayed_messages += is_delayed ? 1 : 0;
       result_.unacknowledged += seconds_since(sent);
     }
     std::this_thread::sleep_until(sent + kPublishInterval);

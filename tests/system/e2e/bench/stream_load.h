@@ -23,7 +23,9 @@ struct StreamShape {
 
 // Times are in seconds.
 struct StreamLoadResult {
-  int failed_publishes = 0;
+  int failed_publishes = 0;  // counts every attempt; they are 20 ms apart
+  // Messages without an acknowledgment after 500 ms, which is when nats.go stops retrying by default.
+  int delayed_messages = 0;
   double unacknowledged = 0;  // the sum of all publishers
   double libnats_pause = 0;   // the longest time between two messages of a consumer
   double js_pause = 0;
