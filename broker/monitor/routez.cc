@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 #include "base/text.h"
 #include "broker/monitor/endpoints.h"
 #include "broker/monitor/listing.h"
@@ -54,7 +55,8 @@ base::Result<Answer> routez_page(const MonitorContext& context, const Query& que
     return a.session.id < b.session.id;
   });
 
-  const ClusterSettings& settings = context.server.options()->cluster;
+  const auto options = context.server.options();  // a reload may replace them
+  const ClusterSettings& settings = options->cluster;
   nats::Routez routez;
   routez.server_id = context.server.id();
   routez.server_name = context.server.name();

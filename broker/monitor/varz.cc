@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// SPDX-License-Identifier: Apache-2.0
 #include "broker/monitor/endpoints.h"
 #include "broker/monitor/listing.h"
 #include "broker/monitor/snapshot.h"
@@ -30,7 +31,8 @@ base::Json gateway_varz(const Gateways& gateways, const RemoteCluster& remote) {
 }
 
 nats::ClusterVarz cluster_varz(const MonitorContext& context) {
-  const ClusterSettings& settings = context.server.options()->cluster;
+  const auto options = context.server.options();  // a reload may replace them
+  const ClusterSettings& settings = options->cluster;
   nats::ClusterVarz varz;
   const Cluster* cluster = context.server.cluster();
   if (cluster == nullptr) {
@@ -55,7 +57,8 @@ nats::ClusterVarz cluster_varz(const MonitorContext& context) {
 // Unconfigured fields are omitted, as in nats-server.
 base::Json websocket_varz(const MonitorContext& context) {
   base::Json varz = base::Json::object();
-  const WebsocketOptions& settings = context.server.options()->websocket;
+  const auto options = context.server.options();  // a reload may replace them
+  const WebsocketOptions& settings = options->websocket;
   if (!settings.enabled()) return varz;
   const auto text = [&](std::string_view name, const std::string& value) {
     if (!value.empty()) varz.set(name, value);

@@ -684,10 +684,10 @@ base::Result<void> Server::try_reload(base::Result<NextConfig> next) {
     if (old != nullptr && trusted != nullptr) trusted->inherit_counters(*old);
   }
 
+  if (plan.log_changed) TRY(log::configure(after.log));  // the last step that can fail
   use_tls(std::move(tls), after);
   for (const std::string& notice : read.notices)
     log::warn("{}", notice);
-  if (plan.log_changed) TRY(log::configure(after.log));
   for (const std::string& line : plan.lines)
     log::info("{}", line);
 
