@@ -174,6 +174,8 @@ base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod) {
     server.trusts_any_certificate = true;
     response = net::HttpClient(server).request(request);
   }
+  if (response.status != 200)
+    return base::Error(base::ErrorCode::io, "the request for /jsz failed");
   return TRY(Json::parse(response.body))["streams"].integer();
 }
 

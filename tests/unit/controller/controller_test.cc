@@ -6,6 +6,7 @@
 #include "run/event.h"
 #include "tests/support/certificates.h"
 #include "tests/support/ports.h"
+#include "tests/support/scripted_server.h"
 #include "tests/support/server_process.h"
 
 #include <doctest/doctest.h>
@@ -294,6 +295,17 @@ TEST_SUITE("controller: admission") {
         {.name = "nats-0", .address = "127.0.0.1", .running = true, .object = *object});
     REQUIRE(count);
     CHECK(*count == 0);
+  }
+
+  TEST_CASE("an error response from the monitoring port does not count as zero streams") {
+    support::ScriptedServer server;
+    server.respond({503}, R"({"error":"unavailable"})");
+    const auto object = Json::parse(fmt::format(
+        R"({{"spec":{{"containers":[{{"name":"nats","ports":[{{"name":"monitor","containerPort":{}}}]}}]}}}})",
+        server.url().substr(server.url().rfind(':') + 1)));
+    CHECK_FALSE(controller::fetch_stream_count(
+        {.name = "nats-0", .address = "127.0.0.1", .running = true, .object = *object}));
+    CHECK(server.requests().size() == 1);
   }
 
   TEST_CASE_FIXTURE(Namespace, "a scale-down counts Pods from spec.ordinals.start") {
