@@ -72,7 +72,7 @@ std::optional<TlsOptions> tls_in(const ConfigValue& block) {
   if (!tls.is(ConfigValue::Kind::map)) return std::nullopt;
   TlsOptions options{.key_file = text_at(tls, "key_file"),
                      .ca_file = text_at(tls, "ca_file"),
-                     .insecure = has_key(tls, "insecure")};
+                     .insecure = value_at(tls, "insecure").as_boolean()};
   collect_files(tls, "cert_file", options.certificates);
   for (const auto* key : {"verify", "verify_and_map", "verify_cert_and_check_known_urls"})
     options.verifies = options.verifies || value_at(tls, key).as_boolean();

@@ -33,6 +33,12 @@ TEST_SUITE("config: server config") {
     CHECK(other.client_auth()->accounts.at("u") == "App");
   }
 
+  TEST_CASE("certificate verification is off only if insecure is true") {
+    CHECK(server_config("cluster { tls { insecure: true } }").tls(Listener::cluster)->insecure);
+    CHECK_FALSE(
+        server_config("cluster { tls { insecure: false } }").tls(Listener::cluster)->insecure);
+  }
+
   TEST_CASE("authentication is costly with TLS, bcrypt or an auth callout") {
     const auto is_costly = [](const std::string& text) {
       return config::has_costly_authentication(server_config(text));
