@@ -175,8 +175,8 @@ const std::vector<ActionType>& action_types() {
        .scope = each_node},
       {.name = "analyze-canary",
        .meaning = "compares authentication, JetStream API requests and publishes on updated and "
-                  "old servers, and "
-                  "fails on a regression; moves a few leaders and clients for that comparison",
+                  "old servers, and fails on a regression; moves a few leaders and clients for "
+                  "that comparison",
        .scope = each_node},
       {.name = "remove-temp-node",
        .meaning = "drains the temporary node, stops it and deletes its configuration",

@@ -236,6 +236,7 @@ class Reader {
       const auto value = map.optional(argument);
       if (!value) continue;
       step.args[argument] = value.text();
+      if (step.type().maintains_host) continue;  // the action substitutes its own placeholders
       const auto expanded =
           plan::expand(step.args[argument], {{{"node", ""}, {"release.version", ""}}, nullptr});
       if (!expanded) value.add_problem(expanded.error().what);

@@ -42,6 +42,12 @@ std::string problems_of(const std::string& text) {
 }  // namespace
 
 TEST_SUITE("playbook: playbook reader") {
+  TEST_CASE("only a maintenance command may contain the host placeholder") {
+    CHECK(problems_of(with("{node}", "{host}")).find("host") != std::string::npos);
+    CHECK(problems_of(with("run-command: { command: \"restart {node}",
+                           "maintain-host: { run_local: \"patch {host}")) == "");
+  }
+
   TEST_CASE("a valid playbook is read completely") {
     base::Problems problems;
     const auto playbook =
