@@ -2,6 +2,7 @@
 #include "cli/command_line.h"
 
 #include "base/build_info.h"
+#include "base/contains.h"
 #include "base/environment.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -13,6 +14,7 @@
 #include "upgrade/acceptance.h"
 #include "web/access.h"
 
+#include <array>
 #include <map>
 
 #include <CLI/CLI.hpp>
@@ -178,9 +180,10 @@ std::string make_absolute_if_path(const CLI::App& command,
                                   const std::string& value) {
   if (option != nullptr && option->check_name("--playbook"))
     return plan::resolve_playbook(value, run::fs::absolute("."));
+  constexpr std::array<std::string_view, 3> kPathTypes = {"FILE", "DIR", "PATH"};
   const auto* cluster = command.get_option_no_throw("CLUSTER");
   const bool is_path = option != nullptr
-                           ? option->get_type_name() == "FILE" || option->get_type_name() == "DIR"
+                           ? base::contains(kPathTypes, option->get_type_name())
                            : cluster != nullptr && cluster->results() == std::vector{value} &&
                                  upgrade::PlanSource{.locations = {value}}.is_file();
   return is_path && !value.empty() ? run::fs::absolute(value).string() : value;

@@ -40,7 +40,7 @@ int run_operation(Globals globals, upgrade::UpgradeOptions options) {
   if (options.yes && !is_same_series(result.planned_version, version)) {
     output::print_error(
         "--yes does not cover switching to a different minor version. To continue, run: " +
-        run::command_line({}, arguments));
+        run::command_line(globals.state_dir_option(), arguments));
     return result.exit_code;
   }
   output::print_error("continuing as an upgrade to " + version);
