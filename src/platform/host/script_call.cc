@@ -148,8 +148,8 @@ Error host_error(const std::string& host,
   } else if (has("masked")) {
     code = ErrorCode::refused;
     remedy = "systemctl unmask " + spec.service;
-  } else if (has("Permission denied") || has("ermission not permitted") || has("Access denied") ||
-             has("interactive authentication required") || has("Operation not permitted")) {
+  } else if (has("Permission denied") || has("Access denied") || has("authentication required") ||
+             has("Operation not permitted")) {
     code = ErrorCode::refused;
     if (!spec.sudo) remedy = get_root;
   }

@@ -206,6 +206,8 @@ Result<base::ProcessId> TemporaryPodExecutor::start(const StartSpec& spec) {
   server_pod.lifetime = std::chrono::ceil<std::chrono::seconds>(
       std::max(spec.ttl.value_or(kMinTemporaryPodLifetime), kMinTemporaryPodLifetime));
   const auto secret = TRY(find("secret"));
+  if (!secret)
+    return Error(ErrorCode::not_found, node_.name + ": the Secret with its config was deleted");
   for (const auto& [file, text] : (*secret)["data"].fields())
     server_pod.files.push_back(file);
   server_pod.secret_uid = (*secret)["metadata"]["uid"].text();
