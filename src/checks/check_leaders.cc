@@ -35,7 +35,7 @@ std::map<std::string, Accounts> movable_by_domain(const cluster::RaftGroups& gro
 
 findings::Findings check_leaders(const Input& input) {
   findings::Findings found;
-  if (gets_access(input)) return found;
+  if (has_temp_node_access(input)) return found;
   const auto groups = cluster::raft_groups(input.now);
   for (const auto& [domain, accounts] : movable_by_domain(groups)) {
     auto api = cluster::open_api(input.plan, *input.poller, input.now, domain);

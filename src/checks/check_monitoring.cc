@@ -22,7 +22,7 @@ const findings::Kind kNoSystemAccount(
 
 findings::Findings check_monitoring(const Input& input) {
   const auto view = cluster::observe(input.plan, input.now);
-  if (input.poller->system() || gets_access(input)) return {};
+  if (input.poller->system() || has_temp_node_access(input)) return {};
   const bool is_operator_mode =
       std::ranges::any_of(view.nodes, [](const auto& node) { return node.second.operator_mode; });
   return {kNoSystemAccount.at(

@@ -254,7 +254,7 @@ class ReplacementCheck {
       found_.push_back(cluster::kJetStreamApiOffline.at(
           "", "The meta group will have only two servers.", "Start a replacement server first."));
 
-    if (!input_.plan.system_auth && !gets_access(input_))
+    if (!input_.plan.system_auth && !has_temp_node_access(input_))
       refuse(node_->name,
              "Moving streams requires system account access, which natsctl does not have.",
              "Pass credentials with --system-user or --system-creds.");

@@ -153,12 +153,11 @@ std::optional<StorageLimit> file_limit(const NextStart& next,
   }
 
   if (!next.resources.free_bytes) return std::nullopt;
-  auto free = free_at_start(next);
+  const auto free = free_at_start(next) + (excludes_own_storage(next) ? jsz.storage : 0);
+  limit.bytes = free / 4 * 3;
   limit.reason =
       fmt::format("Without max_file_store, the limit is three quarters of the free disk space ({})",
-                  bytes(free / 4 * 3));
-  if (excludes_own_storage(next)) free += jsz.storage;
-  limit.bytes = free / 4 * 3;
+                  bytes(limit.bytes));
   return limit;
 }
 

@@ -28,7 +28,7 @@ bool is_restarted(const Input& input, const std::string& node) {
          std::ranges::count(input.nodes, node, &plan::Node::name) > 0;
 }
 
-bool gets_access(const Input& input) {
+bool has_temp_node_access(const Input& input) {
   return std::ranges::any_of(input.steps.list, [&](const playbook::Step& step) {
     return playbook::is_access_only(step) ||
            (step.type().adds_temp_node() && config::can_share_temp_node(input.plan, input.configs));
@@ -40,8 +40,8 @@ PlannedAccess::PlannedAccess(const Input& input) : input_(input) {
 }
 
 std::string PlannedAccess::obstacle(const cluster::RaftGroupView& group) {
-  const bool has_temp_node =
-      gets_access(input_) && cluster::is_domain_of_temp_node(input_.plan, input_.now, group.domain);
+  const bool has_temp_node = has_temp_node_access(input_) &&
+                             cluster::is_domain_of_temp_node(input_.plan, input_.now, group.domain);
   if (!access_ || has_temp_node) return {};
   const auto permitted = access_->check(group);
   return permitted ? std::string() : permitted.error().what;

@@ -18,7 +18,7 @@ namespace checks {
 bool is_restarted(const Input& input, const std::string& node);
 
 // Returns whether natsctl will have access to every account through the temporary node.
-bool gets_access(const Input& input);
+bool has_temp_node_access(const Input& input);
 
 // Predicts whether the run will have access to the JetStream API. Access through the temporary node
 // is assumed to work, because the run verifies it once that node has joined.

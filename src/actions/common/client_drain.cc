@@ -275,6 +275,7 @@ class ClientDrain {
       auto clients = busiest_first(all);
       if (clients.empty()) return {};
       if (are_few_newcomers(clients, newest_notified)) {
+        result_.newcomers = static_cast<int>(clients.size());
         result_.needs_closed_port = can_close_port_;
         return {};
       }
@@ -418,9 +419,11 @@ void add_drain_notes(const Context& context,
 }  // namespace
 
 std::string DrainResult::text() const {
-  return fmt::format("{} drained in {}",
-                     base::count_of(static_cast<std::size_t>(clients), "client"),
-                     batches == 1 ? "1 batch" : fmt::format("{} batches", batches));
+  return fmt::format(
+      "{} drained in {}{}",
+      base::count_of(static_cast<std::size_t>(clients), "client"),
+      batches == 1 ? "1 batch" : fmt::format("{} batches", batches),
+      newcomers == 0 ? "" : fmt::format("; {} connected since the drain began", newcomers));
 }
 
 Result<std::vector<nats::ConnInfo>> clients_to_move(const cluster::Poller& poller,

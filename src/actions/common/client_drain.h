@@ -93,6 +93,7 @@ class BatchMover {
 struct DrainResult {
   int clients = 0;
   int batches = 0;
+  int newcomers = 0;  // clients that connected during the drain and are still connected
   std::string incomplete_reason = {};  // why clients remain; empty if none do
   // True if clients retry the same server before trying another. They are best moved in lame duck
   // mode, when the client port is closed.
