@@ -445,7 +445,8 @@ chown nats /etc/nats-server.conf; systemctl restart nats-server)",
     require_success(site.natsctl({"replace", "n5", "--yes"}, ssh));
     site.wait_for_meta_group(2, 3);
     const auto refused = site.natsctl({"replace", "n2", "--yes"}, ssh);
-    CHECK_MESSAGE(refused.has("Too few servers remain"), refused.text);
+    CHECK(refused.exit_code != 0);
+    CHECK_MESSAGE(refused.has("error cannot-replace"), refused.text);
     load.finish();
   }
 }
