@@ -171,7 +171,7 @@ class Cluster {
   static void refuse(const std::string& output, Row& row) {
     std::smatch match;
     const bool is_by_rule =
-        std::regex_search(output, match, std::regex(R"(\[(rollback-impossible)\])"));
+        std::regex_search(output, match, std::regex(R"(error (rollback-impossible))"));
     row.verdict = is_by_rule ? Row::Verdict::refused : Row::Verdict::failed;
     row.detail = is_by_rule ? match.str(1) : "refused without a rule";
     if (!is_by_rule) fmt::print(stderr, "==== {} → {}\n{}", row.from, row.to, output);
