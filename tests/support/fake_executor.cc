@@ -48,6 +48,7 @@ void FakeExecutor::run_foreign(const std::vector<int>& ports) {
 }
 
 Result<platform::Facts> FakeExecutor::facts() {
+  if (fail.contains("facts")) TRY(note("facts"));
   return state;
 }
 

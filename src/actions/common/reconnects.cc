@@ -115,7 +115,9 @@ Result<void> record_clients_of(const Context& context,
   for (int attempt = 1; !add_clients_of(context, node, newer_than, expected); ++attempt) {
     if (if_unlisted == IfUnlisted::ignore) return {};
     if (attempt == kListAttempts) {
-      expected.add_unlisted(node);
+      // If the server or its host has just gone down, natsctl is not going to disconnect anyone.
+      auto* executor = TRY(executor_of(context, node));
+      if (TRY(executor->facts()).running) expected.add_unlisted(node);
       break;
     }
     TRY(context.pause(kPollInterval));

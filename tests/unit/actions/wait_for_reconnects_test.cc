@@ -3,6 +3,7 @@
 #include "actions/common/reconnects.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/fake_cluster.h"
+#include "tests/support/fake_executor.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
@@ -65,6 +66,28 @@ TEST_SUITE("actions: wait-for-reconnects") {
       plan.policy.accept.add_all(waited.error().risks);
     }
     CHECK(wait());
+  }
+
+  TEST_CASE_FIXTURE(DisconnectedWorkers,
+                    "a missing client list is reported only if the server is still running") {
+    auto executor =
+        std::make_unique<support::FakeExecutor>("X", std::make_shared<std::vector<std::string>>());
+    auto& host = *executor;
+    executors["X"] = std::move(executor);
+    const auto is_reported = [&] {
+      return actions::load_expected_clients(context.run_directory)->unlisted_nodes().contains("X");
+    };
+
+    CHECK(actions::expect_reconnects(context, "X"));  // the poller cannot reach X
+    CHECK_FALSE(is_reported());
+
+    host.run_foreign({4222});
+    host.fail["facts"] = "the host is unreachable";
+    CHECK_FALSE(actions::expect_reconnects(context, "X"));
+    CHECK_FALSE(is_reported());
+
+    CHECK(actions::expect_reconnects(context, "X"));
+    CHECK(is_reported());
   }
 
   TEST_CASE_FIXTURE(DisconnectedWorkers, "instances may be on a server that natsctl cannot see") {
