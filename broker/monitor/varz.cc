@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 #include "broker/monitor/endpoints.h"
 #include "broker/monitor/listing.h"
 #include "broker/monitor/snapshot.h"

@@ -111,11 +111,7 @@ bool publish_and_verify(jsCtx* js) {
   return lost == 0;
 }
 
-}  // namespace
-
-int main(int argc, char** argv) try {
-  std::signal(SIGTERM, [](int) { is_stopping = true; });
-  const std::string url = argc > 1 ? argv[1] : NATS_DEFAULT_URL;
+bool run(const std::string& url) {
   natsConnection* connection = nullptr;
   jsCtx* js = nullptr;
   retry("connect to " + url, [&] { return natsConnection_ConnectTo(&connection, url.c_str()); });
@@ -124,9 +120,17 @@ int main(int argc, char** argv) try {
   const bool is_complete = publish_and_verify(js);
   jsCtx_Destroy(js);
   natsConnection_Destroy(connection);
-  return is_complete ? 0 : 1;
+  return is_complete;
+}
 
-} catch (const std::exception& error) {
-  std::fprintf(stderr, "demo-orders: %s\n", error.what());
-  return 1;
+}  // namespace
+
+int main(int argc, char** argv) {
+  std::signal(SIGTERM, [](int) { is_stopping = true; });
+  try {
+    return run(argc > 1 ? argv[1] : NATS_DEFAULT_URL) ? 0 : 1;
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "demo-orders: %s\n", error.what());
+    return 1;
+  }
 }

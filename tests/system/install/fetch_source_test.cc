@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// SPDX-License-Identifier: Apache-2.0
 
 // cmake/fetch_source.cmake, with directories as the mirror and as upstream.
 #include "base/process.h"
