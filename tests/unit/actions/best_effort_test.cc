@@ -2,6 +2,7 @@
 #include "actions/common/replicas.h"
 #include "cluster/restart_risks.h"
 #include "net/nats_connection.h"
+#include "tests/support/eventually.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_jetstream.h"
 #include "tests/support/server_process.h"
@@ -66,8 +67,13 @@ TEST_SUITE("actions: help") {
   TEST_CASE("at most 256 leaders move per second, even if the servers respond at once") {
     constexpr std::size_t kLeaders = 256;
     StubbornLeaders fixture(kLeaders);
-    const auto now = fixture.poller.fetch();
-    const auto groups = cluster::raft_groups(now);
+    cluster::Snapshot now;
+    cluster::RaftGroups groups;
+    support::eventually("the leader has reported its streams", [&] {
+      now = fixture.poller.fetch();
+      groups = cluster::raft_groups(now);
+      return groups.size() == kLeaders && groups.begin()->second.leader();
+    });
     cluster::LeaderMoves moves;
     for (const auto& [key, group] : groups)
       moves[key] = "B";
