@@ -440,7 +440,7 @@ namespace {
 
 // A mistyped pattern would let the intended stream go offline.
 base::Result<void> verify_keep_online(const Session& session, const Review& review) {
-  std::string unmatched;
+  std::vector<std::string> unmatched;
   for (const auto& pattern : session.source.keep_online) {
     if (pattern == "all" || pattern == "none") continue;
     const auto groups = cluster::shared_raft_groups(review.now);
@@ -448,11 +448,11 @@ base::Result<void> verify_keep_online(const Session& session, const Review& revi
       const auto& group = entry.second;
       return plan::matches_asset({pattern}, group.account, group.stream, group.consumer);
     });
-    if (!has_match) unmatched += (unmatched.empty() ? "" : ", ") + pattern;
+    if (!has_match) unmatched.push_back(pattern);
   }
   if (unmatched.empty()) return {};
   return base::Error(base::ErrorCode::invalid,
-                     "--keep-online: no stream matches " + unmatched +
+                     "--keep-online: no stream matches " + base::join(unmatched, ", ") +
                          "; use STREAM, ACCOUNT/STREAM, ACCOUNT/*, all or none");
 }
 
