@@ -71,6 +71,7 @@ TEST_SUITE("install: scripts") {
         NATSCTL_RELEASE_MIRROR=file://$PWD "$PROJECT/tests/support/get-nats-servers")";
     succeeds(get);
     CHECK_MESSAGE(has("copy it to"), output);
+    CHECK_MESSAGE(has(".tar.gz: FAILED"), output);
     CHECK_FALSE(std::filesystem::exists(dir / "servers/2.15.1"));
     CHECK_MESSAGE(succeeds("mv v2.15.1/{right,SHA256SUMS}; " + get), output);
     CHECK(std::filesystem::exists(dir / "servers/2.15.1/nats-server"));
