@@ -131,10 +131,10 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
 bool is_behind_service(const Context& context, const plan::Node& node);
 
 // Prepares a node for lame duck mode, and moves natsctl's own connection to another server. If the
-// drain policy is adaptive and the system account is available, also moves clients, stopping as
-// soon as one fails to reconnect elsewhere. Records the outcome in the step's notes. Returns true
-// if the remaining clients are best moved after the client port closes. Fails if clients would be
-// unable to authenticate on other servers.
+// drain policy is adaptive, the system account is available and the server runs 2.10 or later, also
+// moves clients, stopping as soon as one fails to reconnect elsewhere. Records the outcome in the
+// step's notes. Returns true if the remaining clients are best moved after the client port closes.
+// Fails if clients would be unable to authenticate on other servers.
 //
 // A server that advertises no other servers is not drained here. Its clients probably connect
 // through a load balancer, which keeps routing them back until the server enters lame duck mode and

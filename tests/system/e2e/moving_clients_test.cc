@@ -156,7 +156,7 @@ TEST_CASE("slow: sixty clients are rebalanced after an upgrade of nats-brokers")
   upgrade_and_rebalance(Release::broker(), Release::broker_next(), "always");
 }
 
-TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mode") {
+TEST_CASE("2.9 refuses to rebalance, and is upgraded with lame duck mode without a warning") {
   Cluster cluster(three_nodes(Release::real("2.9"), Release::real("2.10")));
   for (int i = 0; i < 9; ++i)
     cluster.connect("app", cluster.url("n1"), net::ConnectSettings::Reconnect::forever);
@@ -169,8 +169,7 @@ TEST_CASE("2.9 cannot drain in batches, which is reported, and uses lame duck mo
   const auto upgraded = cluster.testbed.natsctl({"upgrade", "--yes", cluster.testbed.plan()});
   CAPTURE(upgraded.text);
   CHECK(upgraded.exit_code == 0);
-  CHECK(upgraded.has(
-      "lame duck mode will disconnect the remaining clients: the server does not respond"));
+  CHECK_FALSE(upgraded.has("does not respond"));
   cluster.settle();
 }
 
