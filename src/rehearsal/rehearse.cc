@@ -228,6 +228,7 @@ base::Result<Verdict> rehearse_in_sandbox(const upgrade::Settings& settings,
     if (settings.output == output::Output::text && progress == Progress::live_view)
       output::print_line(sentence);
   };
+  print_progress("Rehearsing on a local copy of the cluster. The real cluster is not changed.");
   const auto started = start_sandbox({.plan = model.plan,
                                       .cluster = model.cluster,
                                       .releases = model.releases,
