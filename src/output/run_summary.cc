@@ -133,7 +133,8 @@ std::string summary_text(const ProgressState& progress,
   std::string text;
   for (const auto& line : ending.impact)
     text += wrap(terminal.paint(Color::bold, line), terminal.width);
-  text += node_marks(progress, terminal);
+  if (run::status_of(ending.reason) != run::Status::rolled_back)
+    text += node_marks(progress, terminal);
 
   const auto add = [&](const std::string& line) {
     if (!line.empty()) text += wrap(line, terminal.width);

@@ -247,7 +247,7 @@ Result<Outcome> IncidentHandler::execute_request(ControlRequest request) {
   }
   return run_.finish_unless_clients_missing(
       is_from_elsewhere ? Reason::rolled_back_elsewhere : Reason::rolled_back,
-      "the servers are on their original versions");
+      "this run's changes were reverted");
 }
 
 // Leftovers are harmless, so the run ends even if an undo step fails. The summary lists them.

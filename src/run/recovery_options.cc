@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -226,6 +227,37 @@ std::string describe_servers(const RunState& state) {
                                     text));
   }
   return base::join(sentences, " ");
+}
+
+std::string describe_servers_not_rolled_back(const RunState& state) {
+  if (keeps_release(state.steps)) return {};
+  auto nodes = playbook::members_of(state.steps);
+  for (const auto& skipped : state.steps.skipped) {
+    if (!base::contains(nodes, skipped.node)) nodes.push_back(skipped.node);
+  }
+
+  std::vector<std::string> staying;
+  std::set<std::string> restored_versions;
+  for (const auto& node : nodes) {
+    const auto version = state.version_before(node);
+    if (version == state.release) {
+      staying.push_back(node);
+    } else if (!version.empty()) {
+      restored_versions.insert(version);
+    }
+  }
+  if (staying.empty() || restored_versions.empty()) return {};
+
+  const bool is_one = staying.size() == 1;
+  return fmt::format(
+      "The cluster runs mixed versions: {} already ran {} before this run, and {} not rolled back. "
+      "To revert {} too, run natsctl upgrade with --to {}{}.",
+      base::first_few(staying, kMaxNamedServers),
+      state.release,
+      is_one ? "was" : "were",
+      is_one ? "it" : "them",
+      restored_versions.size() == 1 ? *restored_versions.begin() : "VERSION",
+      state.playbook == "downgrade" ? "" : " --playbook downgrade");
 }
 
 }  // namespace run

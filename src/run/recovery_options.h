@@ -26,6 +26,10 @@ std::string command_line(const std::string& state_dir, std::vector<std::string> 
 // Returns "Nothing was changed." only if no step ever started a change.
 std::string describe_servers(const RunState& state);
 
+// Names the servers that a rollback leaves on the new version because they ran it before this run,
+// and explains how to revert them. Returns an empty string if there are none.
+std::string describe_servers_not_rolled_back(const RunState& state);
+
 // Describes why an active run is waiting. If approval is pending, includes the command that grants
 // it. If --hold-while has put the run on hold, includes the reason. Otherwise returns an empty
 // string.
