@@ -160,8 +160,8 @@ base::Result<std::int64_t> fetch_stream_count(const platform::Pod& pod) {
   net::HttpClient::Server server{
       .host = pod.address, .port = kDefaultPort, .max_response_bytes = kMaxBytes};
   const auto& spec = pod.object["spec"];
-  for (const auto& port :
-       platform::container_in(spec, platform::server_container(spec))["ports"].items()) {
+  const auto container = platform::server_container(spec);
+  for (const auto& port : platform::container_in(spec, container)["ports"].items()) {
     if (port["name"].text().starts_with("monitor"))
       server.port = static_cast<int>(port["containerPort"].integer());
   }
