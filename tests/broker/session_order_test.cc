@@ -15,7 +15,9 @@ namespace {
 std::string read_in_order(Wire& wire, int count) {
   std::map<std::string, int> next;
   for (int i = 0; i < count; ++i) {
-    const std::string head = wire.line_with("MSG ");  // a slow run also gets a PING
+    std::string head = wire.line();
+    while (head == "PING")  // sent during a slow run
+      head = wire.line();
     const std::string number = wire.line();
     const std::string publisher = head.substr(4, head.find(' ', 4) - 4);
     if (number != std::to_string(next[publisher]++)) return head + " brought " + number;
