@@ -591,8 +591,9 @@ Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& no
   const auto snapshot = context.poller.latest();
   const auto* sample = snapshot.find(node.name);
   const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
-  const bool can_drain = advertises && context.plan.policy.drain.adaptive &&
-                         playbook::can_disconnect_clients(sample->varz->version);
+  const bool can_drain =
+      advertises && playbook::can_drain_in_batches(
+                        context.plan.policy.drain, /*has_access=*/true, sample->varz->version);
   const auto drained = can_drain ? drain_server(context, node, IfNotMoved::stop) : DrainResult();
   if (drained.obstacle) return *drained.obstacle;
   add_drain_notes(context, drained);
