@@ -517,9 +517,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                      .is_rollback_blocked = ending.is_rollback_blocked});
     ending.left = tidy_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));
-    if (auto mixed = describe_servers_not_rolled_back(state());
-        is_rolled_back(outcome.reason) && !mixed.empty())
-      ending.left.push_back(std::move(mixed));
+    auto mixed = is_rolled_back(outcome.reason) ? describe_servers_not_rolled_back(state()) : "";
+    if (!mixed.empty()) ending.left.push_back(std::move(mixed));
   }
 
   const auto applications = actions::count_applications(run_.recorder.directory());
