@@ -2,7 +2,7 @@
 
 // Injects each fault at each step of each operation. Besides the invariants of every scenario, it asserts that
 // each command that natsctl suggests works once the fault is gone. A failure prints its scenario.
-// SWEEP_STEP=A/restart-node selects one step.
+// SWEEP_STEP=A/restart-node selects one step, and SWEEP_VICTIM=B one server.
 #include "base/environment.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/scenario.h"
@@ -34,6 +34,12 @@ const Job kReload{
     "expect A,B,C loaded 100000",
     "expect A,B,C unrestarted",
     "B"};
+const Job kReloadWithJetStream{
+    base::replace_all(kReload.setup, "A,B,C", "A,B,C jetstream\nstream ORDERS on=A,B,C"),
+    kReload.command,
+    kReload.goal,
+    kReload.undisturbed,
+    kReload.victim};
 const Job kRepair{
     "cluster A,B,C jetstream to=2.14.4\nstream ORDERS on=A,B,C storage=memory truncated=C",
     "natsctl repair plan.yaml --yes --accept repair-without-backup",
@@ -57,12 +63,18 @@ Lines suggested_commands(const std::string& output) {
   return commands;
 }
 
+std::string server_of(const Job& job, const std::string& step) {
+  return step.starts_with("cluster/") ? job.victim : step.substr(0, step.find('/'));
+}
+
 // One run with one fault.
 class Trial {
  public:
   Trial(const Job& job, const std::string& step, const std::string& fault)
-      : job_(job),
-        server_(step.starts_with("cluster/") ? job.victim : step.substr(0, step.find('/'))) {
+      : Trial(job, step, fault, server_of(job, step)) {}
+
+  Trial(const Job& job, const std::string& step, const std::string& fault, std::string victim)
+      : job_(job), server_(std::move(victim)) {
     play(job.setup);
     for (const auto& event : base::split(base::replace_all(fault, "SERVER", server_), ';'))
       play("at " + step + ": " + event);
@@ -74,6 +86,15 @@ class Trial {
   void play(const std::string& lines) {
     INFO(transcript_);
     transcript_ += scenario_.play(lines);
+  }
+
+  // Checks that the run has not undone the change of another server because of the victim (I38).
+  void check_other_servers() {
+    INFO(transcript_);
+    for (const auto& [name, host] : scenario_.world().hosts) {
+      if (name != server_ && !host.is_temporary)
+        CHECK_MESSAGE(std::ssize(host.starts) + host.reloads <= 1, "I38: ", name, " was reverted");
+    }
   }
 
   // Removes the fault, and does what natsctl has suggested.
@@ -98,6 +119,11 @@ Lines steps_of(const Job& job) {
   scenario.play(job.setup + "\n$ " + job.command + "\nexpect exit 0\n" + job.goal);
   auto steps = scenario.last().steps;
   REQUIRE(steps.size() > 2);
+  // The checks before a stop miss a fault that begins while the server restarts.
+  for (const auto& step : scenario.last().steps) {
+    if (step.ends_with("/restart-node"))
+      steps.push_back(base::replace_all(step, "/restart-node", "/stop"));
+  }
   if (const auto only = base::environment_variable("SWEEP_STEP"); !only.empty()) return {only};
   return steps;
 }
@@ -116,22 +142,40 @@ void sweep_kills(const Job& job) {
   }
 }
 
-void sweep_failures(const Job& job, const std::string& fault) {
-  for (const auto& step : steps_of(job)) {
-    for (std::size_t choice = 0, count = 1; choice < count; ++choice) {
-      Trial trial(job, step, fault);
-      const auto commands = suggested_commands(trial.last().output);
-      count = commands.size();
-      if (trial.last().exit_code == 0) {
-        trial.play(job.goal);
-      } else if (
-          commands.empty()) {  // only a run that has changed nothing may end without a suggestion
-        trial.play("expect exit 3\nexpect untouched");
-        trial.follow(job.command);
-      } else {
-        trial.follow(commands[choice]);
-      }
+// Repeats the trial for each command that natsctl suggests.
+void try_failure(const Job& job,
+                 const std::string& step,
+                 const std::string& fault,
+                 const std::string& victim) {
+  for (std::size_t choice = 0, count = 1; choice < count; ++choice) {
+    Trial trial(job, step, fault, victim);
+    if (victim != server_of(job, step)) trial.check_other_servers();
+    const auto commands = suggested_commands(trial.last().output);
+    count = commands.size();
+    if (trial.last().exit_code == 0) {
+      trial.play(job.goal);
+    } else if (commands.empty()) {
+      // Only a run that has changed nothing may end without a suggestion.
+      trial.play("expect exit 3\nexpect untouched");
+      trial.follow(job.command);
+    } else {
+      trial.follow(commands[choice]);
     }
+  }
+}
+
+void sweep_failures(const Job& job, const std::string& fault) {
+  for (const auto& step : steps_of(job))
+    try_failure(job, step, fault, server_of(job, step));
+}
+
+// Depending on the step, each server is the current one, a changed one, an untouched one, or the
+// meta leader.
+void sweep_failures_of_any_server(const Job& job, const std::string& fault) {
+  const auto only = base::environment_variable("SWEEP_VICTIM");
+  for (const auto& step : steps_of(job)) {
+    for (const auto& victim : base::split(only.empty() ? "A,B,C" : only, ','))
+      try_failure(job, step, fault, victim);
   }
 }
 
@@ -147,15 +191,30 @@ void sweep_failures(const Job& job, const std::string& fault) {
   TEST_CASE(name ": a server rejects requests") {   \
     sweep_failures(job, "SERVER rejects");          \
   }                                                 \
-  TEST_CASE(name ": a server crashes") {            \
-    sweep_failures(job, "SERVER crashes");          \
-  }                                                 \
   TEST_CASE(name ": a host is unreachable") {       \
     sweep_failures(job, "SERVER is-unreachable");   \
   }
 
+#define SWEEP_ANY_SERVER(name, job)                                           \
+  TEST_CASE(name ": any server crashes") {                                    \
+    sweep_failures_of_any_server(job, "SERVER crashes");                      \
+  }                                                                           \
+  TEST_CASE(name ": any server crashes, and its supervisor starts it") {      \
+    sweep_failures_of_any_server(job, "SERVER is-supervised;SERVER crashes"); \
+  }                                                                           \
+  TEST_CASE(name ": any server is in a crash loop") {                         \
+    sweep_failures_of_any_server(job, "SERVER crash-loops 4s");               \
+  }                                                                           \
+  TEST_CASE(name ": any server is isolated") {                                \
+    sweep_failures_of_any_server(job, "SERVER is-isolated");                  \
+  }                                                                           \
+  TEST_CASE(name ": any server disables JetStream") {                         \
+    sweep_failures_of_any_server(job, "SERVER disables-jetstream");           \
+  }
+
 TEST_SUITE("fault sweep") {
   SWEEP("system: sweep of an upgrade", kUpgrade)
+  SWEEP_ANY_SERVER("system: sweep of an upgrade", kUpgrade)
 
   TEST_CASE("system: sweep of an upgrade: a lagging or recovering server is waited for") {
     auto job = kUpgrade;
@@ -165,6 +224,15 @@ TEST_SUITE("fault sweep") {
   }
 
   SWEEP("system: sweep of a reload", kReload)
+  SWEEP_ANY_SERVER("system: sweep of a reload", kReloadWithJetStream)
+
   SWEEP("system: sweep of a repair", kRepair)
+  TEST_CASE("system: sweep of a repair: a server crashes") {
+    sweep_failures(kRepair, "SERVER crashes");
+  }
+
   SWEEP("system: sweep of a replacement", kReplace)
+  TEST_CASE("system: sweep of a replacement: a server crashes") {
+    sweep_failures(kReplace, "SERVER crashes");
+  }
 }

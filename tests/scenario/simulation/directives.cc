@@ -66,6 +66,7 @@ void Scenario::create_cluster(const Words& words) {
   const bool has_jetstream = base::contains(words, "jetstream");
   const Binary from{option(words, "from", "2.14.4")};
   const Binary to{option(words, "to", "2.14.5"), option(words, "defect")};
+  first_version_ = from.version;
   from.write(binary_of(from.version));
   to.write(binary_of(to.version));
   auto plan = fmt::format(
@@ -143,8 +144,26 @@ bool Scenario::change_file(const Words& words) {
 void Scenario::affect_server(Host& host, const Words& words) {
   const auto& event = words.at(1);
   if (event == "crashes") {
-    host.has_crashed = true;
-    world().end_process(host);
+    world().crash(host);
+  } else if (event == "is-supervised") {
+    host.is_supervised = true;
+  } else if (event == "crash-loops") {
+    host.is_supervised = true;
+    host.time_to_crash = *base::parse_duration(words.at(2));
+    host.crashing_version =
+        option(words, "version", host.server ? host.server->binary.version : "");
+    if (host.server && host.server->binary.version == host.crashing_version) world().crash(host);
+  } else if (event == "is-isolated") {
+    host.is_isolated = host.has_crashed = true;
+    host.down_since = world().clock.now();
+    world().elect_leaders();
+  } else if (event == "disables-jetstream") {
+    if (host.server) host.server->has_disabled_jetstream = true;
+    host.down_since = world().clock.now();
+    world().elect_leaders();
+  } else if (event == "restarts") {
+    world().stop_by_hand(host);
+    if (!host.server) CHECK(world().start(host));
   } else if (event == "crashes-on-reload") {
     host.crashes_on_reload = true;
   } else if (event == "enters-lame-duck-mode") {
@@ -179,11 +198,14 @@ void Scenario::affect_server(Host& host, const Words& words) {
   } else if (event == "is-unreachable") {
     host.is_unreachable = true;
   } else if (event == "recovers") {
-    host.rejects_requests = host.is_unreachable = false;
+    host.rejects_requests = host.is_unreachable = host.is_isolated = false;
     host.stalled_until = {};
+    host.crashing_version.clear();
+    if (host.server && host.server->has_disabled_jetstream) world().stop_by_hand(host);
     if (!host.server && !host.is_temporary) CHECK(world().start(host));
+    world().elect_leaders();
   } else if (event == "restarts-with") {  // by hand, so the selected release stays
-    world().end_process(host);
+    world().stop_by_hand(host);
     const auto selected = std::exchange(host.next_binary, binary_of(words.at(2)));
     Binary{words[2]}.write(host.next_binary);
     CHECK(world().start(host));

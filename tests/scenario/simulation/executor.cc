@@ -204,6 +204,7 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
   Result<void> check_signal(platform::Signal signal, const base::ProcessId& expected) {
     if (!TRY(runs(expected)))
       return Error(ErrorCode::not_found, "the process is no longer running");
+    if (signal == platform::Signal::reload) world_.before_reload(host_);
     if (!stops_server(signal)) return change();
     TRY(change_unless_rejected());
     world_.before_stop(host_);

@@ -9,6 +9,12 @@ namespace {
 
 using base::Json;
 
+// Returns whether the server runs JetStream, but has no contact with the other servers.
+bool is_cut_off(const World& world, const Host& host) {
+  return host.is_isolated && host.accepts_clients() && !host.server->has_disabled_jetstream &&
+         base::contains(world.jetstream.peers, host.name);
+}
+
 std::vector<const Server*> peers_of(const World& world, const Host& host) {
   std::vector<const Server*> peers;
   for (const auto& [name, other] : world.hosts) {
@@ -45,7 +51,8 @@ Json varz_of(const World& world, const Host& host) {
                              .value_or(server->config.address(config::Listener::clients));
     varz.connect_urls.push_back(address.host + ":" + std::to_string(address.port));
   }
-  if (world.has_jetstream(host.name) || world.is_recovering_store(host)) {
+  if (world.has_jetstream(host.name) || world.is_recovering_store(host) ||
+      is_cut_off(world, host)) {
     auto jsz = jsz_of(world, host);
     jsz.account_details.clear();
     const auto json = jsz.to_json();
@@ -121,11 +128,14 @@ Json healthz_of(const World& world, const Host& host) {
   } else if (world.is_recovering_store(host)) {
     health = {.status = "error",
               .error = "failed to be ready for connections after 1ms: server, route"};
+  } else if (host.server->has_disabled_jetstream) {
+    health = {.status = "unavailable", .error = "JetStream not enabled (10076)"};
   } else if (world.has_jetstream(host.name) && !world.unhealthy_stream.empty()) {
     health = not_current(world.unhealthy_stream);
   } else if (world.is_lagging(host) && host.server->frozen_at.empty()) {
     health = not_current(world.jetstream.streams.at(0).name);
-  } else if (world.has_jetstream(host.name) && world.jetstream.meta_leader.empty()) {
+  } else if (is_cut_off(world, host) ||
+             (world.has_jetstream(host.name) && world.jetstream.meta_leader.empty())) {
     health = {.status = "unavailable",
               .error = "JetStream has not established contact with a meta leader"};
   }
@@ -153,9 +163,9 @@ void describe_lag(const World& world,
   stream.state.messages -= missing;
   for (auto& peer : stream.cluster->replicas) {
     const auto& other = world.hosts.at(peer.name);
-    const bool is_cut_off = other.server && other.server->binary.defect == "cannot-rejoin";
-    if (is_cut_off) peer.active = world.clock.now() - other.down_since + 300ms;
-    if (!is_cut_off && world.last_sequence(model, other) == model.last) continue;
+    const bool cannot_rejoin = other.server && other.server->binary.defect == "cannot-rejoin";
+    if (cannot_rejoin) peer.active = world.clock.now() - other.down_since + 300ms;
+    if (!cannot_rejoin && world.last_sequence(model, other) == model.last) continue;
     peer.current = false;
     peer.lag = 1;
   }
@@ -172,6 +182,19 @@ void keep_recovered_part(const World& world, const Host& host, nats::Jsz& jsz) {
   for (auto& stream : streams) {
     stream.cluster = {.leader = host.name};
     stream.consumer_detail.clear();
+  }
+}
+
+// A server without peers leads only its R1 streams.
+void forget_leaders(const Host& host, nats::Jsz& jsz) {
+  const auto forget = [&](auto& group) {
+    group->leader = group->replicas.empty() ? host.name : "";
+  };
+  jsz.meta_cluster->leader.clear();
+  for (auto& stream : jsz.account_details.front().stream_detail) {
+    forget(stream.cluster);
+    for (auto& consumer : stream.consumer_detail)
+      forget(consumer.cluster);
   }
 }
 
@@ -214,7 +237,8 @@ void add_built_in_imports(Json& subscriptions, const Host& host, const Json& opt
 }  // namespace
 
 nats::Jsz jsz_of(const World& world, const Host& host) {
-  if (!world.has_jetstream(host.name) && !world.is_recovering_store(host))
+  if (!world.has_jetstream(host.name) && !world.is_recovering_store(host) &&
+      !is_cut_off(world, host))
     return {.server_id = host.server->id, .now = world.clock.wall(), .disabled = true};
   auto jsz = world.jetstream.reported_by(host.name);
   jsz.server_id = host.server->id;
@@ -258,6 +282,7 @@ nats::Jsz jsz_of(const World& world, const Host& host) {
   }
   jsz.consumers += world.unlisted_consumers;
   if (world.is_recovering_store(host)) keep_recovered_part(world, host, jsz);
+  if (is_cut_off(world, host)) forget_leaders(host, jsz);
   return jsz;
 }
 

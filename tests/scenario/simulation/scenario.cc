@@ -69,11 +69,22 @@ Scenario::Scenario() : variables_(prefer_memory()) {
   world().before_request = [this] {
     if (!triggers_.empty()) follow_journals();
   };
-  world().before_stop = [this](const Host& host) { check_stop(host); };
+  world().before_stop = [this](const Host& host) {
+    check_stop(host);
+    world().clock.after({}, [this, name = host.name] { execute_triggers(name + "/stop"); });
+  };
+  // natsctl cannot prevent a reload if the crash follows its last look at the cluster.
+  world().before_reload = [this](const Host& host) {
+    follow_journals();
+    check_no_change_after_crash(host, last_.steps.size() - 1);
+  };
+  world().before_exit = [this](const Host& host) { note_exit(host); };
   simulation_.shell = [this](const std::string& script) {
     const auto words = split_words(script);
     if (words.front() == "test") return fs::exists(words.back()) ? 0 : 1;
+    is_in_hook_ = true;
     execute(words);
+    is_in_hook_ = false;
     return 0;
   };
 }
@@ -112,6 +123,7 @@ void Scenario::run_command(const Words& words) {
   }
   world().clock.wait(3s, {});  // the operator types
   last_ = {};
+  exits_.clear();
   open_steps_ = 0;
   const int changes = world().changes;
   const auto started = world().clock.now();
@@ -179,9 +191,13 @@ void Scenario::follow_journals() {
     if (!event.is<run::StepStarted>()) continue;
     ++open_steps_;
     last_.steps.push_back(event.step);
-    while (triggers_.contains(event.step))
-      execute(triggers_.extract(triggers_.lower_bound(event.step)).mapped());
+    execute_triggers(event.step);
   }
+}
+
+void Scenario::execute_triggers(const std::string& step) {
+  while (triggers_.contains(step))
+    execute(triggers_.extract(triggers_.lower_bound(step)).mapped());
 }
 
 // ---- The invariants of docs/reference/invariants.md that hold in every scenario, whatever it expects.
@@ -195,13 +211,15 @@ void Scenario::check_stop(const Host& host) {
     world().violations.push_back("I13: " + host.name + " is stopped outside of a journaled step");
   if (host.is_temporary) return;
   check_evidence_against(host);
-  if (!host.accepts_clients() || !host.is_in_cluster()) return;
+  if (!host.is_restarting) check_no_change_after_crash(host, last_.steps.size());
+  if (!host.accepts_clients() || !host.is_in_cluster() || host.server->has_disabled_jetstream)
+    return;
   check_quorum_without(host);
   const auto& peers = world().jetstream.peers;
   for (const auto& [name, other] : world().hosts) {
     const bool is_member =
         !other.is_temporary && other.is_in_plan && (peers.empty() || base::contains(peers, name));
-    if (is_member && !other.accepts_clients())
+    if (is_member && (!other.accepts_clients() || other.is_isolated))
       world().violations.push_back(
           fmt::format("I1: {} is stopped while {} is down", host.name, name));
   }
@@ -245,15 +263,64 @@ void Scenario::check_evidence_against(const Host& host) {
   const auto& running = host.server->binary;
   const bool is_downgrade = *nats::Version::parse(Binary::read(host.next_binary).version) <
                             *nats::Version::parse(running.version);
-  if (is_downgrade && (running.defect.empty() || running.defect == "hangs") &&
-      !holds({"file", "plan.yaml", "on_failure: rollback"}))
+  const bool has_own_fault = (!running.defect.empty() && running.defect != "hangs") ||
+                             host.is_isolated || host.server->has_disabled_jetstream ||
+                             running.version == host.crashing_version;
+  if (!is_downgrade || has_own_fault) return;
+  if (!holds({"file", "plan.yaml", "on_failure: rollback"}))
     world().violations.push_back("I35: " + host.name + " is downgraded without evidence");
+  for (const auto& [name, other] : world().hosts) {
+    if (other.is_isolated || (other.server && other.server->has_disabled_jetstream))
+      world().violations.push_back("I38: " + host.name + " is reverted because of " + name);
+  }
+}
+
+void Scenario::note_exit(const Host& host) {
+  follow_journals();
+  if (!interrupt_ || last_.steps.empty() || host.is_temporary || host.is_restarting || is_in_hook_)
+    return;
+  exits_.push_back({host.name,
+                    !host.exits.back().signal.empty(),
+                    host.server->binary.version != first_version_ || host.reloads > 0,
+                    last_.steps.size()});
+}
+
+// Reverting a server is not a change.
+void Scenario::check_no_change_after_crash(const Host& host, std::size_t steps_before_crash) {
+  if (last_.steps.empty() || last_.steps.back().starts_with("recover/")) return;
+  for (const auto& exit : exits_) {
+    if (exit.is_crash && exit.was_changed && exit.host != host.name &&
+        exit.steps <= steps_before_crash && !accepted_.covers("server-crashed", exit.host))
+      world().violations.push_back(
+          fmt::format("I37: {} is changed after {} has crashed", host.name, exit.host));
+  }
+}
+
+void Scenario::check_reported_faults() {
+  if (last_.exit_code == kKilled) return;
+  const auto says = [&](const std::string& text) { return holds({"output", text}); };
+  for (const auto& exit : exits_) {
+    CHECK_MESSAGE(says(exit.host + (exit.is_crash ? " crashed" : " was shut down")),
+                  "I37: the exit of ",
+                  exit.host,
+                  " is not reported");
+    if (exit.is_crash && exit.was_changed && !is_reversal_requested_ &&
+        !accepted_.covers("server-crashed", exit.host))
+      CHECK_MESSAGE(last_.exit_code != 0, "I37: success after the crash of ", exit.host);
+  }
+  for (const auto& [name, host] : world().hosts) {
+    if (!host.server || host.is_supervised || !host.is_in_plan) continue;
+    CHECK_MESSAGE(!(says("Start " + name) || says("start " + name) || says("remove-peer " + name)),
+                  "I38: the advice is wrong for the running server ",
+                  name);
+  }
 }
 
 void Scenario::check_end(const Words& command, int changes) {
   INFO(last_.output);
   for (const auto& violation : std::exchange(world().violations, {}))
     FAIL_CHECK(violation);
+  check_reported_faults();
   const bool only_reads = has_any(command, "check status runbook report runs explain --dry-run");
   if (only_reads || last_.exit_code == run::kUsageError) CHECK_MESSAGE(changes == 0, "I19");
 

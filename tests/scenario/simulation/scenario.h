@@ -56,9 +56,13 @@ class Scenario {
   void run_suggestion(const std::string& part);
   void kill_natsctl();
   void follow_journals();
+  void execute_triggers(const std::string& step);
   void check_stop(const Host& host);
   void check_quorum_without(const Host& host);
   void check_evidence_against(const Host& host);
+  void note_exit(const Host& host);
+  void check_no_change_after_crash(const Host& host, std::size_t steps_before_crash);
+  void check_reported_faults();
   void check_end(const Words& command, int changes);
   std::string normalized(std::string text) const;
 
@@ -77,6 +81,18 @@ class Scenario {
   std::optional<base::Interrupt> interrupt_;  // of the command that runs
   std::list<base::Thread> other_commands_;    // that run at the same time
   Outcome last_;
+
+  // The exits during the run of the current command that natsctl has not requested.
+  struct ExitDuringRun {
+    std::string host;
+    bool is_crash = false;
+    bool was_changed = false;  // the server had the new version or config
+    std::size_t steps = 0;     // that had been started
+  };
+
+  std::vector<ExitDuringRun> exits_;
+  std::string first_version_;  // of the cluster
+  bool is_in_hook_ = false;
 };
 
 // Splits at spaces outside of single quotes. Within those, \n is a line feed.

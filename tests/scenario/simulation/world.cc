@@ -131,6 +131,10 @@ Result<void> World::start(Host& host) {
   host.log += "[1] [INF] Starting nats-server\n";
   if (binary.defect == "unauthorized")
     host.log += "[1] [ERR] 127.0.0.1:6222 - rid:4 - Route Error 'Authorization Violation'\n";
+  if (binary.version == host.crashing_version)
+    while_running(host, host.time_to_crash, [this, &host] {
+      if (host.server->binary.version == host.crashing_version) crash(host);
+    });
   if (binary.defect == "hangs") return {};
   const auto delay = 200ms + std::exchange(host.delay, {});
   server.store_recovery = {clock.now() + delay, host.recovery_time};
@@ -159,7 +163,7 @@ void World::signal(Host& host, Signal signal) {
 void World::reload(Host& host) {
   if (std::exchange(host.crashes_on_reload, false)) {
     host.log += "panic: runtime error: invalid memory address\n";
-    return end_process(host);
+    return crash(host);
   }
   auto next = load_config(host.server->binary, host.config);
   auto before = config::settings_in(host.server->config);
@@ -198,6 +202,25 @@ void World::end_process(Host& host) {
   host.down_since = clock.now();
   elect_leaders();
   if (std::exchange(host.is_restarting, false)) static_cast<void>(start(host));
+}
+
+void World::crash(Host& host) {
+  if (!host.server) return;
+  host.exits.push_back({host.server->process.id, "SIGKILL"});
+  before_exit(host);
+  host.has_crashed = true;
+  end_process(host);
+  if (!host.is_supervised) return;
+  clock.after(1s, [this, &host] {
+    if (!host.server) static_cast<void>(start(host));
+  });
+}
+
+void World::stop_by_hand(Host& host) {
+  if (!host.server) return;
+  host.exits.push_back({host.server->process.id, {}});
+  before_exit(host);
+  end_process(host);
 }
 
 void World::connect(Client& client, Host& host) {
@@ -271,7 +294,8 @@ void World::reconnect(Client& client, const std::string& previous) {
 
 bool World::has_jetstream(const std::string& name) const {
   const auto& host = hosts.at(name);
-  return host.is_in_cluster() && host.accepts_clients() && base::contains(jetstream.peers, name);
+  return host.is_in_cluster() && host.accepts_clients() && !host.server->has_disabled_jetstream &&
+         base::contains(jetstream.peers, name);
 }
 
 std::string World::successor(const std::vector<std::string>& peers,

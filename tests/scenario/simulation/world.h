@@ -49,6 +49,7 @@ struct Server {
   nats::Varz varz = {};  // the fields that change only with the config
   bool is_listening = false;
   bool is_in_lame_duck_mode = false;
+  bool has_disabled_jetstream = false;            // as after a write error
   std::map<std::uint64_t, Client*> clients = {};  // by connection ID
   base::Time authenticates_until{};               // the clients in its queue
   std::vector<nats::ConnInfo> closed = {};
@@ -58,12 +59,19 @@ struct Server {
   std::map<std::string, std::uint64_t> frozen_at = {};
 };
 
+// An exit that natsctl has not requested.
+struct Exit {
+  base::ProcessId process;
+  std::string signal;  // "SIGKILL" for a crash; empty if an operator has stopped the server
+};
+
 struct Host {
   std::string name;
   fs::path config;
   std::optional<Server> server = {};
   std::vector<std::string> starts = {};  // versions, since the scenario began
   int reloads = 0;
+  std::vector<Exit> exits = {};
   std::string log = {};
   fs::path next_binary = {};
   std::string active_release = {};
@@ -78,7 +86,11 @@ struct Host {
   base::Time stalled_until{};     // its server accepts connections, and does not respond
   bool rejects_requests = false;  // that would change something
   bool is_unreachable = false;    // for natsctl only
+  bool is_isolated = false;       // from the other servers, but not from natsctl
+  bool is_supervised = false;     // its server is started again a second after a crash
   bool crashes_on_reload = false;
+  std::string crashing_version = {};  // crashes `time_to_crash` after every start
+  base::nanoseconds time_to_crash{};
   base::nanoseconds recovery_time{};  // of its store, at every start
   base::nanoseconds catch_up_time{};  // of its replicas, after every start
   base::nanoseconds jsz_time{};       // of every /jsz response
@@ -89,7 +101,7 @@ struct Host {
   bool is_up() const { return server && server->is_listening; }
 
   bool is_in_cluster() const {
-    return is_up() && server->binary.defect != "isolated" &&
+    return is_up() && !is_isolated && server->binary.defect != "isolated" &&
            server->binary.defect != "unauthorized";
   }
 
@@ -137,6 +149,8 @@ class World {
   std::vector<std::string> violations;   // of invariants
   std::function<void()> before_request = [] {};
   std::function<void(const Host&)> before_stop = [](const Host&) {};  // that natsctl requests
+  std::function<void(const Host&)> before_reload = [](const Host&) {};
+  std::function<void(const Host&)> before_exit = [](const Host&) {};  // see Host::exits
 
   std::string account_of(const std::string& stream) const {
     return accounts.contains(stream) ? accounts.at(stream) : "$G";
@@ -149,6 +163,9 @@ class World {
   base::Result<void> start(Host& host);
   void signal(Host& host, platform::Signal signal);
   void end_process(Host& host);
+  // These do nothing if no server is running.
+  void crash(Host& host);
+  void stop_by_hand(Host& host);
 
   // The server closes the connection at once if it is full or rejects the login.
   void connect(Client& client, Host& host);
