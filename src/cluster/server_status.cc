@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/server_status.h"
 
+#include "cluster/diagnosis.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/store_recovery.h"
 
 #include <chrono>
 
@@ -31,22 +31,11 @@ Leadership leadership_of(const std::string& server, const nats::Jsz& jsz) {
 
 }  // namespace
 
-std::string state_of(const Sample* sample) {
-  if (sample == nullptr) return "unknown";
-  if (sample->refused) return "down";
-  if (!sample->varz) return "unreachable";
-  if (!sample->healthz) return "unknown";
-  if (sample->healthz->ok()) return "healthy";
-  if (is_recovering_store(*sample)) return "recovering";
-  return sample->healthz->error.find("ready for connections") != std::string::npos ? "not ready"
-                                                                                   : "unhealthy";
-}
-
 ServerStatuses server_statuses(const Snapshot& snapshot) {
   ServerStatuses statuses;
   for (const auto& [node, sample] : snapshot.nodes) {
     auto& status = statuses[node];
-    status.state = state_of(&sample);
+    status.state = name_of(diagnose(snapshot, node).health);
     if (!sample.varz) {
       status.error = sample.error;
       continue;

@@ -21,7 +21,7 @@ struct Leadership {
 
 // The subset of a server's monitoring data that is shown to the operator during a run.
 struct ServerStatus {
-  std::string state = "unknown";  // e.g. "healthy"; see state_of()
+  std::string state = "unknown";  // for display only; see name_of(Health)
   std::string version = {};       // empty if the server is not responding
   std::int64_t clients = 0;
   std::int64_t routes = 0;  // number of route peers
@@ -37,9 +37,5 @@ struct ServerStatus {
 using ServerStatuses = std::map<std::string, ServerStatus>;  // by node
 
 ServerStatuses server_statuses(const Snapshot& snapshot);
-
-// Returns the server's state for display: "healthy", "recovering" (its store), "not ready"
-// (starting, or in lame duck mode), "unhealthy", "down" (its port is closed), "unreachable" or "unknown".
-std::string state_of(const Sample* sample);
 
 }  // namespace cluster

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/contains.h"
 #include "base/text.h"
+#include "cluster/diagnosis.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
@@ -131,7 +132,7 @@ void check_health(ConditionResults& results,
 
   const auto actual = "healthz " + health.status + ": " + health.error;
   const auto assets = find_unhealthy_assets(health);
-  const bool may_wait = is_catching_up(health) || lacks_other_servers(context, health);
+  const bool may_wait = cluster::is_catching_up(health) || lacks_other_servers(context, health);
   if (catch_up_policy == CatchUpPolicy::accept && may_wait) return results.met(node.name, actual);
 
   std::vector<std::string> risks;
@@ -140,7 +141,7 @@ void check_health(ConditionResults& results,
   results.not_accepted(node.name, actual, "healthz ok", risks, unhealthy_asset_hint(assets));
   // Unlike an election or a catch-up, a failure to load an account or stream is not temporary.
   const bool is_changed = context.step.node.empty() || context.step.node == node.name;
-  if (is_changed && !assets.empty() && !is_catching_up(health)) results.blame_change();
+  if (is_changed && !assets.empty() && !cluster::is_catching_up(health)) results.blame_change();
 }
 
 std::vector<ConditionResult> full_mesh(const GateContext& context) {

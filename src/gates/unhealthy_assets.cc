@@ -135,10 +135,4 @@ std::string repair_hint_for(const std::string& asset) {
       words[0]);
 }
 
-bool is_catching_up(const nats::Healthz& health) {
-  return health.error.starts_with("JetStream") &&
-         (health.error.find("is not current") != std::string::npos ||
-          health.error.find("is still recovering") != std::string::npos);
-}
-
 }  // namespace gates

@@ -27,11 +27,6 @@ std::vector<std::string> find_unhealthy_assets(const nats::Healthz& health);
 // consumers.
 bool serves_clients(const nats::Healthz& health);
 
-// Returns whether the health error is the one reported while JetStream loads its store or replicas
-// catch up. Source: /healthz of 2.9.10, 2.10.27 and 2.15.1 after a stream had grown while one of
-// its servers was down.
-bool is_catching_up(const nats::Healthz& health);
-
 // Returns a copy of `health`, omitting errors for the accounts, streams and consumers that the
 // operator has allowed to be unhealthy.
 nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances& accepted);

@@ -2,6 +2,7 @@
 #include "output/cluster_table.h"
 
 #include "base/text.h"
+#include "cluster/diagnosis.h"
 #include "cluster/snapshot_summary.h"
 
 #include <set>
@@ -70,7 +71,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
 
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    const auto state = cluster::state_of(sample);
+    const auto state = name_of(cluster::diagnose(snapshot, node).health);
     std::vector<std::string> row = {
         node, "-", color_state(state, terminal), "-", "-", "-", "-", "-"};
     if (sample != nullptr && sample->varz) {
@@ -122,7 +123,8 @@ base::Json cluster_json(const std::vector<std::string>& nodes,
   auto list = base::Json::array();
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    auto json = base::Json::object({{"name", node}, {"state", cluster::state_of(sample)}});
+    auto json = base::Json::object(
+        {{"name", node}, {"state", name_of(cluster::diagnose(snapshot, node).health)}});
     if (sample != nullptr && sample->varz) {
       const auto& varz = *sample->varz;
       const auto names = route_peer_names(*sample, snapshot);

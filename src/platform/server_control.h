@@ -7,6 +7,7 @@
 #include "base/units.h"
 #include "plan/plan.h"
 #include "platform/server_context.h"
+#include "platform/server_exit.h"
 
 #include <cstdint>
 #include <optional>
@@ -118,6 +119,11 @@ class ServerControl {
 
   // Returns whether the process is running.
   virtual base::Result<bool> runs(const base::ProcessId& id) = 0;
+
+  // Returns how and why a server process has exited, also if a supervisor has replaced it since.
+  // Without a PID, describes the most recent exit. The cause is ExitCause::unknown if the platform
+  // has no record of this process. Read-only.
+  virtual base::Result<ServerExit> find_exit(const base::ProcessId& /*id*/) { return ServerExit(); }
 
   // Returns the tail of the server's output with secrets redacted, or an empty string if it is
   // unavailable.

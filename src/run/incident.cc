@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/redact.h"
 #include "canary/analysis.h"
+#include "cluster/diagnosis.h"
 #include "cluster/store_recovery.h"
 #include "gates/unhealthy_assets.h"
 #include "platform/platform.h"
@@ -81,7 +82,7 @@ StoreState find_store_state(const RunState& state, const cluster::Snapshot& now)
 bool is_any_catching_up(const plan::Plan& plan, const cluster::Snapshot& now) {
   return std::ranges::any_of(now.nodes, [&](const auto& node) {
     const auto& health = node.second.healthz;
-    return health && gates::is_catching_up(gates::without_accepted(*health, plan.policy.accept));
+    return health && cluster::is_catching_up(gates::without_accepted(*health, plan.policy.accept));
   });
 }
 

@@ -5,7 +5,7 @@
 #include "base/without_repeats.h"
 #include "checks/test_config.h"
 #include "checks/version_facts.h"
-#include "cluster/server_status.h"
+#include "cluster/diagnosis.h"
 #include "cluster/store_recovery.h"
 #include "config/read_config.h"
 #include "output/console.h"
@@ -25,7 +25,7 @@ std::vector<const plan::Node*> find_broken_pods(const Session& session,
                                                 const cluster::Snapshot& now) {
   std::vector<const plan::Node*> unhealthy;
   for (const auto& node : session.plan.nodes) {
-    if (cluster::state_of(now.find(node.name)) != "healthy") unhealthy.push_back(&node);
+    if (!cluster::diagnose(now, node.name).is_healthy()) unhealthy.push_back(&node);
   }
 
   std::vector<const plan::Node*> broken;

@@ -4,6 +4,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "cluster/damage.h"
+#include "cluster/diagnosis.h"
 #include "cluster/io/compare_streams.h"
 #include "cluster/offline_peers.h"
 #include "cluster/server_status.h"
@@ -92,7 +93,7 @@ bool all_healthy(const Session& session, const cluster::Snapshot& snapshot) {
   return std::ranges::all_of(session.found_down, is_planned) &&
          std::all_of(
              session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
-               return cluster::state_of(snapshot.find(node.name)) == "healthy";
+               return cluster::diagnose(snapshot, node.name).is_healthy();
              });
 }
 

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/diagnosis.h"
+
+#include "base/first_few.h"
+#include "base/text.h"
+#include "cluster/affected_groups.h"
+#include "cluster/offline_peers.h"
+#include "cluster/snapshot_summary.h"
+#include "cluster/store_recovery.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+namespace cluster {
+
+namespace {
+
+// A server that has just started has no routes. It connects within a second, or retries after one.
+constexpr auto kTimeToConnect = std::chrono::seconds(3);
+
+bool reports(const Sample& sample, std::string_view error) {
+  return sample.healthz && sample.healthz->error.find(error) != std::string::npos;
+}
+
+Diagnosis diagnose_silence(const std::string& node,
+                           const Sample* sample,
+                           const Inspection& inspection) {
+  const auto error = sample != nullptr && !sample->error.empty() ? ": " + sample->error : "";
+  if (inspection.is_running.value_or(sample == nullptr || !sample->refused)) {
+    return {node,
+            Health::not_responding,
+            node + " is not responding" + error,
+            inspection.is_running
+                ? "Its process is running. Check its host, its log and its monitoring port."
+                : "It may still be running. Check its host, its log and the network."};
+  }
+  const auto& exit = inspection.last_exit;
+  return {node,
+          Health::down,
+          node + " is down" + (exit ? ": it " + describe(*exit) : error),
+          "Start " + node + "."};
+}
+
+// Returns whether two other servers of the cluster have a route to each other.
+bool do_peers_reach_each_other(const Sample& sample, const Snapshot& now) {
+  std::set<std::string> peers;
+  std::set<std::string> reached;
+  for (const auto& [node, other] : now.nodes) {
+    if (node == sample.node || !other.varz || other.varz->cluster.name != sample.varz->cluster.name)
+      continue;
+    peers.insert(other.varz->server_id);
+    reached.merge(route_peers(other));
+  }
+  return std::ranges::any_of(peers, [&](const auto& id) { return reached.contains(id); });
+}
+
+// After a network failure, routes stay open until their pings time out, which takes minutes. Raft
+// notices within seconds.
+bool is_isolated(const Sample& sample, const Snapshot& now) {
+  if (!is_clustered(sample) || !sample.routez) return false;
+  if (sample.routez->peers.empty()) return do_peers_reach_each_other(sample, now);
+  if (!reports(sample, "contact with a meta leader")) return false;
+  const auto follower = find_follower(now, sample.varz->server_name);
+  return follower && follower->peer.active >= std::chrono::seconds(10) &&
+         sample.varz->now - sample.varz->start > follower->peer.active;
+}
+
+// A server rejects new messages once its usage exceeds the limit.
+// Source: nats-server server/jetstream.go, limitsExceeded.
+std::optional<Diagnosis> diagnose_storage(const Sample& sample) {
+  if (!sample.jetstream) return std::nullopt;
+  const auto& jsz = sample.jetstream->jsz;
+  const auto exceeds = [](std::uint64_t used, std::uint64_t limit) {
+    return limit > 0 && used > limit;
+  };
+  const bool is_file = exceeds(jsz.storage, jsz.config.max_storage);
+  if (!is_file && !exceeds(jsz.memory, jsz.config.max_memory)) return std::nullopt;
+  return Diagnosis{
+      sample.node,
+      Health::storage_full,
+      fmt::format("{} has reached its JetStream {} limit of {}",
+                  sample.node,
+                  is_file ? "storage" : "memory",
+                  base::format_bytes(is_file ? jsz.config.max_storage : jsz.config.max_memory)),
+      fmt::format("Raise {} in its config, or lower the limits of its streams.",
+                  is_file ? "max_file_store" : "max_memory_store")};
+}
+
+// A server shuts down JetStream after a write error, and when it is removed from the meta group.
+// Source: nats-server server/jetstream.go, handleOutOfSpace; server/jetstream_cluster.go,
+// processRemovePeer.
+Diagnosis diagnose_disabled_jetstream(const Sample& sample, const Snapshot& now) {
+  const auto& node = sample.node;
+  if (is_clustered(sample) && has_meta_leader(now, domain_of(sample)) &&
+      !find_follower(now, sample.varz->server_name))
+    return {node,
+            Health::unhealthy,
+            node + " was removed from the JetStream meta group",
+            "Shut it down if that was intended. Otherwise, restart it so that it joins again."};
+  return {node,
+          Health::jetstream_disabled,
+          node + " has disabled JetStream, usually because its disk was full",
+          "Check its log, free up disk space, and restart " + node + "."};
+}
+
+Diagnosis diagnose_responding(const Sample& sample,
+                              const Snapshot& now,
+                              const Inspection& inspection) {
+  const auto& node = sample.node;
+  if (is_recovering_store(sample))
+    return {node,
+            Health::recovering,
+            describe_store_recovery(sample, now),
+            "Wait for it. A restart would begin the recovery again."};
+  const bool is_cut_off = is_isolated(sample, now);
+  if (reports(sample, "ready for connections") ||
+      (is_cut_off && sample.varz->now - sample.varz->start < kTimeToConnect))
+    return {node, Health::not_ready, node + " is starting, or in lame duck mode", "Wait for it."};
+  if (reports(sample, "JetStream not enabled")) return diagnose_disabled_jetstream(sample, now);
+  if (is_cut_off)
+    return {node,
+            Health::isolated,
+            node + " cannot reach any other server, although those reach each other",
+            "Check its network, and its route credentials and certificates."};
+  if (auto full = diagnose_storage(sample)) return *std::move(full);
+  if (const auto& certificate = inspection.certificate; certificate && !certificate->is_current)
+    return {node,
+            Health::certificate_expired,
+            fmt::format("{} serves a certificate that is not valid now (it expires {})",
+                        node,
+                        certificate->expires_at),
+            "Renew the certificate, and run natsctl reload."};
+
+  const auto& health = *sample.healthz;
+  if (health.ok()) return {node};
+  if (is_catching_up(health))
+    return {node, Health::catching_up, node + " is catching up: " + health.error, "Wait for it."};
+  return {node, Health::unhealthy, node + " fails /healthz: " + health.error, "Check its log."};
+}
+
+}  // namespace
+
+std::string name_of(Health health) {
+  switch (health) {
+    case Health::down:
+      return "down";
+    case Health::not_responding:
+      return "not responding";
+    case Health::recovering:
+      return "recovering";
+    case Health::not_ready:
+      return "not ready";
+    case Health::jetstream_disabled:
+      return "JetStream off";
+    case Health::isolated:
+      return "isolated";
+    case Health::storage_full:
+      return "storage full";
+    case Health::certificate_expired:
+      return "cert expired";
+    case Health::catching_up:
+      return "catching up";
+    case Health::unhealthy:
+      return "unhealthy";
+    case Health::healthy:
+      return "healthy";
+  }
+  return {};
+}
+
+// A replica is also "not current" if its group has no leader, which may be due to a peer.
+bool Diagnosis::is_at_fault() const {
+  return health != Health::healthy && health != Health::unhealthy && health != Health::catching_up;
+}
+
+bool Diagnosis::is_out_of_service() const {
+  return health == Health::down || health == Health::recovering ||
+         health == Health::jetstream_disabled || health == Health::isolated;
+}
+
+bool Diagnosis::is_transient() const {
+  return health == Health::recovering || health == Health::not_ready ||
+         health == Health::catching_up;
+}
+
+Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection) {
+  const auto* sample = now.find(node);
+  if (sample == nullptr || !sample->varz) return diagnose_silence(node, sample, inspection);
+  if (!sample->healthz) return diagnose_silence(node, sample, {.is_running = true});
+  return diagnose_responding(*sample, now, inspection);
+}
+
+std::vector<Diagnosis> find_faults(const Snapshot& now,
+                                   const std::vector<std::string>& nodes,
+                                   const Inspections& inspections) {
+  std::vector<Diagnosis> faults;
+  for (const auto& node : nodes) {
+    const auto inspection = inspections.find(node);
+    auto diagnosis =
+        diagnose(now, node, inspection == inspections.end() ? Inspection() : inspection->second);
+    if (diagnosis.is_at_fault()) faults.push_back(std::move(diagnosis));
+  }
+  return faults;
+}
+
+std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fault) {
+  constexpr std::size_t kMaxNames = 2;
+  // A server that does not respond to natsctl may still lead its groups.
+  if (!fault.is_out_of_service()) return {};
+
+  auto others = now;
+  others.nodes.erase(fault.node);
+  std::vector<std::string> leaderless;
+  std::vector<std::string> degraded;
+  const auto groups = shared_raft_groups(others);
+  for (const auto& [key, group] : *groups) {
+    if (!group.consumer.empty() || !is_peer_of(group, fault.node)) continue;
+    (group.leader() != nullptr ? degraded : leaderless).push_back(group.path());
+  }
+
+  std::vector<std::string> symptoms;
+  if (!leaderless.empty())
+    symptoms.push_back("Streams without a leader: " + base::first_few(leaderless, kMaxNames));
+  if (!degraded.empty())
+    symptoms.push_back("Streams with a replica offline: " + base::first_few(degraded, kMaxNames));
+  return symptoms;
+}
+
+std::string describe(const Diagnosis& diagnosis, const std::vector<std::string>& symptoms) {
+  auto text = diagnosis.cause + ". " + diagnosis.remedy;
+  for (const auto& symptom : symptoms)
+    text += "\n  " + symptom;
+  return text;
+}
+
+bool is_catching_up(const nats::Healthz& health) {
+  return health.error.starts_with("JetStream") &&
+         (health.error.find("is not current") != std::string::npos ||
+          health.error.find("is still recovering") != std::string::npos);
+}
+
+}  // namespace cluster

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/sample.h"
+#include "net/certificate.h"
+#include "platform/server_exit.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+// Determines what is wrong with each server (invariant I38). `status`, the preflight checks, the
+// health gates, the failure policy and the summary all use this diagnosis, so they name the same
+// server, cause and remedy. No I/O.
+//
+// One fault has many symptoms, and most of them appear on healthy servers: missing routes, an
+// incomplete meta group, streams without a leader. A diagnosis therefore rests on what a server and
+// its platform report about the server itself. Its peers only serve for comparison.
+namespace cluster {
+
+// If several apply, the first one is the diagnosis.
+enum class Health {
+  down,                 // no server process is running
+  not_responding,       // it may be running, so nothing is known about its streams
+  recovering,           // it is restoring its JetStream store, and accepts no connections yet
+  not_ready,            // it is starting, or in lame duck mode
+  jetstream_disabled,   // it has shut down JetStream, which only a restart enables again
+  isolated,             // it cannot reach any peer, while its peers reach each other
+  storage_full,         // it has reached its JetStream storage limit
+  certificate_expired,  // clients reject the certificate that it serves
+  catching_up,          // its replicas are not current yet
+  unhealthy,            // /healthz fails for another reason, which may lie with a peer
+  healthy,
+};
+
+std::string name_of(Health health);  // "not responding"
+
+// What is known about a server apart from monitoring. All of it is optional, since it takes
+// additional requests.
+struct Inspection {
+  std::optional<bool> is_running = {};  // according to its platform
+  std::optional<platform::ServerExit> last_exit = {};
+  std::optional<net::Certificate> certificate = {};  // that it serves to clients
+};
+
+using Inspections = std::map<std::string, Inspection>;  // by node
+
+struct Diagnosis {
+  std::string node;
+  Health health = Health::healthy;
+  std::string cause = {};   // without a period: "n3 has disabled JetStream"; empty if healthy
+  std::string remedy = {};  // complete sentences; never a command that deletes data
+
+  bool is_healthy() const { return health == Health::healthy; }
+
+  // Returns whether the problem lies with this server. It then explains symptoms on other servers.
+  bool is_at_fault() const;
+
+  // Returns whether the server is known to take part in no Raft group with other servers, so that
+  // stopping it cannot cost any group its quorum (invariant I39).
+  bool is_out_of_service() const;
+
+  // Returns whether the problem normally ends without an operator.
+  bool is_transient() const;
+};
+
+// Takes constant time for a healthy server. A node without a sample is not responding.
+Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection = {});
+
+// Returns the diagnoses of those `nodes` that are at fault, in the same order.
+std::vector<Diagnosis> find_faults(const Snapshot& now,
+                                   const std::vector<std::string>& nodes,
+                                   const Inspections& inspections = {});
+
+// Returns the effects of a fault that the other servers report, such as "stream APP/ORDERS has no
+// leader". They need no remedy of their own. Lists only the first few.
+std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fault);
+
+// Formats the cause, the remedy, and below them the symptoms, each on an indented line.
+std::string describe(const Diagnosis& diagnosis, const std::vector<std::string>& symptoms = {});
+
+// Returns whether /healthz fails because JetStream is loading its store or replicas are catching
+// up. Source: /healthz of 2.9.10, 2.10.27 and 2.15.1 after a stream had grown while one of its
+// servers was down.
+bool is_catching_up(const nats::Healthz& health);
+
+}  // namespace cluster
