@@ -7,6 +7,14 @@
 
 namespace actions {
 
+base::Result<void> Context::blame_change(base::Result<void> result) const {
+  using enum base::ErrorCode;
+  if (result) return result;
+  const auto code = result.error().code;
+  if (code != timeout && code != canceled && code != inconclusive) on_evidence();
+  return result;
+}
+
 base::Result<bool> Context::wait_until(const base::Wait& wait,
                                        const std::function<base::Result<bool>()>& is_done) const {
   auto context = base::wait_context();

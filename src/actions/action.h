@@ -63,6 +63,12 @@ struct Context {
   // have been placed on this server, since the last health gate. On error, leave the server
   // running.
   std::function<base::Result<void>()> wait_until_safe_to_stop = [] { return base::Result<void>(); };
+  // Call this before stopping a server without wait_until_safe_to_stop(). Otherwise, the run reports
+  // its exit as unexpected.
+  std::function<base::Result<void>(const std::string& node)> expect_exit = [](const std::string&) {
+    return base::Result<void>();
+  };
+  std::function<void()> on_evidence = [] {};  // see blame_change()
   // Whether and how the tested application reconnected. Set by the test-reconnect action, and
   // written to the journal when the step finishes.
   std::optional<ReconnectVerdict> verdict = {};
@@ -84,6 +90,11 @@ struct Context {
 
   // Journals whether the step's server may be evicted now, with a sentence for the operator.
   std::function<base::Result<void>(bool is_safe, const std::string&)> record_eviction_safety = {};
+
+  // Marks an error that the action is about to return as evidence against the new version or config
+  // of the step's server. No other error of an action can cause a revert (invariant I38). A timeout,
+  // a cancellation and an unknown outcome are never evidence.
+  base::Result<void> blame_change(base::Result<void> result) const;
 
   // Polls `is_done` until it returns true, and returns false on timeout. Fails with
   // ErrorCode::canceled if a stop is requested or `deadline` passes. Cached host state is discarded

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "gates/conditions.h"
+#include "gates/evaluation.h"
 #include "playbook/operation_type.h"
 
 #include <algorithm>
@@ -118,11 +119,14 @@ Result<void> wait_until_verified(Context& context) {
   const base::Wait wait{.timeout = context.plan.policy.gates.timeout,
                         .interval = kVerifyPollInterval};
   std::vector<gates::ConditionResult> results;
+  std::vector<cluster::Diagnosis> faults;
   cluster::Freshness freshness;
   const auto is_over = [&] {
     const auto now = context.poller.fetch(freshness);
     freshness = cluster::Freshness::paced(now);
     results = evaluate_final_conditions(context, now);
+    faults = gates::find_unavailable_peers(
+        {context.plan, context.step, now, context.before, context.clock.now()});
     if (!gates::all_met(results)) context.report_conditions(results);
     return gates::all_met(results) ||
            std::ranges::any_of(results, &gates::ConditionResult::is_damage);
@@ -130,9 +134,9 @@ Result<void> wait_until_verified(Context& context) {
 
   const auto code =
       TRY(context.wait_until(wait, is_over)) ? ErrorCode::protocol : ErrorCode::timeout;
-  if (!gates::all_met(results))
-    return gates::with_risks(Error(code, gates::main_cause(results).with_hint()), results);
-  return wait_for_reconnects(context);
+  if (gates::all_met(results)) return wait_for_reconnects(context);
+  if (code == ErrorCode::timeout && !faults.empty()) return Error(code, faults.front().cause);
+  return gates::with_risks(Error(code, gates::main_cause(results).with_hint()), results);
 }
 
 // ---- run-command: runs the operator's own command

@@ -122,13 +122,13 @@ Result<void> verify_certificate(Context& context,
   const auto handshake = tls->handshake_first ? net::Handshake::first : net::Handshake::after_info;
   const auto actual = TRY(net::served_tls(net::client_address(node), handshake)).certificate;
   if (actual != *expected) {
-    return Error(
+    return context.blame_change(Error(
         ErrorCode::refused,
         fmt::format("{} uses a certificate that expires on {}, but the one in {} expires on {}",
                     node.name,
                     actual.expires_at,
                     file,
-                    expected->expires_at));
+                    expected->expires_at)));
   }
 
   if (!context.step.node.empty()) context.add_note("certificate expires on " + actual.expires_at);
@@ -141,8 +141,8 @@ Result<void> verify_loaded(Context& context, bool may_have_new_certificates) {
     const auto varz = TRY(wait_for_varz(context, *node));
     if (!config.new_files().empty() ||
         config::has_same_digest({*node, varz, *context.executors.at(node->name)}) == false)
-      return Error(ErrorCode::refused,
-                   node->name + " has not loaded the new " + node->config.string());
+      return context.blame_change(Error(
+          ErrorCode::refused, node->name + " has not loaded the new " + node->config.string()));
     TRY(verify_certificate(context, *node, config, may_have_new_certificates));
   }
   return {};
@@ -193,7 +193,7 @@ Result<void> signal_together(Context& context, const std::vector<ReloadObserver>
 Result<void> reload_servers(Context& context, std::vector<ReloadObserver>& observers) {
   TRY(signal_together(context, observers));
   for (auto& observer : observers)
-    TRY(observer.wait_until_applied());
+    TRY(context.blame_change(observer.wait_until_applied()));
   return {};
 }
 
@@ -226,11 +226,12 @@ Result<void> load_new_config(Context& context) {
         has_pending_tls_file({*node, varz, *context.executors.at(node->name)}, next);
   }
 
-  TRY(install_files(context));
+  // The files must not stay half installed.
+  TRY(context.blame_change(install_files(context)));
   TRY(reload_servers(context, observers));
 
   TRY(verify_loaded(context, has_new_certificates));
-  if (context.step.node.empty()) TRY(wait_for_mesh(context));
+  if (context.step.node.empty()) TRY(context.blame_change(wait_for_mesh(context)));
   for (const auto& observer : observers)
     TRY(observer.check_clients());
   return {};
@@ -303,7 +304,8 @@ Action keep_config() {
 }
 
 Action install_config() {
-  return {.name = "install-config", .apply = install_files};
+  return {.name = "install-config",
+          .apply = [](Context& context) { return context.blame_change(install_files(context)); }};
 }
 
 Action reload_config() {

@@ -198,11 +198,10 @@ void add_health_problem(findings::Findings& found,
           "Renew the account JWT if the account is still in use."));
       continue;
     }
-    const auto repair = gates::repair_hint_for(asset);
     found.push_back(cluster::kStreamUnhealthy.at(
         asset,
         "This stream or consumer causes /healthz on " + result.node + " to fail.",
-        repair.empty() ? "Wait, then check again." : repair));
+        "Wait, then check again. If it persists, check the server log."));
   }
   if (!assets.empty()) return;
 

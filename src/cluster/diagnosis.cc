@@ -179,6 +179,10 @@ bool Diagnosis::is_out_of_service() const {
          health == Health::jetstream_disabled || health == Health::isolated;
 }
 
+bool Diagnosis::is_unavailable() const {
+  return is_out_of_service() || health == Health::not_ready || health == Health::not_responding;
+}
+
 bool Diagnosis::is_transient() const {
   return health == Health::recovering || health == Health::not_ready ||
          health == Health::catching_up;

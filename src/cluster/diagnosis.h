@@ -61,6 +61,9 @@ struct Diagnosis {
   // stopping it cannot cost any group its quorum (invariant I39).
   bool is_out_of_service() const;
 
+  // Returns whether its peers cannot count on the server: it is out of service, not ready or silent.
+  bool is_unavailable() const;
+
   // Returns whether the problem normally ends without an operator.
   bool is_transient() const;
 };

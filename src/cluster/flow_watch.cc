@@ -31,6 +31,14 @@ bool is_watched(const RaftGroupView& group) {
   return !group.is_ephemeral() && !nats::is_internal(*group.replicas.front().stream);
 }
 
+// Returns whether a replica follows a leader from which natsctl has no sample.
+bool has_unmonitored_leader(const RaftGroupView& group) {
+  return std::ranges::any_of(group.replicas, [&](const GroupReplica& replica) {
+    const auto& leader = replica.reported_leader();
+    return !leader.empty() && !group.replica_on(leader);
+  });
+}
+
 std::string in_whole_seconds(base::nanoseconds duration) {
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
@@ -141,7 +149,7 @@ void FlowWatch::note_silence(Flow& flow, base::Time time) const {
 void FlowWatch::update(Flow& flow, const RaftGroupView& group) const {
   const auto* leader = group.leader();
   const auto time = (leader ? *leader : group.replicas.front()).sample->requested;
-  if (time <= flow.seen) return;
+  if (time <= flow.seen || (!leader && has_unmonitored_leader(group))) return;
   flow.leaderless_since =
       leader ? std::nullopt : std::optional(flow.leaderless_since.value_or(flow.seen));
   if (!leader) return note_silence(flow, time);

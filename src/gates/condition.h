@@ -32,8 +32,8 @@ struct ConditionResult {
   // True if the problem is unlikely to clear on its own after the first few seconds. The health
   // gate then fails after a short grace period (kPatience) instead of waiting for its full timeout.
   bool is_lasting = false;
-  // True if slowness cannot explain the problem once the server has started, so that a problem
-  // that persists is evidence against the new version or config (invariant I35).
+  // True if the problem is on the step's server, and slowness cannot explain it once that server has
+  // started. If it persists, it is evidence against the new version or config (invariants I35, I38).
   bool blames_change = false;
 
   std::string sentence() const;  // "full-mesh: B: routes to A, expected routes to A, C"

@@ -61,6 +61,8 @@ std::vector<ConditionResult> evaluate(const std::vector<std::string>& names,
     }
     for (auto& result : condition->evaluate(context)) {
       result.blames_change |= condition->blames_change && result.status == ConditionStatus::not_met;
+      // A result about another server is no evidence against the change of this one (I38).
+      result.blames_change &= context.step.node.empty() || result.node == context.step.node;
       results.push_back(std::move(result));
     }
   }

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "cluster/offline_peers.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/store_recovery.h"
 #include "playbook/replacement.h"
 
 #include <fmt/core.h>
@@ -74,8 +73,17 @@ std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const s
 
 bool is_ignored_node(const GateContext& context, const std::string& node) {
   if (!context.step.type().restarts_member() || node == context.step.node) return false;
-  const auto now = fresh_sample(context, node);
-  return !now || cluster::is_recovering_store(*now.sample);
+  return !fresh_sample(context, node) || cluster::diagnose(context.now, node).is_unavailable();
+}
+
+std::vector<cluster::Diagnosis> find_unavailable_peers(const GateContext& context) {
+  std::vector<cluster::Diagnosis> peers;
+  for (const auto* node : expected_nodes(context)) {
+    if (node->name == context.step.node) continue;
+    if (auto peer = cluster::diagnose(context.now, node->name); peer.is_unavailable())
+      peers.push_back(std::move(peer));
+  }
+  return peers;
 }
 
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other) {

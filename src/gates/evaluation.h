@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/diagnosis.h"
 #include "gates/condition.h"
 
 #include <string>
@@ -32,17 +33,20 @@ std::vector<const plan::Node*> expected_nodes(const GateContext& context);
 // itself.
 std::vector<const plan::Node*> cluster_nodes(const GateContext& context, const std::string& node);
 
-// Returns whether the health gate should ignore `node`. The gate that follows a restart ignores
-// unresponsive nodes other than the restarted one. Otherwise, an unrelated failure would roll back
-// the restarted node and take a second server down. The next gate does check the unresponsive node,
-// so no further server is changed until it responds.
+// Returns whether the health gate should ignore `node`. The gate that follows a restart ignores the
+// other servers that are unavailable, because their faults say nothing about the restarted one
+// (invariant I38). The next gate does check them, so no further server is changed until they are
+// healthy.
 bool is_ignored_node(const GateContext& context, const std::string& node);
+
+// Returns the unavailable servers that should be running, apart from the step's own.
+std::vector<cluster::Diagnosis> find_unavailable_peers(const GateContext& context);
 
 // Returns whether the health gate checks the routes between two nodes. The gate that follows a
 // restart checks only the restarted node's routes; see is_ignored_node().
 bool evaluates_route(const GateContext& context, const std::string& one, const std::string& other);
 
-// Returns the servers that the health gate checks. This normally includes unresponsive servers. The
+// Returns the servers that the health gate checks. This normally includes unavailable servers. The
 // gate that follows a restart omits them, except for the restarted server (see is_ignored_node()).
 std::vector<const plan::Node*> responsive_nodes(const GateContext& context);
 

@@ -5,6 +5,7 @@
 #include "base/redact.h"
 #include "base/text.h"
 #include "base/wait.h"
+#include "gates/evaluation.h"
 
 #include <algorithm>
 #include <set>
@@ -59,10 +60,18 @@ bool checks_quorum(const playbook::Gate& gate) {
 
 }  // namespace
 
+Cause GateResult::cause() const {
+  if (!store_recovery.empty()) return {store_recovery};
+  if (faults.empty()) return main_cause(results);
+  auto text = faults.front().cause;
+  if (faults.size() > 1) text += " (and " + base::count_of(faults.size() - 1, "more server") + ")";
+  return {text};
+}
+
 std::string GateResult::sentence(const playbook::Gate& gate) const {
   if (end == End::passed) return "passed after " + base::format_duration(took);
   if (end == End::failed) return failure;
-  auto cause = store_recovery.empty() ? main_cause(results) : Cause{store_recovery};
+  auto cause = this->cause();
   if (cause.text.empty())
     cause.text = "the cluster did not stay healthy for " + base::format_duration(gate.stable_for);
   if (end == End::canceled) return "canceled: " + cause.text;
@@ -79,7 +88,9 @@ base::Result<void> GateResult::status(const playbook::Gate& gate) const {
   const auto code = end == End::timed_out ? at_timeout
                     : end == End::failed  ? ErrorCode::io
                                           : ErrorCode::canceled;
-  return with_risks(base::Error(code, sentence(gate)), results);
+  // Accepting a symptom would turn off a check, and leave the fault in place.
+  base::Error error(code, sentence(gate));
+  return faults.empty() || end == End::failed ? with_risks(error, results) : error;
 }
 
 // The state of one call to GateWaiter::wait().
@@ -115,7 +126,7 @@ class GateWaiter::Wait {
     const auto began = waiter_.clock_.now();
     observe(waiter_.poll_(freshness_at(began)));
     if (is_stable() && needs_fresh_jsz(gate_)) confirm(began);
-    if (request_.on_results) request_.on_results(result_.results);
+    if (request_.on_results) request_.on_results(result_.results, result_.cause().text);
 
     auto damage = result_.results;
     std::erase_if(damage, [&](const ConditionResult& one) {
@@ -168,13 +179,17 @@ class GateWaiter::Wait {
     time_ = waiter_.clock_.now();
     const bool is_first = result_.results.empty();
     result_.results = evaluate(gate_.conditions, context_of(now_, time_));
+    result_.faults.clear();
+    result_.store_recovery.clear();
     if (!all_met(result_.results)) {
       met_since_.reset();
+      observe_faults();
       observe_recovery();
     } else if (!met_since_) {
       met_since_ = is_first ? recall_met_since() : time_;
     }
-    const bool is_lasting = std::ranges::any_of(result_.results, &ConditionResult::is_lasting);
+    const bool is_lasting = result_.faults.empty() &&
+                            std::ranges::any_of(result_.results, &ConditionResult::is_lasting);
     lasting_since_ = is_lasting ? std::optional(lasting_since_.value_or(time_)) : std::nullopt;
     observe_blame();
     log_change();
@@ -188,7 +203,7 @@ class GateWaiter::Wait {
     const auto names = base::join({unmet.begin(), unmet.end()}, ", ");
     if (std::exchange(logged_, names) != names)
       log_state(names.empty() ? "met" : "not met",
-                names.empty() ? "" : ": " + names + ": " + main_cause(result_.results).text);
+                names.empty() ? "" : ": " + names + ": " + result_.cause().text);
   }
 
   void log_state(std::string_view state, const std::string& detail = {}) const {
@@ -202,6 +217,14 @@ class GateWaiter::Wait {
                     base::format_seconds(time_ - oldest),
                     base::format_seconds(time_ - std::min(time_, cluster::jetstream_time(now_))),
                     base::redacted_output(detail));
+  }
+
+  void observe_faults() {
+    result_.faults = find_unavailable_peers(context_of(now_, time_));
+    // A change of all servers at once has no peers.
+    has_unavailable_peer_ = !request_.step.node.empty() && !result_.faults.empty();
+    // The gate that follows a restart ignores these servers, so they explain none of its results.
+    if (request_.step.type().restarts_member() && !checks_quorum(gate_)) result_.faults.clear();
   }
 
   void observe_recovery() {
@@ -219,7 +242,7 @@ class GateWaiter::Wait {
     const bool is_blamed =
         std::ranges::any_of(results, &ConditionResult::blames_change) &&
         std::ranges::count(results, ConditionStatus::unknown, &ConditionResult::status) == 0 &&
-        !recovery_.is_recovering_store();
+        !recovery_.is_recovering_store() && !has_unavailable_peer_;
     if (is_blamed) {
       last_blamed_ = time_;
       blamed_since_ = blamed_since_.value_or(time_);
@@ -262,6 +285,7 @@ class GateWaiter::Wait {
   std::optional<base::Time> lasting_since_;
   std::optional<base::Time> blamed_since_;
   base::Time last_blamed_ = started_;
+  bool has_unavailable_peer_ = false;
   std::optional<std::string> logged_;  // the unmet conditions
 };
 

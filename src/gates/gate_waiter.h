@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "cluster/diagnosis.h"
 #include "cluster/freshness.h"
 #include "gates/conditions.h"
 #include "gates/recovery_watch.h"
@@ -23,8 +24,10 @@ struct GateRequest {
   const cluster::Baseline& before;
   bool temp_node_expected = false;
   std::stop_token stop = {};
-  // An optional callback that receives the condition results after every poll.
-  std::function<void(const std::vector<ConditionResult>&)> on_results = nullptr;
+  // An optional callback that receives the condition results after every poll, and the cause of
+  // those that are not met.
+  std::function<void(const std::vector<ConditionResult>&, const std::string& cause)> on_results =
+      nullptr;
   // An optional check that runs before every poll. It returns the reason why the gate can no longer
   // pass, or an empty string to keep waiting.
   std::function<std::string()> find_failure = nullptr;
@@ -45,8 +48,13 @@ struct GateResult {
   std::string failure = {};         // why the gate can no longer pass, if `failed`
   std::string store_recovery = {};  // describes a server that is still recovering its store
   bool has_progressed = false;      // a recovery has extended the timeout
-  // Every server has responded, and a result with ConditionResult::blames_change has persisted.
+  // The other servers whose faults explain why conditions are not met.
+  std::vector<cluster::Diagnosis> faults = {};
+  // A result with ConditionResult::blames_change has persisted while all peers were available.
   bool blames_change = false;
+
+  // Returns why conditions are not met. A fault has no hint, since the summary gives its remedy.
+  Cause cause() const;
 
   // Describes the outcome, e.g. "timed out after 2m: B: routes to A, expected routes to A, C".
   std::string sentence(const playbook::Gate& gate) const;

@@ -115,8 +115,7 @@ std::vector<ConditionResult> replicas_current(const GateContext& context) {
 std::vector<Condition> jetstream_group_conditions() {
   return {{"raft-groups-have-leader",
            "every stream and consumer has a running leader",
-           raft_groups_have_leader,
-           "start the servers that host the other replicas"},
+           raft_groups_have_leader},
           {"replicas-complete",
            "every stream and consumer has its configured number of replicas",
            replicas_complete},

@@ -42,11 +42,9 @@ void check_enabled(ConditionResults& results, const JetStreamContext& jetstream)
 
 std::vector<ConditionResult> jetstream_enabled(const GateContext& context) {
   auto jetstream = make_jetstream_context(context);
-  const auto nodes = responsive_nodes(context);
-  std::erase_if(jetstream.unavailable, [&](const auto& entry) {
-    return std::none_of(
-        nodes.begin(), nodes.end(), [&](const auto* node) { return node->name == entry.first; });
-  });
+  for (auto* problems : {&jetstream.unavailable, &jetstream.disabled})
+    std::erase_if(*problems,
+                  [&](const auto& entry) { return is_ignored_node(context, entry.first); });
   return check_jetstream(ConditionResults("jetstream-enabled"),
                          jetstream,
                          "JetStream is still enabled",
@@ -99,16 +97,21 @@ std::string unexpected_peer_hint(const nats::RaftPeer& peer) {
 }
 
 // Returns hints for peers that are not members, and for members that are not peers.
-std::string peer_mismatch_hints(const Names& members, const nats::MetaCluster& meta) {
+std::string peer_mismatch_hints(const plan::Plan& plan,
+                                const Names& members,
+                                const nats::MetaCluster& meta) {
   std::vector<std::string> hints;
   Names missing = members;
   std::erase(missing, meta.leader);
   for (const auto& peer : meta.replicas) {
-    if (!base::contains(members, peer.name)) hints.push_back(unexpected_peer_hint(peer));
+    // A server of the plan has its own diagnosis.
+    if (!base::contains(members, peer.name) && !plan.is_member(peer.name))
+      hints.push_back(unexpected_peer_hint(peer));
     std::erase(missing, peer.name);
   }
-  if (!missing.empty())
-    hints.push_back("start " + join_names(missing) + ", or restart it if it is running");
+  if (!missing.empty()) hints.push_back("restart " + join_names(missing));
+  if (hints.empty() && meta.replicas.size() + 1 == members.size())
+    hints.push_back("the leader counts its peers wrongly; check the log of " + meta.leader);
   return base::join(hints, "; ");
 }
 
@@ -118,10 +121,10 @@ std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
       "meta-peers-match",
       context,
       "the meta group consists of all JetStream-enabled servers",
-      [](ConditionResults& results,
-         const JetStreamContext&,
-         const Names& members,
-         const MetaView& meta) {
+      [&](ConditionResults& results,
+          const JetStreamContext&,
+          const Names& members,
+          const MetaView& meta) {
         if (!meta) return add_missing_leader(results);
         std::vector<std::string> names = {meta.leader};
         for (const auto& peer : meta.view->replicas)
@@ -129,16 +132,17 @@ std::vector<ConditionResult> meta_peers_match(const GateContext& context) {
         std::sort(names.begin(), names.end());
         auto expected = members;
         std::sort(expected.begin(), expected.end());
-        const bool is_match =
-            static_cast<std::size_t>(meta.view->cluster_size) == expected.size() &&
-            names == expected;
-        if (is_match) return;
+        // After a crash, a leader may keep a size that is one too small. Only the quorum depends on
+        // it. Source: nats-server server/raft.go, adjustClusterSizeAndQuorum.
+        const bool has_right_quorum =
+            static_cast<std::size_t>(meta.view->cluster_size) / 2 == expected.size() / 2;
+        if (has_right_quorum && names == expected) return;
 
         results.not_met(
             meta.leader,
             fmt::format("leads a meta group of {}: {}", meta.view->cluster_size, join_names(names)),
             fmt::format("{}: {}", members.size(), join_names(members)),
-            peer_mismatch_hints(members, *meta.view));
+            peer_mismatch_hints(context.plan, members, *meta.view));
       });
 }
 

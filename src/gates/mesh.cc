@@ -69,18 +69,6 @@ bool is_transient_error(const nats::Healthz& health, const cluster::Sample& samp
           are_forming(find_unhealthy_assets(health), sample));
 }
 
-// Returns a repair hint for the first asset that has one. The repair may be unnecessary: /healthz
-// does not distinguish a broken replica from a lagging one, which recovers on its own.
-std::string unhealthy_asset_hint(const std::vector<std::string>& assets) {
-  for (const auto& asset : assets) {
-    if (auto repair = repair_hint_for(asset); !repair.empty())
-      return assets.size() == 1
-                 ? repair
-                 : fmt::format("{} {} more are unhealthy.", repair, assets.size() - 1);
-  }
-  return {};
-}
-
 // Returns whether a missing meta leader can be explained by other servers being down.
 bool lacks_other_servers(const GateContext& context, const nats::Healthz& health) {
   return health.error.find("meta leader") != std::string::npos &&
@@ -138,10 +126,9 @@ void check_health(ConditionResults& results,
   std::vector<std::string> risks;
   for (const auto& asset : assets)
     risks.push_back(findings::entry_for(cluster::kStreamUnhealthy.at(asset, {})));
-  results.not_accepted(node.name, actual, "healthz ok", risks, unhealthy_asset_hint(assets));
+  results.not_accepted(node.name, actual, "healthz ok", risks);
   // Unlike an election or a catch-up, a failure to load an account or stream is not temporary.
-  const bool is_changed = context.step.node.empty() || context.step.node == node.name;
-  if (is_changed && !assets.empty() && !cluster::is_catching_up(health)) results.blame_change();
+  if (!assets.empty() && !cluster::is_catching_up(health)) results.blame_change();
 }
 
 std::vector<ConditionResult> full_mesh(const GateContext& context) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gates/unhealthy_assets.h"
 
-#include "base/shell.h"
 #include "base/text.h"
 #include "cluster/raft_groups.h"
 #include "cluster/restart_risks.h"
@@ -122,17 +121,6 @@ bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& 
     if (const auto at = is_forming.find(asset); at != is_forming.end()) return at->second;
     return earlier && !std::ranges::binary_search(missed, asset);
   });
-}
-
-std::string repair_hint_for(const std::string& asset) {
-  const auto words = base::split(asset, '/');
-  if (words.size() != 3) return {};
-  return fmt::format(
-      "If this persists, run `nats consumer rm {} {}` as a user of account {}. The application "
-      "must then recreate the consumer and will receive all messages again.",
-      base::shell_word(words[1]),
-      base::shell_word(words[2]),
-      words[0]);
 }
 
 }  // namespace gates

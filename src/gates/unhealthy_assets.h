@@ -41,8 +41,4 @@ void accept_streams_of_unhealthy_accounts(findings::Acceptances& accepted,
 // Returns whether all `assets` are streams or consumers that were only just created.
 bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& sample);
 
-// Returns advice on how to repair the unhealthy consumer at the path `asset`. Returns an empty
-// string for an account or stream, where the fix depends on the cause.
-std::string repair_hint_for(const std::string& asset);
-
 }  // namespace gates

@@ -63,6 +63,11 @@ struct EventText {
     return event.text.empty() ? "" : terminal.paint(Color::yellow, event.text);
   }
 
+  std::string operator()(const run::ServerExited& exited) const {
+    return terminal.paint(exited.is_evidence_against_change() ? Color::red : Color::yellow,
+                          event.text);
+  }
+
   std::string operator()(const run::RequestReceived&) const {
     return terminal.paint(Color::bold, event.text);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "output/run_summary.h"
 
+#include "base/contains.h"
 #include "base/first_few.h"
 #include "base/text.h"
 #include "output/console.h"
@@ -27,8 +28,11 @@ std::string format_whole_seconds(base::nanoseconds duration) {
   return base::format_duration(std::chrono::round<std::chrono::seconds>(duration));
 }
 
-// Returns "✓ nats3 24s   ✗ nats2" for the nodes that have finished or failed.
-std::string node_marks(const ProgressState& progress, const Terminal& terminal) {
+// Returns "✓ nats3 24s   ✗ nats2" for the nodes that have finished or failed. A step that has failed
+// because of other servers does not count against its own.
+std::string node_marks(const ProgressState& progress,
+                       const run::Ending& ending,
+                       const Terminal& terminal) {
   const auto& state = progress.state;
   const auto nodes = playbook::members_of(state.steps);
   if (nodes.size() > kMaxTimedNodes) return {};
@@ -37,7 +41,9 @@ std::string node_marks(const ProgressState& progress, const Terminal& terminal) 
   std::string line;
   for (const auto& node : nodes) {
     const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-    const bool has_failed = failed != nullptr && failed->node == node;
+    const bool has_failed = ending.faulty_servers.empty()
+                                ? failed != nullptr && failed->node == node
+                                : base::contains(ending.faulty_servers, node);
     if (!has_failed && (state.has_steps_left(node) || !progress.time_by_node.contains(node)))
       continue;
     const auto mark = has_failed
@@ -99,6 +105,32 @@ std::string cause_of_stop(const run::RunState& state,
   return base::join(lines, "\n") + "\n";
 }
 
+// Returns a sentence for each kind of exit of each server, with the log line of its last crash.
+std::vector<std::string> describe_exits(const run::RunState& state) {
+  struct Exits {
+    std::string text;
+    std::size_t count = 0;
+    std::string log = {};
+  };
+
+  std::vector<Exits> kinds;
+  for (const auto& [node, exited] : state.exits) {
+    const auto text = describe_exit(node, exited);
+    auto kind = std::ranges::find(kinds, text, &Exits::text);
+    if (kind == kinds.end()) kind = kinds.insert(kind, {text});
+    ++kind->count;
+    kind->log = exited.exit.log;
+  }
+
+  std::vector<std::string> lines;
+  for (const auto& [text, count, log] : kinds)
+    lines.push_back(fmt::format("During the run, {}{}{}",
+                                text,
+                                count > 1 ? fmt::format(" ({} times)", count) : "",
+                                log.empty() ? "." : ": " + log));
+  return lines;
+}
+
 }  // namespace
 
 std::string describe_verification(const run::RunState& state, const run::Ending& ending) {
@@ -134,7 +166,7 @@ std::string summary_text(const ProgressState& progress,
   for (const auto& line : ending.impact)
     text += wrap(terminal.paint(Color::bold, line), terminal.width);
   if (run::status_of(ending.reason) != run::Status::rolled_back)
-    text += node_marks(progress, terminal);
+    text += node_marks(progress, ending, terminal);
 
   const auto add = [&](const std::string& line) {
     if (!line.empty()) text += wrap(line, terminal.width);
@@ -157,6 +189,9 @@ std::string summary_text(const ProgressState& progress,
     if (ending.impact.empty() || !ending.readers.stalled.empty())
       add(describe_consumer_impact(ending.readers));
   }
+
+  for (const auto& line : describe_exits(state))
+    add(terminal.paint(Color::yellow, line));
 
   auto canary = ending.canary;
   if (canary.size() > kMaxLinesOfCause && !terminal.verbose) {

@@ -140,7 +140,7 @@ Result<void> wait_for_mesh(LocalCluster& cluster) {
   gates::GateWaiter waiter(cluster.clock,
                            [&](const auto& freshness) { return cluster.poller.fetch(freshness); });
   const plan::Node* without_route = nullptr;
-  request.on_results = [&](const std::vector<gates::ConditionResult>& results) {
+  request.on_results = [&](const std::vector<gates::ConditionResult>& results, const auto&) {
     without_route = find_node_without_route(cluster.plan, results);
   };
 

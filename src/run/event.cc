@@ -4,6 +4,8 @@
 #include "run/baseline.h"
 #include "run/control_request.h"
 
+#include <algorithm>
+#include <array>
 #include <type_traits>
 #include <utility>
 
@@ -14,6 +16,10 @@ namespace run {
 namespace {
 
 using base::Json;
+
+// In the order of platform::ExitCause.
+constexpr std::array<std::string_view, 5> kExitCauses = {
+    "unknown", "crash", "shutdown", "eviction", "host-reboot"};
 
 // map_fields() names each field of a struct once, for JsonWriter and for JsonReader.
 
@@ -76,6 +82,24 @@ void map_fields(probe::Gaps& data, auto&& field) {
 void map_fields(ClusterSampled& data, auto&& field) {
   field("servers", data.servers);
   field("gaps", data.gaps);
+}
+
+void map_fields(ServerProcess& data, auto&& field) {
+  field("server_id", data.server_id);
+  field("version", data.version);
+  field("process", data.process);
+}
+
+void map_fields(ServersObserved& data, auto&& field) {
+  field("servers", data.servers);
+}
+
+void map_fields(ServerExited& data, auto&& field) {
+  map_fields(data.server, field);
+  field("cause", data.exit.cause);
+  field("status", data.exit.status);
+  field("log", data.exit.log);
+  field("was_changed", data.was_changed);
 }
 
 void map_fields(OrderChanged& data, auto&& field) {
@@ -167,6 +191,7 @@ void map_fields(Ending& data, auto&& field) {
   field("risks", data.risks);
   field("left", data.left);
   field("impact", data.impact);
+  field("faulty_servers", data.faulty_servers);
   field("readers", data.readers);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);
@@ -195,6 +220,14 @@ struct JsonWriter {
   static Json write(ControlRequest value) { return name_of(value); }
 
   static Json write(Approve value) { return name_of(value); }
+
+  static Json write(platform::ExitCause value) {
+    return kExitCauses.at(static_cast<std::size_t>(value));
+  }
+
+  static Json write(const base::ProcessId& value) {
+    return Json::Array{value.pid, value.start_ticks};
+  }
 
   static Json write(const playbook::Steps& value) { return playbook::to_json(value); }
 
@@ -285,6 +318,18 @@ struct JsonReader {
     value = parse_approve(json.text()).value_or(Approve::never);
   }
 
+  static void read(const Json& json, platform::ExitCause& value) {
+    const auto* name = std::ranges::find(kExitCauses, json.text());
+    if (name != kExitCauses.end())
+      value = static_cast<platform::ExitCause>(name - kExitCauses.begin());
+  }
+
+  static void read(const Json& json, base::ProcessId& value) {
+    auto items = json.items();
+    items.resize(2);
+    value = {static_cast<int>(items[0].integer()), items[1].unsigned_integer()};
+  }
+
   template <class Value>
   void assign_or_record_error(base::Result<Value> parsed, Value& value) {
     if (parsed) {
@@ -367,6 +412,15 @@ base::Result<EventData> make_event_data(std::string_view name) {
 }
 
 }  // namespace
+
+std::string describe_exit(const std::string& node, const ServerExited& exited) {
+  using enum platform::ExitCause;
+  auto text = node + " " + describe(exited.exit);
+  const auto cause = exited.exit.cause;
+  if (cause != crash && cause != unknown) return text;
+  if (!exited.server.version.empty()) text += " on " + exited.server.version;
+  return cause == unknown ? text + " for an unknown reason" : text;
+}
 
 const Ending* Event::ending() const {
   if (const auto* paused = as<RunPaused>()) return &paused->ending;

@@ -5,9 +5,11 @@
 #include "actions/common/scaled_group.h"
 #include "base/clock.h"
 #include "base/json.h"
+#include "base/proc.h"
 #include "cluster/sample.h"
 #include "cluster/server_status.h"
 #include "findings/finding.h"
+#include "platform/server_exit.h"
 #include "playbook/step.h"
 #include "probe/message_ledger.h"
 #include "run/exit_code.h"
@@ -104,6 +106,41 @@ struct ClusterSampled {
   cluster::ServerStatuses servers = {};
   std::optional<probe::Gaps> gaps = {};  // delivery gaps since the last sample, if probing
 };
+
+// A running server, as seen by monitoring and by its platform.
+struct ServerProcess {
+  std::string server_id = {};
+  std::string version = {};
+  base::ProcessId process = {};
+};
+
+// Records the processes that these members are expected to run from now on (exit_watch.h).
+struct ServersObserved {
+  static constexpr std::string_view kName = "servers_observed";
+  std::map<std::string, ServerProcess> servers = {};  // by node
+};
+
+// Records that natsctl is about to stop the server of Event::node.
+struct ExitExpected {
+  static constexpr std::string_view kName = "exit_expected";
+};
+
+// Records that the server of Event::node has exited, although natsctl had not asked it to.
+struct ServerExited {
+  static constexpr std::string_view kName = "server_exited";
+  ServerProcess server = {};
+  platform::ServerExit exit = {};
+  bool was_changed = false;  // the server had the new version or config
+
+  // An exit without a known cause counts, because it may have been a crash.
+  bool is_evidence_against_change() const {
+    using enum platform::ExitCause;
+    return was_changed && (exit.cause == crash || exit.cause == unknown);
+  }
+};
+
+// Returns, for example, "B crashed (SIGKILL) on 2.14.5".
+std::string describe_exit(const std::string& node, const ServerExited& exited);
 
 struct OrderChanged {
   static constexpr std::string_view kName = "order_changed";
@@ -235,6 +272,8 @@ struct Ending {
   std::vector<std::string> risks = {};   // risks that must be accepted to continue
   std::vector<std::string> left = {};    // manual follow-up tasks, one sentence each
   std::vector<std::string> impact = {};  // describes the impact on applications
+  std::vector<std::string> faulty_servers =
+      {};  // that are unavailable, or have crashed with the change
   ConsumerReport readers = {};
   bool is_rollback_blocked = false;
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
@@ -265,6 +304,9 @@ using EventData = std::variant<RunStarted,
                                RisksAccepted,
                                BaselineRecorded,
                                ClusterSampled,
+                               ServersObserved,
+                               ExitExpected,
+                               ServerExited,
                                OrderChanged,
                                ReplicasRecorded,
                                LossRecorded,

@@ -88,8 +88,10 @@ Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options
       options(std::move(runner_options)),
       recorder(journal),
       leases(context.plan, context.lease_executors, context.clock, options.lease),
+      exits(context, recorder),
       steps(context,
             recorder,
+            exits,
             {.before_effect = [this](const Step& step) { return guard_effect(step); },
              .while_waiting = [this](const Step& step) { watch(step); },
              .deadline = options.deadline}) {}
@@ -139,6 +141,16 @@ Result<void> Execution::guard_effect(const Step& step) {
   auto held = hold_lease();
   const bool must_continue = step.is_undo() || state().phase_of(step.node) >= NodePhase::restarting;
   return !held && held.error().code == ErrorCode::io && must_continue ? Result<void>() : held;
+}
+
+// A restart that may have begun is completed, so that no server is left down (I7).
+Result<void> Execution::check_no_crash(const Step& step) {
+  TRY(exits.update(context.poller.latest()));
+  const auto effect = step.type().effect;
+  const bool completes_restart =
+      state().phase_of(step.node) >= NodePhase::restarting &&
+      (effect == playbook::Effect::selects_release || effect == playbook::Effect::restarts_server);
+  return step.is_undo() || completes_restart ? Result<void>() : exits.check_no_crash();
 }
 
 // Returns the error if no member's host is reachable, or an empty string otherwise.
@@ -260,7 +272,11 @@ void Execution::watch(const Step& step) {
   const auto now = context.poller.latest();
   const bool are_all_silent =
       std::ranges::none_of(now.nodes, [](const auto& at) { return at.second.varz.has_value(); });
-  if (leases.conflict() || (are_all_silent && !find_outage().empty()) ||
+  // A command or a reload that has begun is not interrupted.
+  const bool has_crash = std::this_thread::get_id() == thread_ && !check_no_crash(step) &&
+                         !step.type().is_opaque() &&
+                         step.type().effect != playbook::Effect::reloads_config;
+  if (has_crash || leases.conflict() || (are_all_silent && !find_outage().empty()) ||
       find_lost_temp_node(step) != nullptr ||
       (step.gate && (!find_stalls_to_undo(step).empty() || !find_copies_to_resume(step).empty())))
     disturbance_.request_stop();
@@ -299,6 +315,8 @@ Result<void> Execution::run_with_retries(const Step& step,
                                          const std::stop_token& stop,
                                          const Work& work) {
   for (int attempt = 1;; ++attempt) {
+    steps.begin_attempt();
+    TRY(check_no_crash(step));
     const auto interruptions = net::tunnel_status(context.plan.nodes).interruptions;
 
     // If a restart may be in progress, continue even if the temporary node is not ready or fails.
@@ -392,21 +410,14 @@ bool Execution::is_rollback_blocked() const {
          });
 }
 
-findings::Findings Execution::find_rollback_obstacles() const {
-  if (keeps_release(state().steps) || !unresponsive_members().empty()) return {};
+findings::Findings Execution::find_rollback_obstacles(
+    const std::vector<cluster::Diagnosis>& faults) const {
+  if (keeps_release(state().steps) ||
+      std::ranges::count(faults, cluster::Health::not_responding, &cluster::Diagnosis::health) > 0)
+    return {};
   return findings::blocking(
       check_rollback(context.plan, state(), {context.executors, context.poller}),
       context.plan.policy.accept);
-}
-
-std::vector<std::string> Execution::unresponsive_members() const {
-  std::vector<std::string> names;
-  const auto now = context.poller.latest();
-  for (const auto& node : context.plan.nodes) {
-    if (const auto* sample = now.find(node.name); sample != nullptr && !sample->varz)
-      names.push_back(node.name);
-  }
-  return names;
 }
 
 // Fails unless every Raft group has a leader. A leaderless stream would be missing from the

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -63,7 +64,8 @@ struct Execution {
   // - The temporary node exited. It is restarted.
   // - A consumer stalled after a leader move, during a read-only step. The leader is moved back.
   // - A mirror or source lost its consumer during a read-only step. The stream leader is moved.
-  // The work is canceled as soon as a disruption is detected or the run loses its lease.
+  // The work is canceled as soon as a disruption is detected or the run loses its lease. Fails if a
+  // changed server has crashed, unless the step reverts a server or completes a restart (I37).
   base::Result<void> run_with_retries(const playbook::Step& step,
                                       const std::stop_token& stop,
                                       const Work& work);
@@ -99,10 +101,8 @@ struct Execution {
   // recently polled cluster state.
   bool is_rollback_blocked() const;
   // Runs the rollback checks on the hosts, and returns the findings that would block `natsctl
-  // rollback`. Returns no findings while a cluster member is unresponsive.
-  findings::Findings find_rollback_obstacles() const;
-
-  std::vector<std::string> unresponsive_members() const;  // as of the latest poll
+  // rollback`. Returns no findings while a member is silent, because its host may be unreachable.
+  findings::Findings find_rollback_obstacles(const std::vector<cluster::Diagnosis>& faults) const;
 
   // Verifies that the snapshot reports a leader for every stream and consumer, and returns an error
   // otherwise.
@@ -131,12 +131,18 @@ struct Execution {
   const RunnerOptions options;
   Recorder recorder;
   Leases leases;
+  ExitWatch exits;
   StepRunner steps;
+  // The number of RunState::exits from which the cluster has recovered. Later ones may explain a
+  // failure.
+  std::size_t handled_exits = recorder.state().exits.size();
+  std::string kept_for_quorum;  // a failed server that could not be reverted
 
  private:
   base::Result<void> guard_effect(const playbook::Step& step);
   void watch(const playbook::Step& step);
   void observe_canary(const playbook::Step& step);
+  base::Result<void> check_no_crash(const playbook::Step& step);
   std::string find_outage();
   bool may_move_leaders(const playbook::Step& step) const;
   std::vector<cluster::Stall> find_stalls_to_undo(const playbook::Step& step) const;
@@ -146,7 +152,8 @@ struct Execution {
   base::Result<bool> wait_for_connection(const playbook::Step& step, int interruptions);
 
   canary::Observer canary_{context.plan, context.poller};
-  bool has_begun_change_ = false;  // see platform::Deployment
+  bool has_begun_change_ = false;                              // see platform::Deployment
+  const std::thread::id thread_ = std::this_thread::get_id();  // of the runner
   std::mutex watch_mutex_;
   std::stop_source disturbance_{std::nostopstate};  // cancels the current work
   base::Time watched_at_{};

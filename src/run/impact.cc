@@ -59,6 +59,10 @@ std::string list_risk_subjects(const ImpactEvidence& evidence, const findings::K
   return base::first_few(subjects, kMaxAffected);
 }
 
+bool has_unavailable_server(const ImpactEvidence& evidence) {
+  return std::ranges::any_of(evidence.faults, &cluster::Diagnosis::is_unavailable);
+}
+
 std::string rollback_advice(const ImpactEvidence& evidence) {
   return evidence.is_rollback_blocked ? "There is no safe rollback between these versions."
                                       : "A rollback should fix this.";
@@ -68,9 +72,6 @@ std::string stall_advice(const RunState& state, const ImpactEvidence& evidence) 
   const auto& stall = evidence.stalls.front();
   if (stall.cause == cluster::Stall::Cause::no_requests)
     return "Check the consuming application, and restart it if it does not resume pulling.";
-  if (stall.cause == cluster::Stall::Cause::no_leader && !evidence.unresponsive_members.empty())
-    return "Start " + base::first_few(evidence.unresponsive_members, kMaxAffected) +
-           " to restore service.";
   if (stall.cause == cluster::Stall::Cause::no_leader && !find_accepted_split(state).empty())
     return "Resuming the run will fix this.";
 
@@ -110,6 +111,40 @@ Lines describe_lag(const RunState& state, const ImpactEvidence& evidence) {
   return {what, "Resuming would take these streams offline. " + rollback_advice(evidence)};
 }
 
+// The run itself starts the servers that it has changed.
+std::string remedy_for_down_server(const RunState& state,
+                                   const cluster::Diagnosis& fault,
+                                   const ImpactEvidence& evidence) {
+  if (exit_code_of(evidence.reason) == kSuccess ||
+      state.phase_of(fault.node) == NodePhase::pending || keeps_release(state.steps) ||
+      evidence.reason == Reason::recovery_failed)
+    return fault.remedy;
+  if (state.request == ControlRequest::rollback) return "Resuming the rollback starts it.";
+  auto text = "Resuming starts it on " + state.release;
+  if (!evidence.is_rollback_blocked)
+    text += ", and a rollback on " + state.version_before(fault.node);
+  return text + ".";
+}
+
+Lines describe_faults(const RunState& state, const ImpactEvidence& evidence) {
+  constexpr std::size_t kMaxFaults = 3;
+  Lines lines;
+  for (auto fault : evidence.faults) {
+    if (lines.size() == kMaxFaults) {
+      lines.push_back("natsctl status shows the faults of " +
+                      base::count_of(evidence.faults.size() - kMaxFaults, "more server") + ".");
+      break;
+    }
+    if (fault.health == cluster::Health::down)
+      fault.remedy = remedy_for_down_server(state, fault, evidence);
+    lines.push_back(describe(fault, find_symptoms(evidence.now, fault)));
+  }
+  if (!evidence.kept_for_quorum.empty())
+    lines.push_back(evidence.kept_for_quorum +
+                    " was not reverted, because JetStream would lose its quorum without it.");
+  return lines;
+}
+
 Lines describe_slow_start(const ImpactEvidence& evidence) {
   Lines lines = {"natsctl left the server running, because it may only be slow. Check its log."};
   const auto stall =
@@ -133,9 +168,8 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
             remedy + " Resuming would lock these applications out of every server."};
   if (const auto subjects = list_risk_subjects(evidence, canary::kInconclusive); !subjects.empty())
-    return {"Traffic that worked earlier in the run keeps failing: " + subjects + ".",
-            "natsctl could not prove the cause. Unless the application has changed, suspect the "
-            "update."};
+    return {"Traffic keeps failing on the updated servers: " + subjects + ".",
+            "natsctl cannot tell whether the update or the application is the cause."};
   if (const auto lost = list_risk_subjects(evidence, cluster::kDataLost); !lost.empty())
     return {"Data was lost in " + lost + ".",
             "Resuming or rolling back won't recover the data. Restore it from a backup."};
@@ -150,20 +184,18 @@ Lines describe_possible_impact(const RunState& state, const ImpactEvidence& evid
     return {"Consumers of " + damaged + " may miss messages or receive duplicates.",
             "Resuming or rolling back won't fix this. Run `natsctl repair`."};
   // The subscription check also fails if a server is down, which says nothing about subscribers.
+  if (has_unavailable_server(evidence) || !state.crashed.empty()) return {};
   const auto* failed = state.failed ? state.find(*state.failed) : nullptr;
-  if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest &&
-      evidence.unresponsive_members.empty())
+  if (failed != nullptr && failed->type().effect == playbook::Effect::repairs_interest)
     return {"Subscribers may miss messages published on other servers.",
             "Resuming won't fix this. Reconnect the affected subscribers."};
   if (!evidence.lag.names.empty()) return describe_lag(state, evidence);
   return {};
 }
 
-}  // namespace
-
-std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence) {
+// Describes the impact that no fault explains.
+Lines describe_other_impact(const RunState& state, const ImpactEvidence& evidence) {
   const auto reason = evidence.reason;
-  if (reason == Reason::no_progress) return describe_slow_start(evidence);
   const bool has_failed =
       changed_the_cluster(state) &&
       (reason == Reason::step_failed || reason == Reason::recovery_failed ||
@@ -175,8 +207,13 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
   std::erase_if(certain.stalls, [](const auto& stall) {
     return stall.cause == cluster::Stall::Cause::no_messages;
   });
-  if (!certain.stalls.empty()) return describe_stalls(state, certain);
-  if (reason == Reason::failed_and_rolled_back && evidence.unresponsive_members.empty() &&
+  const bool is_explained = has_unavailable_server(evidence);
+  if (!certain.stalls.empty()) {
+    auto lines = describe_stalls(state, certain);
+    if (is_explained) lines.pop_back();  // the fault has the remedy
+    return lines;
+  }
+  if (reason == Reason::failed_and_rolled_back && evidence.faults.empty() &&
       (evidence.risks.empty() || canary::is_regression(evidence.risks.front())))
     return {"natsctl rolled back to the old version and sees no remaining application impact."};
 
@@ -184,14 +221,26 @@ std::vector<std::string> describe_impact(const RunState& state, const ImpactEvid
   if (auto lines = describe_possible_impact(state, evidence); !lines.empty()) return lines;
 
   // All other risks already describe their impact on applications.
-  if (!evidence.risks.empty() || evidence.reason == Reason::clients_missing) return {};
-  if (evidence.unresponsive_members.empty() && !evidence.stalls.empty())
+  if (!evidence.risks.empty() || !evidence.faults.empty() || reason == Reason::clients_missing)
+    return {};
+  if (!evidence.stalls.empty())
     return {"All servers are responding, but " + evidence.stalls.front().what + "."};
-  if (evidence.unresponsive_members.empty())
-    return {"No application impact seen: all servers are responding and no stream is stalled."};
-  const auto silent = base::first_few(evidence.unresponsive_members, kMaxAffected);
-  return {"The cluster is running without " + silent + ".",
-          "Resuming or rolling back won't fix this. Start " + silent + " first."};
+  return {"No application impact seen: all servers are responding and no stream is stalled."};
+}
+
+}  // namespace
+
+std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence) {
+  const bool is_slow = evidence.reason == Reason::no_progress;
+  auto others = evidence;
+  if (is_slow)
+    std::erase_if(others.faults,
+                  [&](const auto& fault) { return fault.node == state.node_in_progress(); });
+  auto lines = describe_faults(state, others);
+  for (auto& line :
+       is_slow ? describe_slow_start(evidence) : describe_other_impact(state, evidence))
+    lines.push_back(std::move(line));
+  return lines;
 }
 
 findings::Findings note_split(const RunState& state, const gates::Lag& lag) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/diagnosis.h"
 #include "cluster/flow_watch.h"
 #include "findings/finding.h"
 #include "gates/recovery_watch.h"
@@ -16,14 +17,17 @@ struct ImpactEvidence {
   Reason reason = Reason::internal_error;
   std::vector<std::string> risks = {};  // risks that must be accepted to continue
   std::vector<cluster::Stall> stalls = {};
-  gates::Lag lag = {};  // replica lag at the last health gate
-  std::vector<std::string> unresponsive_members = {};
+  gates::Lag lag = {};                          // replica lag at the last health gate
+  std::vector<cluster::Diagnosis> faults = {};  // of members
+  cluster::Snapshot now = {};                   // for their symptoms
+  std::string kept_for_quorum = {};             // a failed server that was not reverted
   bool is_rollback_blocked = false;
 };
 
-// Returns two sentences: one describes the current impact on applications, and the other says
-// whether resuming or rolling back will fix the problem. If applications are unaffected, a failed
-// run gets one sentence to that effect, and any other run gets an empty list.
+// Returns the cause, the remedy and the symptoms of each fault. Any further impact on applications
+// follows in two sentences: one describes it, and the other says whether resuming or rolling back
+// will fix it. If there is neither, a failed run gets one sentence to that effect, and any other run
+// gets an empty list.
 std::vector<std::string> describe_impact(const RunState& state, const ImpactEvidence& evidence);
 
 // Returns an informational finding for each stream whose replicas on the old and new versions

@@ -2,13 +2,18 @@
 #include "run/incident.h"
 
 #include "actions/common/reconnects.h"
+#include "base/contains.h"
 #include "base/log.h"
 #include "base/redact.h"
 #include "canary/analysis.h"
+#include "clients/auth_callout.h"
+#include "clients/expected_clients.h"
 #include "cluster/diagnosis.h"
-#include "cluster/store_recovery.h"
 #include "gates/unhealthy_assets.h"
+#include "net/dialer.h"
 #include "platform/platform.h"
+#include "playbook/maintenance.h"
+#include "playbook/reload.h"
 #include "run/next_steps.h"
 
 #include <algorithm>
@@ -17,8 +22,11 @@ namespace run {
 
 namespace {
 
+using playbook::Step;
+using Faults = std::vector<cluster::Diagnosis>;
+
 // A rollback restores only the version, so it cannot fix a problem caused by a config edit.
-bool can_undo_regression(const Execution& run) {
+bool can_undo_regression(const Execution& run, const Faults& faults) {
   const auto& state = run.state();
   // Known defects of the old version do not block a rollback: the cluster had them before the run.
   const auto is_known_defect = [](const auto& finding) {
@@ -26,8 +34,9 @@ bool can_undo_regression(const Execution& run) {
   };
   return !keeps_release(state.steps) && !state.predecessor &&
          !actions::may_apply_config_edits(state.steps, state.findings) &&
-         run.unresponsive_members().empty() && !run.is_rollback_blocked() &&
-         std::ranges::all_of(run.find_rollback_obstacles(), is_known_defect);
+         std::ranges::none_of(faults, &cluster::Diagnosis::is_unavailable) &&
+         !run.is_rollback_blocked() &&
+         std::ranges::all_of(run.find_rollback_obstacles(faults), is_known_defect);
 }
 
 // Returns whether the only changed server can be rolled back. Returns false if another server ran
@@ -35,13 +44,13 @@ bool can_undo_regression(const Execution& run) {
 bool can_roll_back_first_server(const Execution& run, const cluster::Snapshot& now) {
   const auto& state = run.state();
   const auto nodes = nodes_to_roll_back(state, now);
-  if (nodes.size() != 1 || !run.unresponsive_members().empty()) return false;
+  if (nodes.size() != 1) return false;
   const auto is_upgraded_too = [&](const plan::Node& other) {
     return other.name != nodes.front() && state.version_before(other.name) == state.release;
   };
   if (std::ranges::any_of(run.context.plan.nodes, is_upgraded_too)) return false;
   const auto seen = run.context.observe(state, nodes.front());
-  return seen && seen->blocker.empty();
+  return seen && seen->has_started && seen->blocker.empty();
 }
 
 // Returns the server that was asked to start and has not passed its health gate, if any.
@@ -71,9 +80,10 @@ bool is_waiting_for_pod(const Execution& run) {
 }
 
 StoreState find_store_state(const RunState& state, const cluster::Snapshot& now) {
-  if (std::ranges::any_of(
-          now.nodes, [](const auto& node) { return cluster::is_recovering_store(node.second); }))
-    return StoreState::recovering;
+  const auto is_recovering = [&](const auto& node) {
+    return cluster::diagnose(now, node.first).health == cluster::Health::recovering;
+  };
+  if (std::ranges::any_of(now.nodes, is_recovering)) return StoreState::recovering;
   const auto node = find_starting_server(state);
   const bool has_store = state.before.contains(node) && state.before.at(node).has_jetstream;
   return has_store && is_silent(node, now) ? StoreState::unknown : StoreState::ready;
@@ -86,33 +96,120 @@ bool is_any_catching_up(const plan::Plan& plan, const cluster::Snapshot& now) {
   });
 }
 
+// A crashed server with the change is evidence rather than a faulty peer. A reload of several
+// servers at once has no peers among them.
+bool has_faulty_peer(const RunState& state, const Step& step, const Faults& faults) {
+  auto own = playbook::nodes_of_step(step);
+  if (step.type().effect != playbook::Effect::reloads_config) own = {step.node};
+  return std::ranges::any_of(faults, [&](const cluster::Diagnosis& fault) {
+    return fault.is_unavailable() && !base::contains(own, fault.node) &&
+           !state.crashed.contains(fault.node);
+  });
+}
+
+StepState find_step_state(const Execution& run, const Step& step, const base::Error& failure) {
+  const auto& state = run.state();
+  const auto& type = step.type();
+  const bool has_changes = changed_the_cluster(state);
+  if (!find_lost_tunnel(run, step).empty()) return StepState::untouchable;
+  if (type.ends_run_on_failure() || (type.needs_leases() && !type.changes() && !has_changes))
+    return StepState::all_or_nothing;
+
+  const bool is_pending = failure.code == base::ErrorCode::inconclusive;
+  const bool reloads = type.effect == playbook::Effect::reloads_config;
+  // A failed best-effort step has no impact (I29), and a reload in progress may yet succeed (I34).
+  const bool has_undone_itself =
+      type.is_best_effort() && !failure.risks.empty() && !is_crash(failure) && has_changes;
+  if (has_undone_itself || step.action == playbook::kMaintainHost || (reloads && is_pending))
+    return StepState::untouchable;
+  // A server whose start is still pending may look stopped.
+  return reloads || is_pending ? StepState::applied : StepState::revertible;
+}
+
+// A rollback would disconnect clients again, which does not help those that are missing.
+bool can_roll_back(const Execution& run, const std::string& risk) {
+  return !keeps_release(run.state().steps) && changed_the_cluster(run.state()) &&
+         risk != clients::kMissingClients.id && risk != clients::kAuthCallout.id &&
+         find_external_change(run).empty();
+}
+
+// Returns whether a revert would stop a running server that a Raft group needs (I38).
+bool is_needed_for_quorum(Execution& run,
+                          const Step& step,
+                          const cluster::Snapshot& now,
+                          bool is_any_peer_faulty) {
+  if (!step.is_of_member()) return false;
+  const auto seen = run.context.observe(run.state(), step.node);
+  if (!seen || seen->server == actions::ServerState::down ||
+      seen->server == actions::ServerState::previous ||
+      next_move(run.state().phase_of(step.node), *seen, Intent::recover) != Move::recover)
+    return false;
+  const auto own = cluster::diagnose(now, step.node);
+  if (own.is_out_of_service()) return false;
+  // The replicas of a silent server are unknown.
+  if (own.health == cluster::Health::not_responding) return is_any_peer_faulty;
+  return !run.steps.wait_for_quorum_without_node(step, run.options.immediate);
+}
+
 }  // namespace
 
-Response decide_response(Execution& run, const base::Error& failure, MayWait may_wait) {
+base::Result<Response> decide_response(Execution& run,
+                                       const Step& step,
+                                       const base::Error& failure,
+                                       MayWait may_wait) {
   const auto& plan = run.context.plan;
+  const auto& state = run.state();
   const auto now = run.context.poller.fetch();
-  Incident incident{.evidence = run.steps.evidence(),
-                    .store = find_store_state(run.state(), now),
-                    .is_rollback_requested = plan.policy.on_failure == plan::OnFailure::rollback ||
-                                             run.state().request == ControlRequest::abort};
-
+  const auto faults = TRY(run.exits.diagnose(now));
   const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
+  Incident incident{.evidence = run.steps.evidence(),
+                    .store = find_store_state(state, now),
+                    .is_rollback_requested = plan.policy.on_failure == plan::OnFailure::rollback ||
+                                             state.request == ControlRequest::abort,
+                    .can_roll_back = can_roll_back(run, risk),
+                    .step = find_step_state(run, step, failure),
+                    .has_faulty_peer = has_faulty_peer(state, step, faults)};
+
+  const bool is_recovering =
+      failure.code == base::ErrorCode::timeout &&
+      (incident.store == StoreState::recovering || is_any_catching_up(plan, now));
   if (risk == canary::kInconclusive.id) {
     incident.evidence = Evidence::inconclusive;
   } else if (canary::is_regression(risk)) {
     incident.evidence = Evidence::regression;
-    incident.is_rollback_safe = can_undo_regression(run);
+    incident.is_rollback_safe = can_undo_regression(run, faults);
   } else if (incident.evidence == Evidence::cannot_rejoin) {
     incident.is_rollback_safe = can_roll_back_first_server(run, now);
-  } else if (may_wait == MayWait::yes && failure.code == base::ErrorCode::timeout &&
-             (incident.store == StoreState::recovering || is_any_catching_up(plan, now))) {
-    incident.evidence = Evidence::recovering;
+  } else if (incident.evidence == Evidence::none && !run.exits.check_no_crash()) {
+    const bool is_own = state.crashed.contains(step.node) && !is_changed(state.phase_of(step.node));
+    incident.evidence = is_own ? Evidence::exited : Evidence::crashed;
+  } else if (incident.evidence == Evidence::none && may_wait == MayWait::yes &&
+             (is_recovering || incident.has_faulty_peer ||
+              state.exits.size() > run.handled_exits)) {
+    incident.evidence = Evidence::disturbed;
   }
+  if (intent_of(response_to(incident)) == Intent::recover)
+    incident.is_needed_for_quorum = is_needed_for_quorum(run, step, now, incident.has_faulty_peer);
 
   base::log::info("decision: {}: {}",
                   describe_decision(incident),
                   base::redacted_output(failure.what.substr(0, failure.what.find('\n'))));
+  if (incident.is_needed_for_quorum) run.kept_for_quorum = step.node;
   return response_to(incident);
+}
+
+std::string find_lost_tunnel(const Execution& run, const Step& step) {
+  const auto tunnels = net::tunnel_status(run.context.plan.nodes);
+  const bool counts =
+      tunnels.is_used && changed_the_cluster(run.state()) && !step.type().maintains_host;
+  return counts ? tunnels.failure : "";
+}
+
+std::string find_external_change(const Execution& run) {
+  for (const auto& [node, executor] : run.context.executors) {
+    if (auto change = executor->find_external_change(); !change.empty()) return change;
+  }
+  return {};
 }
 
 Reason reason_to_pause(const Execution& run, const base::Error& failure) {

@@ -3,13 +3,11 @@
 
 #include "actions/common/reconnects.h"
 #include "base/contains.h"
-#include "clients/auth_callout.h"
 #include "clients/expected_clients.h"
 #include "cluster/snapshot_summary.h"
-#include "net/dialer.h"
 #include "plan/temp_node.h"
-#include "playbook/maintenance.h"
 #include "playbook/operation_type.h"
+#include "playbook/playbook.h"
 #include "run/control_request.h"
 #include "run/drift.h"
 #include "run/incident.h"
@@ -29,19 +27,46 @@ using base::ErrorCode;
 using base::Result;
 using playbook::Step;
 
-Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step, const Error& failure) {
+Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step,
+                                                     const Error& failure,
+                                                     base::nanoseconds took) {
   if (run_.leases.conflict()) return failure;
   if (failure.code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
   // Retry a step at most once. Never retry a gate, which has already waited until progress stopped,
   // or a command, which must not run twice.
   const bool may_wait = !run_.steps.has_gate_failed() && !step.type().is_opaque() &&
+                        step.action != playbook::kPreflight &&
+                        find_lost_tunnel(run_, step).empty() &&
                         repeated_steps_.insert(step.id).second;
-  const auto response = decide_response(run_, failure, may_wait ? MayWait::yes : MayWait::no);
-  if (response != Response::wait) return EarlyOutcome(TRY(stop_after(step, failure, response)));
+  const auto response =
+      TRY(decide_response(run_, step, failure, may_wait ? MayWait::yes : MayWait::no));
+  if (response == Response::wait) return wait_for_cluster(step, took);
 
+  // After a crash, other errors are only its symptoms.
+  const auto no_crash = run_.exits.check_no_crash();
+  const bool is_symptom = !no_crash && run_.steps.evidence() == Evidence::none;
+  return EarlyOutcome(TRY(stop_after(step, is_symptom ? no_crash.error() : failure, response)));
+}
+
+// If the step's own server has exited before its change was complete, its turn begins again.
+Result<EarlyOutcome> IncidentHandler::wait_for_cluster(const Step& step, base::nanoseconds took) {
+  const auto& exits = run_.state().exits;
+  const auto first_new = exits.begin() + static_cast<std::ptrdiff_t>(run_.handled_exits);
+  const bool has_own_server_exited =
+      std::any_of(first_new, exits.end(), [&](const auto& one) { return one.first == step.node; });
+  if (has_own_server_exited) {
+    if (auto early = TRY(settle_node(run_, step.node, Intent::pause, step.node + " has exited")))
+      return early;
+  }
+
+  // Progress extends the wait, so even a step that has timed out gets a moment to see any.
+  const auto timeout = run_.context.plan.policy.gates.timeout;
   const bool is_at_safe_point = run_.state().node_in_progress().empty();
   const auto recovered = run_.steps.wait_for_recovery(
-      step, is_at_safe_point ? run_.options.graceful : run_.options.immediate);
+      step,
+      std::max(timeout - took, std::min(timeout, gates::kPatience)),
+      is_at_safe_point ? run_.options.graceful : run_.options.immediate);
+  run_.handled_exits = exits.size();
   return recovered ? EarlyOutcome() : handle_failure(step, recovered.error());
 }
 
@@ -49,37 +74,22 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
                                             const Error& failure,
                                             Response response) {
   const auto& state = run_.state();
-  // Losing visibility is not evidence of impact (I23). The step stays incomplete, as after Ctrl-C.
-  if (const auto tunnels = net::tunnel_status(run_.context.plan.nodes);
-      tunnels.is_used && !tunnels.failure.empty() && changed_the_cluster(state) &&
-      !step.type().maintains_host) {
-    return Outcome::paused(
-        Reason::connection_lost,
-        fmt::format("the tunnel was lost during step {}: {}", step.id, tunnels.failure));
+  const auto& type = step.type();
+  // The step stays incomplete, as after Ctrl-C.
+  if (const auto tunnel = find_lost_tunnel(run_, step);
+      response == Response::pause && !tunnel.empty()) {
+    return Outcome::paused(Reason::connection_lost,
+                           fmt::format("the tunnel was lost during step {}: {}", step.id, tunnel));
   }
 
   TRY(run_.record_failure(step, failure));
-  const auto& type = step.type();
-  if (type.needs_leases() && !type.changes() && !changed_the_cluster(state))
-    return Outcome::finished(Reason::step_failed, failure.what).unless_accepted(failure.risks);
-  if (type.ends_run_on_failure()) {
+  if (response == Response::pause) return pause_or_roll_back(failure, response);
+  if (response == Response::abort) {
     TRY(undo_effects());
-    const auto reason = failure.code == ErrorCode::refused ? Reason::findings : Reason::step_failed;
-    return Outcome::finished(reason, failure.what).unless_accepted(failure.risks);
+    const bool is_refusal = type.ends_run_on_failure() && failure.code == ErrorCode::refused;
+    return Outcome::finished(is_refusal ? Reason::findings : Reason::step_failed, failure.what)
+        .unless_accepted(failure.risks);
   }
-
-  // A failed best-effort step has no impact, so it does not justify a recovery or a rollback (I29).
-  if (type.is_best_effort() && !failure.risks.empty() && changed_the_cluster(state))
-    return Outcome::paused(Reason::step_failed, failure.what).unless_accepted(failure.risks);
-  // A reload that is still in progress may yet succeed (I34).
-  const bool is_reload_undecided =
-      type.effect == playbook::Effect::reloads_config &&
-      (response == Response::pause || failure.code == ErrorCode::inconclusive);
-  if (step.action == playbook::kMaintainHost || is_reload_undecided)
-    return Outcome::paused(Reason::step_failed, failure.what);
-  // A server whose start is still pending may look stopped.
-  if (response == Response::pause && failure.code == ErrorCode::inconclusive)
-    return pause_or_roll_back(failure, response);
 
   const auto cause = fmt::format("{} failed: {}", step.id, failure.what);
   if (step.is_of_member()) {
@@ -91,9 +101,9 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
     TRY(undo_effects());  // remove the new server, which failed to join
   }
 
-  const bool loads_config =
-      type.effect == playbook::Effect::reloads_config || type.restarts_member();
-  if (loads_config && playbook::operation_of(state.steps).ends_on_failure &&
+  // A config that had to be reverted cannot be resumed.
+  if (response == Response::revert && playbook::operation_of(state.steps).ends_on_failure &&
+      (type.effect == playbook::Effect::reloads_config || type.restarts_member()) &&
       state.node_in_progress().empty()) {
     TRY(undo_effects());
     return Outcome::finished(Reason::step_failed, failure.what).unless_accepted(failure.risks);
@@ -104,7 +114,7 @@ Result<Outcome> IncidentHandler::stop_after(const Step& step,
 Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Response response) {
   const auto& state = run_.state();
   const auto& cause = failure.what;
-  if (!changed_the_cluster(state) && !state.has_recovered_node) {
+  if (!changed_the_cluster(state) && !state.has_recovered_node && state.crashed.empty()) {
     // If another run holds the lease, it may have stopped the server. Report the lock instead of
     // advising the operator to start the server.
     if (const auto status = run_.leases.read(); status && !status->obstacle.empty())
@@ -112,18 +122,18 @@ Result<Outcome> IncidentHandler::pause_or_roll_back(const Error& failure, Respon
     return Outcome::finished(Reason::not_ready, cause).unless_accepted(failure.risks);
   }
 
-  if (const auto change = find_external_change()) {
-    return Outcome::paused(
-        Reason::drift, cause.find(*change) == std::string::npos ? cause + "\n" + *change : cause);
+  if (response != Response::roll_back) {
+    if (const auto change = find_external_change(run_); !change.empty()) {
+      return Outcome::paused(
+          Reason::drift, cause.find(change) == std::string::npos ? cause + "\n" + change : cause);
+    }
+    const bool are_clients_missing =
+        !failure.risks.empty() &&
+        findings::id_of(failure.risks.front()) == clients::kMissingClients.id;
+    const auto reason =
+        are_clients_missing ? Reason::clients_missing : reason_to_pause(run_, failure);
+    return Outcome::paused(reason, cause).unless_accepted(failure.risks);
   }
-
-  // Pause if clients are missing, because a rollback would disconnect more of them.
-  const auto risk = failure.risks.empty() ? "" : findings::id_of(failure.risks.front());
-  if (risk == clients::kMissingClients.id)
-    return Outcome::paused(Reason::clients_missing, cause).unless_accepted(failure.risks);
-  if (response != Response::roll_back || keeps_release(state.steps) ||
-      risk == clients::kAuthCallout.id)
-    return Outcome::paused(reason_to_pause(run_, failure), cause).unless_accepted(failure.risks);
 
   if (auto early = TRY(roll_back_nodes(cause))) return *std::move(early);
   // Updates the counts for the summary, which may date from when a server was down.
@@ -148,8 +158,10 @@ Result<EarlyOutcome> IncidentHandler::resume() {
   if (!unanswered.empty()) TRY(run_.record_approval(unanswered, run_.options.user));
   TRY(run_.record_acceptances());
 
+  const auto now = run_.context.poller.fetch();
+  TRY(run_.exits.update(now));
   if (state.request != ControlRequest::abort) {
-    if (auto early = stop_on_drift(run_.context.poller.fetch())) return early;
+    if (auto early = stop_on_drift(now)) return early;
   }
   if (state.request) return EarlyOutcome(TRY(execute_request(*state.request)));
 
@@ -158,7 +170,9 @@ Result<EarlyOutcome> IncidentHandler::resume() {
   auto early = TRY(settle_nodes(Intent::abort, cause));
   if (!state.failed || (early && early->reason != Reason::step_failed)) return early;
   const Error failure(ErrorCode::io, cause);
-  return EarlyOutcome(TRY(pause_or_roll_back(failure, decide_response(run_, failure))));
+  const auto* step = state.find(*state.failed);
+  const auto response = TRY(decide_response(run_, step != nullptr ? *step : Step(), failure));
+  return EarlyOutcome(TRY(pause_or_roll_back(failure, response)));
 }
 
 // Settles the node in progress, and any changed node that has stopped responding since natsctl last
@@ -327,17 +341,11 @@ Result<EarlyOutcome> IncidentHandler::pause_if_requested() {
   return EarlyOutcome(Outcome::paused(Reason::paused, "rollback paused on request"));
 }
 
-std::optional<std::string> IncidentHandler::find_external_change() const {
-  for (const auto& [node, executor] : run_.context.executors) {
-    if (auto change = executor->find_external_change(); !change.empty()) return change;
-  }
-  return std::nullopt;
-}
-
 EarlyOutcome IncidentHandler::stop_on_drift(const cluster::Snapshot& now) const {
-  auto drift = find_external_change();
-  if (!drift && !run_.state().before.empty())
-    drift = find_drift(run_.context.plan, run_.state(), now);
+  if (auto change = find_external_change(run_); !change.empty())
+    return Outcome::paused(Reason::drift, std::move(change));
+  if (run_.state().before.empty()) return {};
+  const auto drift = find_drift(run_.context.plan, run_.state(), now);
   return drift ? Outcome::paused(Reason::drift, *drift) : EarlyOutcome();
 }
 

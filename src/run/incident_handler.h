@@ -17,9 +17,11 @@ class IncidentHandler {
   explicit IncidentHandler(Execution& run) : run_(run) {}
 
   // Carries out the response of the failure policy (failure_policy.h). Returns nullopt if it has
-  // waited for a recovering server, in which case the caller repeats the step. If a tunnel is down,
-  // only pauses the run.
-  base::Result<EarlyOutcome> handle_failure(const playbook::Step& step, const base::Error& failure);
+  // waited for the cluster to recover, in which case the caller continues with the remaining steps.
+  // `took` is the time for which the step has already waited.
+  base::Result<EarlyOutcome> handle_failure(const playbook::Step& step,
+                                            const base::Error& failure,
+                                            base::nanoseconds took = {});
 
   // Stops the run in response to a signal, the deadline or a control request.
   base::Result<Outcome> interrupt();
@@ -35,6 +37,7 @@ class IncidentHandler {
   EarlyOutcome stop_on_drift(const cluster::Snapshot& now) const;
 
  private:
+  base::Result<EarlyOutcome> wait_for_cluster(const playbook::Step& step, base::nanoseconds took);
   base::Result<Outcome> stop_after(const playbook::Step& step,
                                    const base::Error& failure,
                                    Response response);
@@ -48,7 +51,6 @@ class IncidentHandler {
   base::Result<void> record(const RequestReceived& received);
   EarlyOutcome take_lease();
   Outcome reject(Reason reason, std::string cause);
-  std::optional<std::string> find_external_change() const;
 
   Execution& run_;
   std::set<std::string> repeated_steps_;

@@ -23,7 +23,8 @@ enum class Intent {
 };
 
 constexpr Intent intent_of(Response response) {
-  return response == Response::pause ? Intent::pause : Intent::recover;
+  const bool reverts = response == Response::revert || response == Response::roll_back;
+  return reverts ? Intent::recover : Intent::pause;
 }
 
 struct Observation {

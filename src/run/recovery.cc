@@ -105,11 +105,10 @@ class Settlement {
       if (done.error().code == ErrorCode::canceled) return done.error();
 
       TRY(run_.record_failure(step, done.error()));
-      const auto response = decide_response(run_, done.error());
-      const bool is_start_pending =
-          response == Response::pause && done.error().code == ErrorCode::inconclusive;
-      if (auto early = is_start_pending ? EarlyOutcome() : TRY(settle(intent_of(response))))
-        return early;
+      if (const auto response = TRY(decide_response(run_, step, done.error()));
+          response != Response::pause) {
+        if (auto early = TRY(settle(intent_of(response)))) return early;
+      }
       const auto reason = reason_to_pause(run_, done.error());
       if (run_.state().request && reason != Reason::no_progress) break;
       return EarlyOutcome(Outcome::paused(reason, done.error().what));

@@ -114,6 +114,8 @@ std::string describe_node_state(const RunState& state, const std::string& node) 
     return "starting " + state.release;
   if (phase >= NodePhase::activated && !is_changed(phase)) return "partly changed";
   if (keeps_release(state.steps)) return is_changed(phase) ? "done" : "not changed";
+  if (const auto server = state.servers.find(node); server != state.servers.end())
+    return "on " + server->second.version;
   if (is_changed(phase)) return "on " + state.release;
   const auto version = state.version_before(node);
   return "on " + (version.empty() ? "the previous version" : version);

@@ -7,6 +7,7 @@
 #include "playbook/maintenance.h"
 #include "playbook/playbook.h"
 #include "playbook/reorder_nodes.h"
+#include "run/exit_watch.h"
 
 #include <algorithm>
 #include <utility>
@@ -83,6 +84,19 @@ struct Transition {
 
   void operator()(const ClusterSampled&) const {}
 
+  void operator()(const ServersObserved& observed) const {
+    for (const auto& [node, server] : observed.servers)
+      state.servers[node] = server;
+  }
+
+  void operator()(const ExitExpected&) const { state.servers.erase(event.node); }
+
+  void operator()(const ServerExited& exited) const {
+    state.servers.erase(event.node);
+    state.exits.emplace_back(event.node, exited);
+    if (exited.is_evidence_against_change()) state.crashed.insert(event.node);
+  }
+
   void operator()(const OrderChanged& changed) const {
     state.steps.list = playbook::apply_node_order(state.steps.list, changed.order);
   }
@@ -93,6 +107,8 @@ struct Transition {
 
   void operator()(const StepStarted& started) const {
     state.current = event.step;
+    for (const auto& node : std::exchange(state.crashed_before_pause, {}))
+      state.crashed.erase(node);
     // Each change needs a new approval, because a playbook may change a node in several passes.
     if (started.changes) state.approved.erase(event.node);
     const auto* step = state.find(event.step);
@@ -198,6 +214,7 @@ struct Transition {
     remember_losses(paused.ending);
     stop(Phase::paused, paused.ending);
     state.unanswered = std::move(node);
+    state.crashed_before_pause = state.crashed;
   }
 
   void operator()(const RunResumed& resumed) const {
@@ -344,6 +361,12 @@ std::string RunState::version_before(const std::string& node) const {
   return at == before.end() ? std::string() : at->second.version;
 }
 
+const ServerExited* RunState::last_exit_of(const std::string& node) const {
+  const auto last = std::find_if(
+      exits.rbegin(), exits.rend(), [&](const auto& exit) { return exit.first == node; });
+  return last == exits.rend() ? nullptr : &last->second;
+}
+
 std::string RunState::node_in_progress() const {
   std::string found;
   for (const auto& [node, its] : nodes) {
@@ -384,6 +407,11 @@ RunRecord record_of(const RunState& state) {
       !failed->type().adds_temp_node() && failed->action != "stage-release" &&
       (!failed->is_of_member() || failed->node == record.node_in_progress))
     record.failed_step = failed->id;
+  // A new run would not know about a crash (I37).
+  for (const auto& node : state.crashed) {
+    if (record.failed_step.empty() && !state.accepted.covers(kServerCrashed.id, node))
+      record.failed_step = playbook::step_id(node, playbook::kVerify);
+  }
   return record;
 }
 

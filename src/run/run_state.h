@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 // The state of a run, derived by replaying its events. Resume, recovery, views and reports all use
@@ -79,6 +80,14 @@ struct RunState {
   findings::Findings inconclusive = {};  // the open verdicts of the latest canary analysis
   findings::Acceptances accepted;
 
+  std::map<std::string, ServerProcess> servers;             // the watched ones, by node
+  std::vector<std::pair<std::string, ServerExited>> exits;  // with their nodes, oldest first
+  // The changed servers that have crashed since the operator last decided to continue (I37).
+  std::set<std::string> crashed;
+  // Those that the last pause reported. Resuming is the decision to continue despite their crashes,
+  // including any during the pause. It takes effect with the first step.
+  std::set<std::string> crashed_before_pause;
+
   std::set<std::string> done;              // completed step IDs, including the current recovery
   std::optional<std::string> current;      // the step in progress
   std::optional<std::string> failed;       // the last failed step, unless it has succeeded since
@@ -127,7 +136,8 @@ struct RunState {
   NodePhase phase_of(const std::string& node) const;
   bool has_steps_left(const std::string& node) const;
   bool has_temp_node() const;  // also true while the node is being added or removed
-  std::string version_before(const std::string& node) const;  // empty if unknown
+  std::string version_before(const std::string& node) const;        // empty if unknown
+  const ServerExited* last_exit_of(const std::string& node) const;  // nullptr if there is none
 };
 
 // Returns the summary of the run's progress that is stored in the cluster, so that the run can be

@@ -5,7 +5,6 @@
 #include "actions/common/reconnects.h"
 #include "actions/common/server.h"
 #include "base/contains.h"
-#include "base/first_few.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait.h"
@@ -62,16 +61,27 @@ ConsumerReport report_consumers(const RunnerContext& context) {
 
 // The summary must not suggest a rollback that would be refused. The full checks are slow, so they
 // run only after a failure.
-void preview_rollback(const Execution& run, Ending& ending) {
+void preview_rollback(const Execution& run,
+                      const std::vector<cluster::Diagnosis>& faults,
+                      Ending& ending) {
   ending.is_rollback_blocked = run.is_rollback_blocked();
   if (ending.is_rollback_blocked ||
       (ending.reason != Reason::step_failed && ending.reason != Reason::clients_missing &&
        ending.reason != Reason::application_errors))
     return;
-  for (const auto& obstacle : run.find_rollback_obstacles()) {
+  for (const auto& obstacle : run.find_rollback_obstacles(faults)) {
     ending.is_rollback_blocked |= obstacle.severity == findings::Severity::error;
     ending.rollback_risks.push_back(findings::entry_for(obstacle));
   }
+}
+
+std::vector<std::string> find_faulty_servers(const Execution& run,
+                                             const std::vector<cluster::Diagnosis>& faults) {
+  auto names = run.exits.check_no_crash() ? std::set<std::string>() : run.state().crashed;
+  for (const auto& fault : faults) {
+    if (fault.is_unavailable()) names.insert(fault.node);
+  }
+  return {names.begin(), names.end()};
 }
 
 }  // namespace
@@ -137,7 +147,9 @@ Result<Outcome> Runner::execute_steps() {
       if (run_.context.executors.contains(node.name)) members.push_back(node.name);
     }
     const platform::FactCacheScope look;
-    TRY(run_.record_baseline(run_.context.poller.fetch(cluster::Freshness::health()), members));
+    const auto now = run_.context.poller.fetch(cluster::Freshness::health());
+    TRY(run_.record_baseline(now, members));
+    TRY(run_.exits.update(now));
   }
 
   for (;;) {
@@ -167,13 +179,19 @@ Result<Outcome> Runner::execute_steps() {
       }
     }
 
-    if (const auto done = execute(step); !done) {
-      if (auto early = TRY(incidents_.handle_failure(step, done.error()))) return *std::move(early);
-      continue;
-    }
-    executed_.insert(step.id);
+    if (auto early = TRY(execute_or_handle_failure(step))) return *std::move(early);
     TRY(record_lost_messages());
   }
+}
+
+Result<EarlyOutcome> Runner::execute_or_handle_failure(const Step& step) {
+  const auto started = run_.context.clock.now();
+  const auto done = execute(step);
+  if (done && step.action == playbook::kVerify) verified_exits_ = state().exits.size();
+  if (!done)
+    return incidents_.handle_failure(step, done.error(), run_.context.clock.now() - started);
+  executed_.insert(step.id);
+  return EarlyOutcome();
 }
 
 // Returns whether the member's Pod was already recreated from the current template, for example by
@@ -325,18 +343,22 @@ Result<void> Runner::check_config(const std::string& node) const {
   return findings::refusal(found, context.plan.policy.accept);
 }
 
-// Repeats the final verification unless this process ran it, because an earlier result may be stale
-// (I14).
+// Repeats the final verification unless this process ran it and no server has exited since, because
+// an earlier result may be stale (I14).
 Result<EarlyOutcome> Runner::repeat_verification() {
   const auto& list = state().steps.list;
   const auto verify = std::find_if(list.rbegin(), list.rend(), [](const Step& step) {
     return step.action == playbook::kVerify;
   });
-  if (verify == list.rend() || executed_.contains(verify->id)) return EarlyOutcome();
-  const auto verified = execute(*verify);
-  if (verified) return EarlyOutcome();
-  if (auto early = TRY(incidents_.handle_failure(*verify, verified.error()))) return early;
-  return repeat_verification();
+  if (verify == list.rend()) return EarlyOutcome();
+  for (;;) {
+    TRY(run_.exits.diagnose(run_.context.poller.fetch(cluster::Freshness::health())));
+    if (executed_.contains(verify->id) && verified_exits_ == state().exits.size() &&
+        run_.exits.check_no_crash())
+      return EarlyOutcome();
+    executed_.erase(verify->id);
+    if (auto early = TRY(execute_or_handle_failure(*verify))) return early;
+  }
 }
 
 Result<void> Runner::record_lost_messages() {
@@ -355,21 +377,6 @@ std::optional<std::string> Runner::find_lost_messages() const {
       "{}, but the traffic probe lost {} before the run was resumed",
       state().verified,
       base::count_of(static_cast<std::size_t>(state().lost_messages), "confirmed message"));
-}
-
-// Reports unresponsive servers, whose failure the journal may not show. Skips the node in progress,
-// which may be starting.
-std::vector<std::string> Runner::describe_silent_servers(const Outcome& outcome) const {
-  constexpr std::size_t kMaxNames = 5;
-  auto names = run_.unresponsive_members();
-  std::erase(names, state().node_in_progress());
-  if (names.empty() || outcome.reason == Reason::succeeded || outcome.reason == Reason::locked ||
-      outcome.reason == Reason::connection_lost)
-    return {};
-  return {fmt::format("{} {} not responding. Start or repair {} before you continue.",
-                      base::first_few(names, kMaxNames),
-                      names.size() == 1 ? "is" : "are",
-                      names.size() == 1 ? "it" : "them")};
 }
 
 // Returns the manual follow-up tasks for the restarted members, without duplicates (I26).
@@ -396,7 +403,7 @@ std::vector<std::string> Runner::collect_follow_ups() const {
 
 // Removes what a finished run no longer needs. Returns what remains for the operator (I16).
 std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
-  auto left = describe_silent_servers(outcome);
+  std::vector<std::string> left;
   const bool has_shrunk = actions::has_shrunk(state().scaled);
   if (!outcome.is_final) {
     if (!state().scaled.empty())
@@ -498,7 +505,15 @@ Result<Outcome> Runner::final_outcome() {
 Result<Outcome> Runner::end(Outcome outcome) {
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
-  preview_rollback(run_, ending);
+  const auto now = run_.context.poller.latest();
+  // Another run may have stopped a server, and a lost connection says nothing about any.
+  const bool can_diagnose =
+      outcome.is_recorded && !run_.leases.conflict() && outcome.reason != Reason::locked &&
+      outcome.reason != Reason::connection_lost && outcome.reason != Reason::interrupted;
+  const auto faults =
+      can_diagnose ? TRY(run_.exits.diagnose(now)) : std::vector<cluster::Diagnosis>();
+  preview_rollback(run_, faults, ending);
+  ending.faulty_servers = find_faulty_servers(run_, faults);
 
   findings::Findings doubts;
   for (const auto& consumer : run_.context.flows->consumers_in_doubt())
@@ -513,7 +528,9 @@ Result<Outcome> Runner::end(Outcome outcome) {
                                      .risks = outcome.risks,
                                      .stalls = run_.context.flows->stalls(),
                                      .lag = run_.steps.lag(),
-                                     .unresponsive_members = run_.unresponsive_members(),
+                                     .faults = faults,
+                                     .now = now,
+                                     .kept_for_quorum = run_.kept_for_quorum,
                                      .is_rollback_blocked = ending.is_rollback_blocked});
     ending.left = tidy_up(outcome);
     std::ranges::move(collect_follow_ups(), std::back_inserter(ending.left));

@@ -19,6 +19,7 @@ namespace run {
 //   - Between two nodes, the run waits for any required approval or hold release (go_ahead.h).
 //   - If a step fails after its node's changes have started, the node is recovered. Then the run
 //     pauses, or rolls back all nodes if the plan requires it (policy.on_failure).
+//   - After a crash of a changed server, no further server is changed (exit_watch.h).
 //   - A run that another run has taken over makes no further changes (leases.h).
 //   - If a check or a hook fails after its node has been fully changed, the node is not reverted.
 //   - The temporary node's files are removed when the run has finished.
@@ -55,6 +56,7 @@ class Runner {
   base::Result<EarlyOutcome> stop_if_requested();
   bool has_current_template(const std::string& node, const cluster::Snapshot& now) const;
   base::Result<bool> update_node_order(const playbook::Step& next);
+  base::Result<EarlyOutcome> execute_or_handle_failure(const playbook::Step& step);
   base::Result<void> execute(const playbook::Step& step);
   base::Result<void> prepare_change(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> renew_baseline(const playbook::Step& step);
@@ -64,7 +66,6 @@ class Runner {
   base::Result<void> record_lost_messages();
   std::optional<std::string> find_lost_messages() const;
   std::vector<std::string> collect_follow_ups() const;
-  std::vector<std::string> describe_silent_servers(const Outcome& outcome) const;
   std::vector<std::string> tidy_up(const Outcome& outcome);
   EarlyOutcome finish_changes();
   base::Result<Outcome> final_outcome();
@@ -75,6 +76,7 @@ class Runner {
   // The steps executed by this process, as opposed to an earlier process that worked on the same
   // run.
   std::set<std::string> executed_;
+  std::size_t verified_exits_ = 0;  // the number of RunState::exits at the last verification
 };
 
 }  // namespace run

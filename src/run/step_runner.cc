@@ -110,44 +110,51 @@ Result<const actions::Action*> StepRunner::find_action(const playbook::Step& ste
 
 actions::Context StepRunner::action_context(const playbook::Step& step,
                                             const std::stop_token& stop) {
-  return {
-      .plan = context_.plan,
-      .step = step,
-      .before = recorder_.state().before,
-      .executors = context_.executors,
-      .poller = context_.poller,
-      .clock = context_.clock,
-      .stop = stop,
-      .run_id = recorder_.run(),
-      .temp_node_expected = recorder_.state().has_temp_node(),
-      .has_node_failed = recorder_.state().phase_of(step.node) == NodePhase::recovering,
-      .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
-      .report_conditions = [this, &step](const auto& results) { report_conditions(step, results); },
-      .record_findings =
-          [this, &step](const findings::Findings& found) {
-            if (found.empty()) return;
-            const auto recorded = recorder_.record(
-                {.step = step.id, .node = step.node, .data = FindingsRecorded{found}});
-            if (!recorded) base::log::warn("{}", recorded.error().what);
+  return {.plan = context_.plan,
+          .step = step,
+          .before = recorder_.state().before,
+          .executors = context_.executors,
+          .poller = context_.poller,
+          .clock = context_.clock,
+          .stop = stop,
+          .run_id = recorder_.run(),
+          .temp_node_expected = recorder_.state().has_temp_node(),
+          .has_node_failed = recorder_.state().phase_of(step.node) == NodePhase::recovering,
+          .add_note = [this](const std::string& note) { attempt_.notes.push_back(note); },
+          .report_conditions =
+              [this, &step](const auto& results) {
+                report_conditions(step, results, gates::main_cause(results).text);
+              },
+          .record_findings =
+              [this, &step](const findings::Findings& found) {
+                if (found.empty()) return;
+                const auto recorded = recorder_.record(
+                    {.step = step.id, .node = step.node, .data = FindingsRecorded{found}});
+                if (!recorded) base::log::warn("{}", recorded.error().what);
+              },
+          .wait_until_safe_to_stop =
+              [this, &step, stop] { return wait_until_safe_to_stop(step, stop); },
+          .expect_exit = [this](const std::string& node) { return exits_.expect_exit(node); },
+          .on_evidence =
+              [this, &step] {
+                if (applies_change(step)) attempt_.evidence = Evidence::change_rejected;
+              },
+          .steps = &recorder_.state().steps,
+          .run_directory = recorder_.directory(),
+          .scaled = recorder_.state().scaled,
+          .record_scaled = [this, &step](const actions::ScaledGroups& scaled) -> Result<void> {
+            TRY(recorder_.record({.data = ReplicasRecorded{scaled}}));
+            return guard_.before_effect(step);
           },
-      .wait_until_safe_to_stop =
-          [this, &step, stop] { return wait_until_safe_to_stop(step, stop); },
-      .steps = &recorder_.state().steps,
-      .run_directory = recorder_.directory(),
-      .scaled = recorder_.state().scaled,
-      .record_scaled = [this, &step](const actions::ScaledGroups& scaled) -> Result<void> {
-        TRY(recorder_.record({.data = ReplicasRecorded{scaled}}));
-        return guard_.before_effect(step);
-      },
-      .found = &recorder_.state().findings,
-      .canary = context_.canary,
-      .record_eviction_safety =
-          [this, &step](bool is_safe, const std::string& text) {
-            return recorder_.record({.step = step.id,
-                                     .node = step.node,
-                                     .text = text,
-                                     .data = EvictionSafetyChanged{is_safe}});
-          }};
+          .found = &recorder_.state().findings,
+          .canary = context_.canary,
+          .record_eviction_safety =
+              [this, &step](bool is_safe, const std::string& text) {
+                return recorder_.record({.step = step.id,
+                                         .node = step.node,
+                                         .text = text,
+                                         .data = EvictionSafetyChanged{is_safe}});
+              }};
 }
 
 void StepRunner::report_progress(const playbook::Step& step,
@@ -173,8 +180,8 @@ void StepRunner::report_progress(const playbook::Step& step,
 }
 
 void StepRunner::report_conditions(const playbook::Step& step,
-                                   const std::vector<gates::ConditionResult>& results) {
-  const auto cause = gates::main_cause(results).text;
+                                   const std::vector<gates::ConditionResult>& results,
+                                   const std::string& cause) {
   attempt_.last_wait = {
       .step = step.id, .node = step.node, .text = cause, .data = make_waiting_event(results)};
   report_progress(step,
@@ -182,13 +189,27 @@ void StepRunner::report_conditions(const playbook::Step& step,
                   *attempt_.last_wait.as<StepWaiting>());
 }
 
-Evidence StepRunner::evidence_of_action(const playbook::Step& step, const Error& failure) const {
-  if (!applies_change(step) || attempt_.has_gate_failed || failure.code == ErrorCode::timeout ||
-      failure.code == ErrorCode::inconclusive || failure.code == ErrorCode::canceled)
-    return Evidence::none;
-  const auto runs = attempt_.started ? context_.executors.at(step.node)->runs(*attempt_.started)
-                                     : Result<bool>(true);
-  return runs && !*runs ? Evidence::exited : Evidence::change_rejected;
+// Finds out whether the step has failed because the server that it started has exited. If so, adds
+// the exit status to `failure`. An eviction, a reboot or an operator's restart is no evidence.
+Result<void> StepRunner::check_started_server(const playbook::Step& step, Error& failure) {
+  if (!step.type().restarts_member() || attempt_.evidence == Evidence::none || !attempt_.started)
+    return {};
+  if (const auto runs = context_.executors.at(step.node)->runs(*attempt_.started); !runs || *runs)
+    return {};
+  const auto exit =
+      TRY(exits_.record_exit_of_started(step.node, *attempt_.started, !step.is_undo()));
+  const bool is_evidence =
+      ServerExited{.exit = exit, .was_changed = true}.is_evidence_against_change();
+  attempt_.evidence = is_evidence ? Evidence::exited : Evidence::none;
+  if (!exit.status.empty())
+    failure.what.insert(std::min(failure.what.find(';'), failure.what.size()),
+                        " (" + exit.status + ")");
+  return {};
+}
+
+Result<void> StepRunner::check_no_crash(const playbook::Step& step) {
+  TRY(exits_.update(context_.poller.latest()));
+  return step.is_undo() ? Result<void>() : exits_.check_no_crash();
 }
 
 Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token& stop) {
@@ -204,7 +225,6 @@ Result<void> StepRunner::apply(const playbook::Step& step, const std::stop_token
     auto applied = action->apply(context);
     attempt_.verdict = std::move(context.verdict);
     attempt_.started = context.started;
-    if (!applied) attempt_.evidence = evidence_of_action(step, applied.error());
     return applied;
   }
   return {};
@@ -227,6 +247,7 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
     }
     const auto runs = running ? executor->runs(*running) : Result<bool>(false);
     if (!runs || *runs) return std::string();
+    attempt_.started = running;
     attempt_.start_failed = true;
     attempt_.evidence = Evidence::exited;
     return "the server exited" +
@@ -244,19 +265,25 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
 
   lag_ = {};
   gates::RecoveryWatch recovery;
-  const auto on_results = [&, restarted = last_restarted(state)](const auto& results) {
+  const auto on_results = [&, restarted = last_restarted(state)](const auto& results,
+                                                                 const std::string& cause) {
     const bool is_met = gates::all_met(results);
     // Prefer the recovery progress. Unmet conditions are only symptoms, often on other servers.
     if (auto progress = recovery.describe(); !is_met && !progress.empty()) {
       report_progress(step, std::move(progress));
     } else {
-      report_conditions(step, results);
+      report_conditions(step, results, cause);
     }
     lag_ = recovery.lag_of(restarted);
     if (is_met || continues_through_split(plan)) lag_ = {};
   };
 
+  // A server that has been restarted gets its verdict even if another one has crashed.
+  const bool follows_restart = step.type().restarts_member() && find_failure;
+  Result<void> no_crash;
   const auto find_any_failure = [&, started = context_.clock.now()] {
+    if (const auto checked = check_no_crash(step); !checked && !follows_restart)
+      return (no_crash = checked).error().what;
     const auto tunnels = net::tunnel_status(context_.plan.nodes);
     if (tunnels.is_lost() && context_.clock.now() - started >= net::TunnelStatus::kPatience)
       return tunnels.failure;
@@ -279,6 +306,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
 
   attempt_.has_gate_failed = !passed;
   platform::invalidate_cached_facts();
+  TRY(no_crash);
   if (passed || passed.error().code != ErrorCode::timeout || !lag_.cannot_rejoin()) return passed;
   return Error(ErrorCode::timeout, lag_.describe());
 }
@@ -341,14 +369,30 @@ Result<void> StepRunner::wait_for_other_nodes(const playbook::Step& step,
   return wait_at_gate(check, stop);
 }
 
+Result<void> StepRunner::wait_for_quorum_without_node(const playbook::Step& step,
+                                                      const std::stop_token& stop) {
+  playbook::Step check{.id = step.id, .action = "wait", .node = step.node};
+  check.gate = {.name = "quorum",
+                .conditions = {gates::kQuorumConditions.begin(), gates::kQuorumConditions.end()},
+                .stable_for = {},
+                .timeout = std::min(gates::kPatience, context_.plan.policy.gates.timeout)};
+  return context_.wait_at_gate({.plan = context_.plan,
+                                .step = check,
+                                .before = recorder_.state().before,
+                                .stop = stop,
+                                .on_results = [&](const auto&, const std::string& cause) {
+                                  if (!cause.empty()) report_progress(step, cause);
+                                }});
+}
+
 Result<void> StepRunner::wait_for_recovery(const playbook::Step& step,
+                                           base::nanoseconds timeout,
                                            const std::stop_token& stop) {
-  auto check = step;
-  check.node.clear();
+  playbook::Step check{.id = step.id, .action = "wait", .node = {}, .args = step.args};
   check.gate = {.name = "recovered",
                 .conditions = {"healthz-ok"},
-                .stable_for = {},
-                .timeout = context_.plan.policy.gates.timeout};
+                .stable_for = context_.plan.policy.gates.stable_for,
+                .timeout = timeout};
   return wait_at_gate(check, stop);
 }
 
@@ -372,12 +416,13 @@ Result<void> StepRunner::wait_for_ready_peers(const playbook::Step& step,
 }
 
 // Repeats the gates that the node's earlier steps passed, such as safe-to-stop, because draining
-// may have taken a long time. Skipped when recovering a failed node, which must not wait for other
-// nodes.
+// may have taken a long time. Skipped when recovering a failed node, whose quorum check is part of
+// that decision (incident.h).
 Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
                                                  const std::stop_token& stop) {
   const auto& state = recorder_.state();
-  if (step.is_undo() && state.phase_of(step.node) != NodePhase::rolling_back) return {};
+  if (step.is_undo() && state.phase_of(step.node) != NodePhase::rolling_back)
+    return exits_.expect_exit(step.node);
 
   auto check = step;
   check.gate = {.name = kOtherNodesHealthy,
@@ -402,9 +447,11 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
   }
 
   auto passed = wait_at_gate(check, stop);
+  if (passed) passed = check_no_crash(step);
   if (!passed) return std::move(passed).error().in(step.node + " was not stopped");
   TRY(record_data_at_stop(step.node));
-  return guard_.before_effect(step);
+  TRY(guard_.before_effect(step));
+  return exits_.expect_exit(step.node);
 }
 
 // Records the JetStream state before a stop, using the poll that passed the last gate.
@@ -430,8 +477,11 @@ Result<void> StepRunner::apply_and_wait(const playbook::Step& step, const std::s
   if (!applied) platform::invalidate_cached_facts();
   // Executors report a process that they could not run as an I/O error.
   attempt_.start_failed = !applied && applied.error().code == ErrorCode::io;
-  TRY(applied);
-  return wait_at_own_gate(step, stop);
+  if (applied) applied = wait_at_own_gate(step, stop);
+  if (applied) return {};
+  auto failure = std::move(applied).error();
+  TRY(check_started_server(step, failure));
+  return failure;
 }
 
 // Ends the wait early if the started server exits, or if the action finds why the gate cannot pass.
@@ -450,7 +500,8 @@ Result<void> StepRunner::wait_at_own_gate(const playbook::Step& step, const std:
     return find_exit ? find_exit() : std::string();
   });
   if (!diagnosis) return diagnosis;
-  if (!passed && passed.error().code == ErrorCode::refused && applies_change(step))
+  if (!passed && passed.error().code == ErrorCode::refused && applies_change(step) &&
+      !is_crash(passed.error()))
     attempt_.evidence = Evidence::failed_health_check;
   return passed;
 }
@@ -471,12 +522,15 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   auto done = apply_and_wait(step, stop);
   if (!done && attempt_.start_failed && step.type().restarts_member() && !step.is_undo()) {
     report_progress(step, done.error().what + "; retrying the start");
+    const bool is_recorded = attempt_.started.has_value();
     done = apply_and_wait(step, stop);
+    if (done && !is_recorded) TRY(exits_.record_exit_of_started(step.node, {}, true));
   }
 
   // If the step's commands were canceled, its result is unreliable. Report the cancellation
   // instead.
   if (const auto running = base::check_canceled(); !running) done = running;
+  TRY(exits_.end_step());
   if (!done) {
     // Record the last poll: the error has only the main cause, and progress events are
     // rate-limited.

@@ -3,6 +3,7 @@
 
 #include "actions/common/best_effort.h"
 #include "gates/recovery_watch.h"
+#include "run/exit_watch.h"
 #include "run/failure_policy.h"
 #include "run/recorder.h"
 #include "run/runner_context.h"
@@ -24,7 +25,8 @@ namespace run {
 // The intent is synced to disk before the change. A skipped step still waits at its gate, which
 // verifies the change after a crash. If a newly started server exits during the gate, the start is
 // retried once. After a second exit, the step fails immediately with the server's last log lines.
-// Until the next restart, every gate fails if that server cannot rejoin its Raft groups.
+// Until the next restart, every gate fails if that server cannot rejoin its Raft groups. If a changed
+// server has crashed, every gate fails but that of a restart or of a revert.
 class StepRunner {
  public:
   struct Guard {
@@ -35,8 +37,8 @@ class StepRunner {
     std::optional<base::Time> deadline = {};                   // the run's deadline
   };
 
-  StepRunner(RunnerContext& context, Recorder& recorder, Guard guard)
-      : context_(context), recorder_(recorder), guard_(std::move(guard)) {}
+  StepRunner(RunnerContext& context, Recorder& recorder, ExitWatch& exits, Guard guard)
+      : context_(context), recorder_(recorder), exits_(exits), guard_(std::move(guard)) {}
 
   // Executes the step. On failure the step remains started but unfinished, and the caller decides
   // how to proceed. Canceled by `stop`. Also fails if the journal cannot be written.
@@ -52,8 +54,15 @@ class StepRunner {
                                           base::nanoseconds stable_for,
                                           const std::stop_token& stop);
 
-  // Waits until no server is recovering or catching up, for as long as there is progress.
-  base::Result<void> wait_for_recovery(const playbook::Step& step, const std::stop_token& stop);
+  // Waits until every server is healthy. Gives up after `timeout` without progress.
+  base::Result<void> wait_for_recovery(const playbook::Step& step,
+                                       base::nanoseconds timeout,
+                                       const std::stop_token& stop);
+
+  // Waits briefly until every Raft group would keep its quorum without the step's server. Does not
+  // affect evidence() and lag().
+  base::Result<void> wait_for_quorum_without_node(const playbook::Step& step,
+                                                  const std::stop_token& stop);
 
   // Moves the leadership of consumers that stalled after a leader change back to their previous
   // leaders. Best effort (invariant I29). `step` is the upcoming step.
@@ -78,12 +87,16 @@ class StepRunner {
 
   bool has_gate_failed() const { return attempt_.has_gate_failed; }
 
+  // Forgets the latest failure. Called before the checks that precede a step.
+  void begin_attempt() { attempt_ = {}; }
+
   // Records in the journal what the step is waiting for. Frequent updates are rate-limited.
   void report_progress(const playbook::Step& step, std::string text, StepWaiting waiting = {});
 
  private:
   void report_conditions(const playbook::Step& step,
-                         const std::vector<gates::ConditionResult>& results);
+                         const std::vector<gates::ConditionResult>& results,
+                         const std::string& cause);
 
   // Information collected during one attempt at the current step.
   struct Attempt {
@@ -99,7 +112,8 @@ class StepRunner {
   base::Result<const actions::Action*> find_action(const playbook::Step& step) const;
   actions::Context action_context(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> apply_and_wait(const playbook::Step& step, const std::stop_token& stop);
-  Evidence evidence_of_action(const playbook::Step& step, const base::Error& failure) const;
+  base::Result<void> check_started_server(const playbook::Step& step, base::Error& failure);
+  base::Result<void> check_no_crash(const playbook::Step& step);
   base::Error with_notes(base::Error error) const;
   base::Result<void> apply(const playbook::Step& step, const std::stop_token& stop);
   base::Result<void> wait_at_gate(const playbook::Step& step,
@@ -114,6 +128,7 @@ class StepRunner {
 
   RunnerContext& context_;
   Recorder& recorder_;
+  ExitWatch& exits_;
   const Guard guard_;
   Attempt attempt_;
   gates::Lag lag_;

@@ -144,10 +144,13 @@ std::string abbreviate_home(const run::fs::path& file) {
   return home.size() > 2 && path.starts_with(home) ? "~/" + path.substr(home.size()) : path;
 }
 
-// Reports a server that is down after the run stopped.
+// Reports a server that an immediate stop has left down. The summary does not, because the run may
+// make no further request after such a stop.
 void report_stopped_server(Session& session, const run::RunState& state) {
   const auto at = session.executors.find(state.node_in_progress());
-  if (at == session.executors.end() || state.phase == run::Phase::finished) return;
+  if (at == session.executors.end() || state.phase == run::Phase::finished ||
+      (state.reason && state.reason != run::Reason::interrupted))
+    return;
   const base::CleanupScope cleanup;
   const auto facts = at->second->facts();
   if (facts && !facts->running && !facts->is_restarting)

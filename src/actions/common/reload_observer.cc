@@ -168,7 +168,7 @@ Result<void> ReloadObserver::check_connections() const {
               "the new config rejects the credentials of previously connected clients: " +
                   base::first_few({rejected.begin(), rejected.end()}, kMaxClientNames));
   error.risks = {"config-change:authorization"};
-  return error;
+  return context_->blame_change(error);
 }
 
 // Clients also unsubscribe by themselves, so a missing subscription counts only if the server has
@@ -204,7 +204,7 @@ Result<void> ReloadObserver::check_subscriptions() const {
                           node_->name,
                           base::first_few({lost.begin(), lost.end()}, kMaxClientNames)));
   error.risks = {risk};
-  return error;
+  return context_->blame_change(error);
 }
 
 Result<void> ReloadObserver::check_clients() const {

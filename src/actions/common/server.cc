@@ -88,6 +88,8 @@ Context context_for(const Context& context, const playbook::Step& part) {
           .add_note = context.add_note,
           .record_findings = context.record_findings,
           .wait_until_safe_to_stop = context.wait_until_safe_to_stop,
+          .expect_exit = context.expect_exit,
+          .on_evidence = context.on_evidence,
           .steps = context.steps,
           .run_directory = context.run_directory};
 }
@@ -204,7 +206,11 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   auto spec = platform::start_spec(node);
   const auto& temp = context.plan.temp_node;
   if (temp && temp->node.name == node.name) spec.ttl = temp->ttl;
-  const auto id = TRY(start_server(context, node, *executor, spec));
+  const auto start = start_server(context, node, *executor, spec);
+  // A broken connection to the platform can be an I/O error too.
+  if (!start && start.error().code == ErrorCode::io && executor->facts())
+    return context.blame_change(start.error());
+  const auto id = TRY(start);
   if (node.name == context.step.node) context.started = id;
   base::report_progress(platform::traits_of(node.executor).uses_images
                             ? node.name + ": started"
@@ -213,21 +219,23 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   context.poller.add(node);
   const auto started = context.clock.now();
   base::Wait wait{node.name + ": waiting for the server to respond", kStartTimeout};
+  Result<void> verdict;
   const auto responds = [&]() -> Result<bool> {
     const auto snapshot = context.poller.fetch(cluster::Freshness::health(node.name));
     const auto* sample = snapshot.find(node.name);
+    const auto* varz = sample && sample->varz ? &*sample->varz : nullptr;
     if (!TRY(executor->runs(id))) {
-      return Error(ErrorCode::io,
-                   fmt::format("{}: the server exited during startup{}",
-                               node.name,
-                               platform::last_output_of(*executor, id)));
+      verdict = Error(ErrorCode::io,
+                      fmt::format("{}: the server exited during startup{}",
+                                  node.name,
+                                  platform::last_output_of(*executor, id)));
+    } else if (varz && !config::has_same_digest({node, *varz, *executor}).value_or(true)) {
+      verdict = Error(
+          ErrorCode::refused,
+          fmt::format("{}: the running config differs from {}", node.name, node.config.string()));
     }
     wait.interval = growing_interval(context.clock.now() - started);
-    if (!sample || !sample->varz) return false;
-    if (config::has_same_digest({node, *sample->varz, *executor}).value_or(true)) return true;
-    return Error(
-        ErrorCode::refused,
-        fmt::format("{}: the running config differs from {}", node.name, node.config.string()));
+    return varz || !verdict;
   };
 
   // The facts cached by start() stay valid while the process runs, so do not refresh them.
@@ -235,7 +243,7 @@ Result<void> start_and_wait(Context& context, const plan::Node& node) {
   surroundings.clock = &context.clock;
   surroundings.stop = context.stop;
   TRY(base::wait_until(wait, responds, surroundings));  // a timeout is left to the step's gate
-  return {};
+  return context.blame_change(verdict);
 }
 
 Result<void> stop_with_escalation(Context& context,
@@ -261,6 +269,7 @@ Result<void> restart_at_once(Context& context, const plan::Node& node) {
   context.facts.reset();
   auto* executor = TRY(executor_of(context, node.name));
   const auto server = verified_server(context, node);
+  if (server) TRY(context.expect_exit(node.name));
   const auto requested = server
                              ? executor->restart({.server = server->id,
                                                   .signal = platform::Signal::interrupt,

@@ -167,6 +167,7 @@ void Scenario::affect_server(Host& host, const Words& words) {
   } else if (event == "crashes-on-reload") {
     host.crashes_on_reload = true;
   } else if (event == "enters-lame-duck-mode") {
+    host.exits.push_back({host.server->process.id, {}});
     world().signal(host, platform::Signal::lame_duck);
   } else if (event == "stalls") {
     host.stalled_until = world().clock.now() + *base::parse_duration(words.at(2));

@@ -49,6 +49,16 @@ class HostExecutor final : public platform::Executor, platform::RecordStore {
     return host_.server && host_.server->process.id == id;
   }
 
+  Result<platform::ServerExit> find_exit(const base::ProcessId& id) override {
+    using enum platform::ExitCause;
+    TRY(reach());
+    const auto exit = std::find_if(host_.exits.rbegin(), host_.exits.rend(), [&](const Exit& one) {
+      return id.pid == 0 || one.process == id;
+    });
+    if (exit == host_.exits.rend()) return platform::ServerExit();
+    return platform::ServerExit{exit->signal.empty() ? shutdown : crash, exit->signal};
+  }
+
   Result<void> restart(const platform::RestartSpec& spec) override {
     TRY(check_signal(spec.signal, spec.server));
     if (!std::exchange(host_.is_restarting, true)) world_.signal(host_, spec.signal);

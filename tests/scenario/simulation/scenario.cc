@@ -310,7 +310,7 @@ void Scenario::check_reported_faults() {
   }
   for (const auto& [name, host] : world().hosts) {
     if (!host.server || host.is_supervised || !host.is_in_plan) continue;
-    CHECK_MESSAGE(!(says("Start " + name) || says("start " + name) || says("remove-peer " + name)),
+    CHECK_MESSAGE(!(says("Start " + name) || says(" start " + name) || says("remove-peer " + name)),
                   "I38: the advice is wrong for the running server ",
                   name);
   }

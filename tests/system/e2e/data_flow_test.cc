@@ -173,11 +173,11 @@ TEST_SUITE("e2e: data flow") {
         "the consumer is named",
         [&] {
           check = testbed.natsctl({"check", "--playbook", "reload", testbed.plan()});
-          return support::finds(check.text, "stream-unhealthy", "APP/ORDERS/GHOST") &&
-                 check.has("nats consumer rm");
+          return support::finds(check.text, "stream-unhealthy", "APP/ORDERS/GHOST");
         },
         kLong);
     CHECK(check.exit_code == 3);
+    CHECK_FALSE(check.has("nats consumer rm"));  // a consumer that only lags looks the same
     testbed.accept({"stream-unhealthy:ORDERS/GHOST"});
     auto text = *base::read_file(testbed.path("A.conf"));
     testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart

@@ -94,8 +94,8 @@ TEST_SUITE("gates: conditions") {
     results.back().is_damage = true;
     CHECK(gates::main_cause(results).text == "C answers, expected none (and 2 more problems)");
     CHECK(gates::main_cause({results.front()}).text.empty());
-    CHECK(gates::main_cause({{"raft-groups-have-leader", "", ConditionStatus::not_met, "", ""}})
-              .hint == "start the servers that host the other replicas");
+    CHECK(gates::main_cause({{"meta-leader-agreed", "", ConditionStatus::not_met, "", ""}}).hint ==
+          "an election takes up to 20s and requires a majority of the meta group");
   }
 
   TEST_CASE("an unknown condition is never met") {

@@ -49,7 +49,7 @@ struct Gate {
                         .before = before,
                         .stop = stop.get_token(),
                         .on_results =
-                            [this](const auto& results) {
+                            [this](const auto& results, const auto&) {
                               const auto* now = gates::all_met(results) ? "green" : "red";
                               if (reported.empty() || reported.back() != now)
                                 reported.emplace_back(now);

@@ -56,11 +56,6 @@ TEST_SUITE("gates: unhealthy assets") {
     CHECK_FALSE(gates::serves_clients({.status = "error", .error = "system account 'SYS' failed"}));
   }
 
-  TEST_CASE("only a consumer can be repaired by deleting it") {
-    CHECK(gates::repair_hint_for("APP/S/C").find("nats consumer rm S C") != std::string::npos);
-    CHECK(gates::repair_hint_for("APP/S").empty());
-  }
-
   TEST_CASE("an account that was accepted as unhealthy hides no other failure") {
     using gates::ConditionStatus;
     const auto trial = expired_account("TRIAL");

@@ -20,30 +20,66 @@ TEST_SUITE("run: failure policy") {
     };
 
     const auto wait = Response::wait;
-    const auto pause = Response::pause;
+    const auto back_out = Response::back_out;
     const auto revert = Response::revert;
     const auto roll_back = Response::roll_back;
     const std::vector<Row> rows = {
-        {Evidence::none, StoreState::ready, pause, pause, roll_back},
-        {Evidence::none, StoreState::recovering, pause, pause, pause},
-        {Evidence::none, StoreState::unknown, pause, pause, pause},
-        {Evidence::recovering, StoreState::ready, wait, wait, wait},
+        {Evidence::none, StoreState::ready, back_out, back_out, roll_back},
+        {Evidence::none, StoreState::recovering, back_out, back_out, back_out},
+        {Evidence::none, StoreState::unknown, back_out, back_out, back_out},
+        {Evidence::disturbed, StoreState::ready, wait, wait, wait},
         {Evidence::exited, StoreState::unknown, revert, revert, roll_back},
         {Evidence::exited, StoreState::recovering, revert, revert, roll_back},
         {Evidence::change_rejected, StoreState::unknown, revert, revert, roll_back},
-        {Evidence::change_rejected, StoreState::recovering, pause, pause, pause},
+        {Evidence::change_rejected, StoreState::recovering, back_out, back_out, back_out},
         {Evidence::failed_health_check, StoreState::ready, revert, revert, roll_back},
-        {Evidence::failed_health_check, StoreState::recovering, pause, pause, pause},
-        {Evidence::cannot_rejoin, StoreState::ready, pause, roll_back, roll_back},
-        {Evidence::inconclusive, StoreState::ready, pause, pause, pause},
-        {Evidence::regression, StoreState::ready, pause, roll_back, roll_back},
-        {Evidence::regression, StoreState::recovering, pause, pause, pause}};
+        {Evidence::failed_health_check, StoreState::recovering, back_out, back_out, back_out},
+        {Evidence::cannot_rejoin, StoreState::ready, back_out, roll_back, roll_back},
+        {Evidence::crashed, StoreState::ready, back_out, back_out, roll_back},
+        {Evidence::inconclusive, StoreState::ready, back_out, back_out, back_out},
+        {Evidence::regression, StoreState::ready, back_out, roll_back, roll_back},
+        {Evidence::regression, StoreState::recovering, back_out, back_out, back_out}};
     for (const auto& row : rows) {
       INFO(run::describe_decision({row.evidence, row.store}));
       CHECK(run::response_to({row.evidence, row.store}) == row.by_default);
       CHECK(run::response_to({row.evidence, row.store, false, true}) == row.if_rollback_is_safe);
       CHECK(run::response_to({row.evidence, row.store, true}) == row.if_rollback_is_requested);
     }
+  }
+
+  TEST_CASE("a peer's fault allows only the revert of a server that has failed on its own") {
+    using enum run::Evidence;
+    for (const auto evidence : {none, failed_health_check, cannot_rejoin, crashed, regression}) {
+      CHECK(run::response_to({.evidence = evidence,
+                              .is_rollback_requested = true,
+                              .is_rollback_safe = true,
+                              .has_faulty_peer = true}) == run::Response::back_out);
+    }
+    for (const auto evidence : {exited, change_rejected}) {
+      CHECK(run::response_to(
+                {.evidence = evidence, .is_rollback_requested = true, .has_faulty_peer = true}) ==
+            run::Response::revert);
+    }
+  }
+
+  TEST_CASE("a server that a quorum needs is never reverted") {
+    using enum run::Evidence;
+    for (const auto evidence : {none, exited, change_rejected, failed_health_check, regression}) {
+      CHECK(run::response_to({.evidence = evidence,
+                              .is_rollback_requested = true,
+                              .is_needed_for_quorum = true}) == run::Response::pause);
+    }
+  }
+
+  TEST_CASE("a step that cannot be undone is left alone, or ends the run") {
+    using enum run::Evidence;
+    using run::Response;
+    using run::StepState;
+    CHECK(run::response_to({.evidence = exited, .step = StepState::untouchable}) ==
+          Response::pause);
+    CHECK(run::response_to({.step = StepState::applied}) == Response::pause);
+    CHECK(run::response_to({.evidence = exited, .step = StepState::applied}) == Response::revert);
+    CHECK(run::response_to({.step = StepState::all_or_nothing}) == Response::abort);
   }
 
   TEST_CASE("a timeout leaves the new server running, and resume does not restart it") {

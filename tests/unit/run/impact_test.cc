@@ -76,8 +76,8 @@ TEST_SUITE("run: impact") {
     CHECK(says("Data was lost in APP/ORDERS", "Resuming or rolling back won't"));
     evidence.risks.clear();
     evidence.stalls.clear();
-    evidence.unresponsive_members = {"B"};
-    CHECK(says("running without B", "Resuming or rolling back won't"));
+    evidence.faults = {{"B", cluster::Health::down, "B is down", "Start B."}};
+    CHECK(describe_impact(state, evidence) == std::vector<std::string>{"B is down. Start B."});
   }
 
   TEST_CASE_FIXTURE(

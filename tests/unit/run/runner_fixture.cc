@@ -156,7 +156,7 @@ base::Result<void> RunnerFixture::wait(const gates::GateRequest& request) {
   clock.advance(std::chrono::seconds(2));
   for (const auto& actual : seen.contains(place) ? seen.at(place) : std::vector<std::string>{""}) {
     condition_result.actual = actual;
-    request.on_results({condition_result});
+    request.on_results({condition_result}, gates::main_cause({condition_result}).text);
     clock.advance(std::chrono::milliseconds(500));
   }
   when_waiting(place);
