@@ -9,22 +9,21 @@ namespace {
 
 constexpr int kMaxLines = 15;
 
-// Returns the PID at the start of a log line, or 0 if there is none.
-int pid_of(std::string_view line) {
+}  // namespace
+
+int pid_of_log_line(std::string_view line) {
   if (!line.starts_with('[')) return 0;
   const auto pid = base::parse_int(line.substr(1, line.find(']') - 1));
   return pid ? static_cast<int>(*pid) : 0;
 }
 
-}  // namespace
-
 std::string lines_of_process(const std::string& text, int pid) {
   const auto lines = base::split(text, '\n');
   for (auto line = lines.rbegin(); line != lines.rend() && pid == 0; ++line)
-    pid = pid_of(*line);
+    pid = pid_of_log_line(*line);
   std::vector<std::string> result;
   for (const auto& line : lines) {
-    const int line_pid = pid_of(line);
+    const int line_pid = pid_of_log_line(line);
     if (line_pid > 1 && line_pid != pid) {
       result.clear();
     } else {

@@ -16,6 +16,9 @@ std::string last_output_of(ServerControl& server, const base::ProcessId& exited)
 // Formats log lines as an error message suffix. Returns an empty string if `lines` is empty.
 std::string format_last_lines(const std::string& lines);
 
+// Returns the PID at the start of a log line, or 0 if there is none.
+int pid_of_log_line(std::string_view line);
+
 // Returns the trailing part of the log `text` that belongs to process `pid`, that is, everything
 // after the last line from any other process. If `pid` is 0, uses the process that logged most
 // recently.

@@ -11,10 +11,12 @@
 #include "plan/temp_node.h"
 #include "platform/audit.h"
 #include "platform/container/container_audit.h"
+#include "platform/container/container_exit.h"
 #include "platform/container/container_names.h"
 #include "platform/container/container_ports.h"
 #include "platform/go_arch.h"
 #include "platform/host/host_executor.h"
+#include "platform/host/host_exit.h"
 #include "platform/host/host_record_store.h"
 #include "platform/last_output.h"
 #include "platform/platform.h"
@@ -72,12 +74,11 @@ Error read_only_file_error(const plan::fs::path& file) {
   return {ErrorCode::refused, file.string() + ": natsctl does not change files inside a container"};
 }
 
-Result<void> call_engine_host(const plan::Node& node, const HostCall& call) {
+Result<HostResponse> call_engine_host(const plan::Node& node, const HostCall& call) {
   auto spec = plan::process_on_host_of(node.executor);
   spec.dir = node.executor.dir;
   const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
-  TRY(run_host_script(*transport, spec, call.verb, call.options));
-  return {};
+  return run_host_script(*transport, spec, call.verb, call.options);
 }
 
 }  // namespace
@@ -394,8 +395,9 @@ Result<base::ProcessId> ContainerExecutor::start(const StartSpec&) {
     current = TRY(member());
   }
   if (state.failure.empty() && current && current->running) return process_of(*current);
-  const auto cause = state.failure.empty() ? "the server exited immediately"
-                                           : "the new container failed to start: " + state.failure;
+  const auto cause = state.failure.empty()
+                         ? "the server exited immediately" + exit_status_suffix(find_exit({}))
+                         : "the new container failed to start: " + state.failure;
   return Error(ErrorCode::io,
                fmt::format("{}: {}{}", node_.name, cause, format_last_lines(last_output(5))));
 }
@@ -434,6 +436,40 @@ Result<void> ContainerExecutor::forget() {
 Result<bool> ContainerExecutor::runs(const base::ProcessId& id) {
   const auto found = TRY(running());
   return found && process_of(*found) == id;
+}
+
+Result<ServerExit> ContainerExecutor::find_exit(const base::ProcessId& id) {
+  ContainerHistory history{.started = base::WallTime(base::nanoseconds(id.start_ticks)),
+                           .container = TRY(inspect_member(*engine_, name_)),
+                           .is_podman = is_podman()};
+  const auto current = history.container.value_or(Container());
+  if (current.running && process_of(current) == id) return ServerExit();
+  // A unit removes its container, and with it the log.
+  if (const auto exit = unit_ ? TRY(unit_->find_exit(id)) : std::nullopt) return *exit;
+  if (id.pid == 0) {
+    const auto last_start = base::parse_time(current.started_text);
+    if (current.running || !last_start || *last_start <= base::WallTime()) return ServerExit();
+    history.started = *last_start;
+  }
+
+  const auto uptime = TRY(call_engine_host(node_, {{"uptime", dir_.string()}, {}}));
+  history.booted = read_boot_time(uptime);
+  // The server's first lines may precede its start time.
+  const auto since =
+      std::chrono::floor<std::chrono::seconds>(history.started.time_since_epoch()).count() - 2;
+  // The log driver or a socket proxy may deny either request.
+  const auto get = [&](const std::string& path) {
+    const auto response = engine_->request({.path = fmt::format("{}&since={}", path, since)});
+    return response ? *response : std::string();
+  };
+  // Docker responds at the time `until`. Podman drops the remaining events at that time.
+  const auto now = TRY(base::parse_int(uptime.value("now")));
+  const auto end = is_podman() ? "stream=false" : fmt::format("until={}", now + 1);
+  const auto filters = Json::object({{"container", Json(std::vector{name_})}}).dump();
+  history.events = get(fmt::format("/events?{}&filters={}", end, base::url_encode(filters)));
+  history.log = text_of_logs(get(fmt::format(
+      "{}/logs?stdout=1&stderr=1&timestamps=1&tail={}", container_path(name_), kExitLogLines)));
+  return classify_exit(read_container_exit(history));
 }
 
 Result<ServerContext> ContainerExecutor::context() {
@@ -604,8 +640,9 @@ Result<void> ContainerExecutor::change_files(FileOperation operation, const File
   const auto current = TRY(container());
   const auto on_host =
       TRY(ContainerFiles(*engine_, *host_, current).on_host(change.files, node_, change.id));
-  return call_engine_host(node_,
-                          make_change_files_call(operation, change, on_host, node_, current.pid));
+  TRY(call_engine_host(node_,
+                       make_change_files_call(operation, change, on_host, node_, current.pid)));
+  return {};
 }
 
 Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
@@ -614,10 +651,11 @@ Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
   const auto& spec = node_.executor;
   const auto engine =
       (spec.type == "podman" ? "--url=unix://" : "--host=unix://") + engine_socket(spec).string();
-  return call_engine_host(
+  TRY(call_engine_host(
       node_,
       make_route_watch_call(
-          node_, current.pid, ports, {spec.type, engine, "kill", "-s", "HUP", current.id}));
+          node_, current.pid, ports, {spec.type, engine, "kill", "-s", "HUP", current.id})));
+  return {};
 }
 
 std::string ContainerExecutor::read_output(int lines) {

@@ -53,6 +53,7 @@ class ContainerExecutor final : public Executor {
   base::Result<base::ProcessId> start(const StartSpec& spec) override;
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;
+  base::Result<ServerExit> find_exit(const base::ProcessId& id) override;
   std::vector<std::string> manual_follow_ups() override;
   std::string read_output(int lines) override;
   base::Result<base::CommandResult> run(const base::Command& command) override;

@@ -106,6 +106,11 @@ std::string ContainerUnit::manual_follow_ups(const std::string& image) {
       spec_.user_unit ? "systemctl --user" : "sudo systemctl");
 }
 
+Result<std::optional<ServerExit>> ContainerUnit::find_exit(const base::ProcessId& id) {
+  return find_unit_exit(
+      *transport_, spec_, "short-unix", id.pid, base::nanoseconds(id.start_ticks));
+}
+
 std::string ContainerUnit::last_output(int lines) {
   const auto response =
       run_host_script(*transport_, spec_, {"log-unit", spec_.service, std::to_string(lines)});

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/proc.h"
 #include "base/result.h"
 #include "net/transport.h"
 #include "plan/plan.h"
+#include "platform/server_exit.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +35,9 @@ class ContainerUnit {
 
   // Returns the tail of the unit's systemd journal.
   std::string last_output(int lines);
+
+  // Returns the exit of a server according to the journal, or nullopt if that has no record of it.
+  base::Result<std::optional<ServerExit>> find_exit(const base::ProcessId& id);
 
  private:
   plan::ExecutorSpec spec_;

@@ -9,6 +9,7 @@
 #include "net/dialer.h"
 #include "net/listeners.h"
 #include "plan/secret_arguments.h"
+#include "platform/host/host_exit.h"
 #include "platform/host/host_files.h"
 #include "platform/host/host_record_store.h"
 #include "platform/host/host_script.h"
@@ -31,6 +32,7 @@ constexpr base::nanoseconds kReconnectTimeout =
     std::chrono::seconds(20);  // for a flapping link or a restarting sshd
 constexpr base::nanoseconds kReconnectInterval = std::chrono::seconds(1);
 constexpr base::nanoseconds kJobStartTimeout = std::chrono::minutes(5);
+constexpr base::nanoseconds kJournalTimeout = std::chrono::seconds(2);
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
 constexpr std::size_t kMaxFileParts = 256;
@@ -81,7 +83,50 @@ std::string whole_seconds(base::nanoseconds duration) {
   return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count());
 }
 
+// Returns the file that the server logs to instead of stderr, or an empty string.
+std::string find_log_file(const plan::Node& node,
+                          const ServerContext& context,
+                          const nats::ReadText& read) {
+  const auto& words = context.arguments;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const auto equals = words[i].find('=');
+    const auto option = words[i].substr(0, equals);
+    if (option != "-l" && option != "-log" && option != "--log") continue;
+    if (equals != std::string::npos) return words[i].substr(equals + 1);
+    if (i + 1 < words.size()) return words[i + 1];
+  }
+  const auto text = node.config.empty() ? Result<std::string>("") : read(node.config);
+  if (!text) return {};
+  const auto config = nats::parse_config(*text, node.config, context.variables(), read);
+  if (!config) return {};
+  for (const auto* key : {"log_file", "logfile"}) {
+    if (const auto* value = config->find(key)) return value->as_text();
+  }
+  return {};
+}
+
 }  // namespace
+
+Result<std::optional<ServerExit>> find_unit_exit(net::Transport& transport,
+                                                 const plan::ExecutorSpec& spec,
+                                                 const std::string& format,
+                                                 int pid,
+                                                 base::nanoseconds started) {
+  std::optional<ExitEvidence> evidence;
+  // systemd logs the exit only after ExecStop has returned.
+  const auto is_complete = [&]() -> Result<bool> {
+    const auto journal = TRY(run_host_script(
+        transport, spec, {"journal", spec.service, std::to_string(kExitLogLines), format}));
+    evidence = read_unit_journal(journal.text(), pid, started);
+    return !evidence || evidence->status || evidence->has_rebooted;
+  };
+  const bool has_exit = TRY(base::wait_until({.timeout = kJournalTimeout}, is_complete));
+  if (!evidence) return std::optional<ServerExit>();
+  const auto exit = classify_exit(*evidence);
+  // Without the message of systemd, a log that just ends is no evidence of a crash.
+  if (!has_exit && exit == ServerExit{ExitCause::crash}) return std::optional<ServerExit>();
+  return std::optional(exit);
+}
 
 Result<std::string> ask_host_for_server_id(const plan::Node& node) {
   const bool asks_monitoring = node.monitor && !node.monitor_tls;
@@ -470,9 +515,10 @@ Result<base::ProcessId> HostExecutor::start(const StartSpec& spec) {
   const auto failure = job_failure();
   has_job_ = false;
   if (response.process() && failure.empty()) return *response.process();
-  return error(ErrorCode::io,
-               (failure.empty() ? "the server exited immediately" : failure) +
-                   format_last_lines(last_output(kMaxErrorLines)));
+  const auto cause = failure.empty()
+                         ? "the server exited immediately" + exit_status_suffix(find_exit({}))
+                         : failure;
+  return error(ErrorCode::io, cause + format_last_lines(last_output(kMaxErrorLines)));
 }
 
 Result<void> HostExecutor::keep_alive() {
@@ -498,6 +544,39 @@ Result<bool> HostExecutor::runs(const base::ProcessId& id) {
   const auto response =
       TRY(run_script({"runs", std::to_string(id.pid), std::to_string(id.start_ticks)}));
   return response.is_set("runs");
+}
+
+Result<ServerExit> HostExecutor::find_exit(const base::ProcessId& id) {
+  if (id.pid != 0 && TRY(runs(id))) return ServerExit();
+  const bool has_rebooted = predates_boot(TRY(run_script({"uptime", dir_.string()})), id);
+  if (node_.executor.service.empty()) return find_process_exit(id.pid, has_rebooted);
+  const auto exit = TRY(find_unit_exit(
+      *transport_, node_.executor, "short-monotonic", id.pid, ticks_to_duration(id.start_ticks)));
+  return exit.value_or(classify_exit({.has_rebooted = has_rebooted}));
+}
+
+// Only the parent of a process learns its exit status, so the logs are all the evidence there is.
+Result<ServerExit> HostExecutor::find_process_exit(int pid, bool has_rebooted) {
+  const auto found = context();
+  const auto server = found ? *found : ServerContext();
+  const auto read_log = [&](const plan::fs::path& file) {
+    if (file.empty()) return std::string();
+    const auto tail = run_with(
+        server,
+        {.argv = {"/usr/bin/env", "tail", "-c", std::to_string(kFilePartBytes), "--", file}});
+    return tail && tail->ok() ? log_of_process(tail->output, pid) : std::string();
+  };
+  auto output = log_of_process(read_output(kExitLogLines), pid);
+  // natsctl has not recorded the output file of a server that it has not changed.
+  if (const auto file = server.output_file(2); file && output.empty())
+    output = read_log(file->path);
+  const auto logged = read_log(
+      find_log_file(node_, server, [this](const plan::fs::path& file) { return read_file(file); }));
+
+  auto exit = classify_exit({.has_rebooted = has_rebooted, .log = output + logged});
+  // Go prints a trace to stderr for every fatal signal that it can catch.
+  if (exit == ServerExit{ExitCause::crash} && logged.empty()) exit.status = "probably SIGKILL";
+  return exit;
 }
 
 std::string HostExecutor::read_output(int lines) {

@@ -65,6 +65,7 @@ class HostExecutor final : public Executor {
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<void> keep_alive() override;
   base::Result<bool> runs(const base::ProcessId& id) override;
+  base::Result<ServerExit> find_exit(const base::ProcessId& id) override;
   std::vector<std::string> manual_follow_ups() override;
   void add_runbook_details(plan::ExecutorSpec& spec) override;
   std::string read_output(int lines) override;
@@ -113,6 +114,7 @@ class HostExecutor final : public Executor {
   Verbs start_report() const;
   base::Result<HostResponse> begin_job(const std::string& verb, const RestartSpec& spec);
   base::Result<HostResponse> wait_for_job(HostResponse response);
+  base::Result<ServerExit> find_process_exit(int pid, bool has_rebooted);
   base::Result<UnitBinary> unit_binary(const std::string& planned_version = {});
   base::Result<findings::Findings> audit_directory();
   base::Result<findings::Findings> audit_unit_and_directory();
@@ -157,6 +159,14 @@ class HostExecutor final : public Executor {
 // accept unauthenticated clients on port 4222.
 base::Result<std::vector<std::string>> next_arguments(const StartSpec& spec,
                                                       const ServerContext& predecessor);
+
+// Returns the exit of a server that the unit of `spec` has started, or nullopt if the journal has no
+// record of it. `format` and `started` are those of read_unit_journal().
+base::Result<std::optional<ServerExit>> find_unit_exit(net::Transport& transport,
+                                                       const plan::ExecutorSpec& spec,
+                                                       const std::string& format,
+                                                       int pid,
+                                                       base::nanoseconds started);
 
 // Fails unless `version` is safe to use as a directory name and in a space-separated list.
 base::Result<void> check_release_name(const std::string& version);

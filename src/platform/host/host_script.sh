@@ -721,7 +721,7 @@ verb_log() {
   at=${line#* }
   case $line in granted*) identity=own ;; -*) at= ;; esac
   [ -f "$at" ] && ! [ "$arg_dir/server.log" -nt "$at" ] && [ "$at" != "$arg_dir/server.log" ] || at=$arg_dir/server.log identity=own
-  as_server "$identity" tail -n "$arg_lines" "$at" 2>/dev/null
+  as_server "$identity" tail -n "$arg_lines" "$at" 2>/dev/null | tail -c 1000000
   :
 }
 
@@ -735,6 +735,21 @@ verb_log_unit() {
       [ -z "$at" ] || { echo "$at"; exit 0; }
     done
   done
+}
+
+# UNIT LINES FORMAT: the end of its journal, with the messages of systemd and a line between boots
+verb_journal() {
+  arg_unit=$1 arg_lines=$2 arg_format=$3
+  $admin journalctl -u "$arg_unit" -n "$arg_lines" -o "$arg_format" --no-pager 2>/dev/null | tail -c 1000000
+}
+
+# DIR: when the kernel, process 1 and this script have started, the time, and the recorded server
+verb_uptime() {
+  arg_dir=$1
+  grep '^btime ' /proc/stat
+  printf '%s\n' "init $(start_ticks 1)" "script $(start_ticks $$)" "now $(date +%s)"
+  { read -r pid start _ <"$arg_dir/server" && stat -c "recorded %Y" "$arg_dir/server"; } 2>/dev/null && printf '%s\n' "pid $pid" "start $start"
+  :
 }
 
 # DIR PORT HOST PIDFILE UNIT IDENTITY FILE BYTES PART: a line with the identity that reads, and that part of the file

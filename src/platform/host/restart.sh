@@ -258,7 +258,11 @@ start_process() { # TTL NAME
   ! has_exited "$server" "$server_start"
   has_started=$?
   [ "$1" = 0 ] || watch_server "$@"
-  [ "$has_started" = 0 ] || fail "the server exited immediately"
+  [ "$has_started" != 0 ] || return 0
+  wait "$server" 2>/dev/null
+  status=$?
+  [ "$status" -gt 128 ] && status=SIG$(kill -l "$status") || status="exit code $status"
+  fail "the server exited immediately ($status)"
 }
 
 has_news() { has_exited "$server" "$server_start" || [ ! -e "$dir/silent" ]; }

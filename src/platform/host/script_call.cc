@@ -40,7 +40,7 @@ constexpr std::array kCachedVerbs = {"facts",
                                      "size",
                                      "read",
                                      "run"};
-constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "server-id"};
+constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "journal", "uptime", "server-id"};
 
 Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   if (!command.input_file.empty()) {

@@ -12,12 +12,14 @@
 #include "net/reachability.h"
 #include "plan/image_reference.h"
 #include "platform/audit.h"
+#include "platform/exit_evidence.h"
 #include "platform/kubernetes/blocked_member.h"
 #include "platform/kubernetes/controller_status.h"
 #include "platform/kubernetes/helm_values.h"
 #include "platform/kubernetes/owner.h"
 #include "platform/kubernetes/permissions.h"
 #include "platform/kubernetes/pod_audit.h"
+#include "platform/kubernetes/pod_exit.h"
 #include "platform/kubernetes/pod_start_timeout.h"
 #include "platform/kubernetes/template_sources.h"
 #include "platform/kubernetes/trial_pod.h"
@@ -50,6 +52,7 @@ constexpr base::nanoseconds kDrainPollInterval = std::chrono::milliseconds(20);
 // `kubectl exec` addresses a Pod by name, so a delayed signal could reach the replacement Pod.
 constexpr base::nanoseconds kLateSignalTimeout = std::chrono::seconds(2);
 constexpr base::nanoseconds kMaxPortAge = std::chrono::seconds(5);
+constexpr base::nanoseconds kStatusDelay = std::chrono::seconds(5);  // until a Pod shows an exit
 constexpr int kMaxDeletionAttempts = 20;  // conflicts with the kubelet's updates of the Pod
 constexpr int kMaxPodErrorLines = 15;
 
@@ -171,6 +174,19 @@ Result<plan::fs::path> KubernetesExecutor::program(const std::string& version) {
 Result<bool> KubernetesExecutor::runs(const base::ProcessId& id) {
   const auto found = TRY(client_.pod());
   return found && found->running && process_of(*found) == id;
+}
+
+Result<ServerExit> KubernetesExecutor::find_exit(const base::ProcessId& id) {
+  std::optional<Pod> found;
+  const auto shows_exit = [&]() -> Result<bool> {
+    found = TRY(client_.pod());
+    return !found || !found->running || process_of(*found) != id;
+  };
+  TRY(base::wait_until({.timeout = kStatusDelay}, shows_exit));
+  return find_pod_exit(found, container_, id, [this](Kubectl::Instance instance) {
+    const auto text = kubectl_.logs(pod_, container_, kExitLogLines, instance);
+    return text && !is_log_deleted(*text) ? *text : std::string();
+  });
 }
 
 std::string KubernetesExecutor::read_output(int lines) {
@@ -447,10 +463,12 @@ Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& ex
 
 Error KubernetesExecutor::start_error(const Pod& pod) {
   const auto lines = pod.exited ? last_output(kMaxPodErrorLines) : std::string();
+  const auto exit = find_pod_exit(pod, container_, {}, [&](Kubectl::Instance) { return lines; });
   return {ErrorCode::io,
-          fmt::format("{}: Pod {} failed to start: {}{}",
+          fmt::format("{}: Pod {} failed to start{}: {}{}",
                       node_.name,
                       pod_,
+                      exit_status_suffix(exit),
                       pod.message,
                       format_last_lines(lines))};
 }

@@ -60,6 +60,7 @@ class KubernetesExecutor final : public Executor {
   base::Result<base::ProcessId> start(const StartSpec& spec) override;
   base::Result<void> signal(Signal signal, const base::ProcessId& expected) override;
   base::Result<bool> runs(const base::ProcessId& id) override;
+  base::Result<ServerExit> find_exit(const base::ProcessId& id) override;
   base::Result<std::string> find_unready_peers() override;
   base::Result<void> begin_change() override;
   void end_change() override;

@@ -18,13 +18,7 @@ namespace {
 using base::Json;
 using base::Result;
 
-const Json& container_status(const Json& object, const std::string& container) {
-  static const Json kNull;
-  for (const auto& status : object["status"]["containerStatuses"].items()) {
-    if (status["name"].text() == container) return status;
-  }
-  return kNull;
-}
+constexpr int kContainerHashBits = 32;
 
 std::string join_reason(const std::string& reason, const std::string& message) {
   return message.empty() ? reason : fmt::format("{}: {}", reason, base::trim(message));
@@ -76,6 +70,14 @@ bool starts_lame_duck(const Json& hook) {
 
 }  // namespace
 
+const Json& container_status(const Json& object, const std::string& container) {
+  static const Json kNull;
+  for (const auto& status : object["status"]["containerStatuses"].items()) {
+    if (status["name"].text() == container) return status;
+  }
+  return kNull;
+}
+
 Pod read_pod(const Json& object, const std::string& container) {
   const auto& meta = object["metadata"];
   Pod pod{.name = meta["name"].text(), .uid = meta["uid"].text(), .object = object};
@@ -103,8 +105,13 @@ Pod read_pod(const Json& object, const std::string& container) {
 }
 
 base::ProcessId process_of(const Pod& pod) {
-  const auto digest = base::sha256(pod.uid + " " + pod.container_id);
-  return {.pid = 1, .start_ticks = std::stoull(digest.substr(0, 15), nullptr, 16)};
+  const auto digits = base::sha256(pod.uid).substr(0, 7) +
+                      base::sha256(pod.container_id).substr(0, kContainerHashBits / 4);
+  return {.pid = 1, .start_ticks = std::stoull(digits, nullptr, 16)};
+}
+
+bool has_run_in(const base::ProcessId& id, const Pod& pod) {
+  return id.start_ticks >> kContainerHashBits == process_of(pod).start_ticks >> kContainerHashBits;
 }
 
 const char* signal_name(Signal signal) {

@@ -42,9 +42,15 @@ struct Pod {
 
 Pod read_pod(const base::Json& object, const std::string& container);
 
-// Returns an ID for the server process. It is derived from the container ID because PIDs are local
-// to the Pod.
+// Returns the status of the named container in a Pod object, or null if it has none yet.
+const base::Json& container_status(const base::Json& object, const std::string& container);
+
+// Returns an ID for the server process. It is derived from the Pod's UID and the container ID,
+// because PIDs are local to the Pod.
 base::ProcessId process_of(const Pod& pod);
+
+// Returns whether `id` is a current or former server of this Pod, and not of an earlier Pod.
+bool has_run_in(const base::ProcessId& id, const Pod& pod);
 
 // Returns the signal's name for `nats-server --signal`. Signal::kill maps to an interrupt, because
 // PID 1 cannot be killed from inside its container.

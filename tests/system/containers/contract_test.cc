@@ -4,6 +4,7 @@
 #include "tests/system/containers/engine_lab.h"
 
 #include <atomic>
+#include <csignal>
 #include <thread>
 
 #include <doctest/doctest.h>
@@ -73,6 +74,40 @@ void a_copied_file_has_no_known_time(const std::string& type) {
   CHECK(time.error().code != base::ErrorCode::not_found);
 }
 
+void check_exits(const std::string& type) {
+  containers::EngineLab engine(type);
+  engine.load(
+      engine.archive_of(support::old_server(), containers::image_of(support::old_server())));
+  containers::ContainerHost host(engine, "always", "SIGTERM");
+  host.start_foreign();
+  const auto path = "/containers/" + host.node.executor.container;
+  std::vector<std::pair<base::ProcessId, std::string>> exits;
+  const auto expect = [&](const std::string& request, int signal, const std::string& expected) {
+    INFO(request, signal);
+    host.until_listening();
+    const auto id = host.facts().running->id;
+    if (request.empty()) {
+      ::kill(id.pid, signal);
+    } else {
+      engine.post(path + request);
+    }
+    host.until_gone(id);
+    CHECK(describe(*host.executor->find_exit(id)) == expected);
+    exits.emplace_back(id, expected);
+  };
+  const std::string stopped = "was shut down outside of natsctl";
+  expect("/restart", 0, stopped);
+  expect("", SIGKILL, "crashed (SIGKILL)");
+  expect("", SIGTERM, stopped);
+  // Podman 4.3 may append the first line of a trace to the previous line.
+  if (type == "docker") expect("", SIGSEGV, "crashed (SIGSEGV)");
+  expect("/stop?t=10", 0, stopped);
+  CHECK(describe(*host.executor->find_exit({})) == stopped);
+  host.again();
+  for (const auto& [id, expected] : exits)
+    CHECK(describe(*host.executor->find_exit(id)) == expected);
+}
+
 }  // namespace
 
 TEST_SUITE("exec: containers") {
@@ -117,5 +152,13 @@ TEST_SUITE("exec: containers") {
 
   TEST_CASE("the executor waits for a restart of Podman") {
     a_restart_is_waited_for("podman");
+  }
+
+  TEST_CASE("Docker tells a crash from a restart") {
+    check_exits("docker");
+  }
+
+  TEST_CASE("Podman tells a crash from a restart") {
+    check_exits("podman");
   }
 }

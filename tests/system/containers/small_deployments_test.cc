@@ -2,6 +2,7 @@
 
 // Typical small container deployments: the discovered plan passes check, and the upgrade works.
 #include "base/files.h"
+#include "platform/platform.h"
 #include "tests/project_paths.h"
 #include "tests/support/ended_with.h"
 #include "tests/support/eventually.h"
@@ -179,5 +180,28 @@ TEST_SUITE("rehearsal: small deployments in containers") {
     CHECK_MESSAGE(support::ended_with(back, run::Reason::rolled_back), back.text);
     for (const std::string name : {"a", "b"})
       CHECK(cluster.image_now(name).find(image_of(old_server())) != std::string::npos);
+  }
+
+  TEST_CASE("the unit of a Podman container tells a crash from a restart") {
+    const PodmanUnits cluster;
+    plan::Node node{.name = "a", .executor = cluster.hosts.ssh("h1")};
+    node.executor.type = "podman";
+    node.executor.host = "root@h1";
+    node.executor.container = "a";
+    node.executor.service = "a.service";
+    const auto executor = platform::make_executor(node);
+    const auto exit_after = [&](const std::string& command) {
+      std::optional<platform::RunningServer> server;
+      support::eventually("the server listens", [&] {
+        const auto facts = executor->facts();
+        server = facts ? facts->running : std::nullopt;
+        return server && executor->last_output(20).find("Server is ready") != std::string::npos;
+      });
+      cluster.hosts.on("h1", fmt::format("pid={}; {}", server->id.pid, command));
+      support::eventually("the server exits", [&] { return !*executor->runs(server->id); });
+      return describe(*executor->find_exit(server->id));
+    };
+    CHECK(exit_after("systemctl restart a") == "was shut down outside of natsctl");
+    CHECK(exit_after("kill -KILL $pid") == "crashed (SIGKILL)");
   }
 }

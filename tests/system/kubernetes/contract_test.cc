@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "platform/kubernetes/pod.h"
 #include "platform/platform.h"
 #include "tests/support/eventually.h"
 #include "tests/system/kubernetes/kube_lab.h"
@@ -156,5 +157,40 @@ TEST_SUITE("kubernetes: executor") {
     support::eventually(
         "it has ended", [&] { return !*temporary->runs(*id); }, std::chrono::minutes(2));
     CHECK(temporary->last_output(20).find("Entering lame duck mode") != std::string::npos);
+  }
+
+  TEST_CASE("a Pod tells a crash from a shutdown and a deletion") {
+    kubernetes::require_private_cluster();
+    kubernetes::KubeLab lab;
+    load_server_images(lab);
+    PodHost host(lab, true, 1);
+    host.start_foreign();
+    const auto exit_after = [&](const std::vector<std::string>& command) {
+      host.until_listening();
+      const auto id = host.facts().running->id;
+      REQUIRE(lab.exec(command).exit_code == 0);
+      return std::pair(id, describe(*host.executor->find_exit(id)));
+    };
+    const auto exit_after_signal = [&](const std::string& signal) {
+      host.until_listening();
+      const auto pod = platform::read_pod(lab.get("pod", host.node.name), "nats");
+      const auto task = pod.container_id.substr(pod.container_id.rfind('/') + 1);
+      return exit_after({"ctr", "-n", "k8s.io", "task", "kill", "-s", signal, task});
+    };
+    const auto killed = exit_after_signal("SIGKILL");
+    CHECK(killed.second == "crashed (SIGKILL)");
+    host.until_listening();
+    CHECK(describe(*host.executor->find_exit(killed.first)) == killed.second);
+    CHECK(exit_after_signal("SIGSEGV").second == "crashed (SIGSEGV)");
+    CHECK(describe(*host.executor->find_exit({})) == "crashed (SIGSEGV)");
+    host.until_listening();
+    CHECK(host.executor->find_exit(killed.first)->cause == platform::ExitCause::unknown);
+
+    const auto deleted =
+        exit_after({"kubectl", "-n", "shop", "delete", "pod", host.node.name, "--wait=false"});
+    CHECK(deleted.second == "was evicted or deleted");
+    host.until_listening();
+    CHECK(describe(*host.executor->find_exit(deleted.first)) == deleted.second);
+    CHECK(exit_after_signal("SIGTERM").second == "was shut down outside of natsctl");
   }
 }

@@ -91,6 +91,63 @@ TEST_SUITE("platform: process executor") {
     }
   }
 
+  TEST_CASE("the log of a process tells a crash from a shutdown, even after it was replaced") {
+    std::unique_ptr<LocalHost> host = std::make_unique<LocalHost>();
+    auto args = host->args();
+    std::string killed = "crashed (probably SIGKILL)";
+    std::string aborted = "crashed (SIGABRT)";
+    SUBCASE("started by natsctl") {}
+    SUBCASE("started by a command") {
+      host = std::make_unique<LocalCommandHost>();
+    }
+    SUBCASE("with a log file") {
+      host->node.config = host->dir.file("a.conf", "log_file: a.log\n");
+      host->again();
+      args.insert(args.end(), {"-c", host->node.config});
+      killed = aborted = "crashed";
+    }
+    REQUIRE(host->executor->stage(host->to_stage(old_server())));
+    REQUIRE(host->executor->activate(old_server().version));
+    const std::string stopped = "was shut down outside of natsctl";
+    std::vector<std::pair<base::ProcessId, std::string>> exits;
+    for (const auto& [signal, expected] : {std::pair(SIGTERM, stopped),
+                                           std::pair(SIGKILL, killed),
+                                           std::pair(SIGUSR2, stopped),
+                                           std::pair(SIGABRT, aborted),
+                                           std::pair(SIGINT, stopped)}) {
+      const auto id = host->executor->start({args});
+      REQUIRE(id);
+      host->until_listening();
+      CHECK(host->executor->find_exit(*id)->cause == platform::ExitCause::unknown);
+      ::kill(id->pid, signal);
+      host->until_gone(*id);
+      CHECK(describe(*host->executor->find_exit({})) == expected);
+      exits.emplace_back(*id, expected);
+    }
+    host->again();
+    for (const auto& [id, expected] : exits)
+      CHECK(describe(*host->executor->find_exit(id)) == expected);
+  }
+
+  TEST_CASE("a failed start names the exit code or signal") {
+    LocalHost host;
+    REQUIRE(host.executor->stage(host.to_stage(old_server())));
+    REQUIRE(host.executor->activate(old_server().version));
+    const auto error_of_start = [&] {
+      const auto id = host.executor->start({{"-c", "missing.conf"}});
+      REQUIRE_FALSE(id);
+      return id.error().what;
+    };
+    auto error = error_of_start();
+    CHECK_MESSAGE(error.starts_with("the server exited immediately (exit code 1)"), error);
+    const auto binary = host.node.executor.dir / "current/nats-server";
+    fs::remove(binary);
+    fs::copy_file(host.dir.file("killed", "#!/bin/sh\nkill -9 $$\n"), binary);
+    fs::permissions(binary, fs::perms::owner_all);
+    error = error_of_start();
+    CHECK_MESSAGE(error.starts_with("the server exited immediately (SIGKILL)"), error);
+  }
+
   TEST_CASE(
       "a new server inherits only basic and referenced variables, and its log follows no link") {
     LocalHost host;
