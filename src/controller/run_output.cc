@@ -65,6 +65,7 @@ std::string RunOutput::add(const std::string& line) {
   run = event->run;
   if (const auto* recovery = event->as<run::RecoveryFinished>())
     has_recovered_server |= recovery->restarted;
+  if (event->is<run::ServerExited>()) return one_line(event->text);
   if (const auto* safety = event->as<run::EvictionSafetyChanged>()) {
     is_ready_for_eviction = safety->is_safe;
     return one_line(event->text);

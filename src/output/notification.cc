@@ -75,7 +75,7 @@ std::string predicate_of(const run::Event& event, const run::RunState& state) {
     return "was approved by " + for_chat(given->by) + ".";
   if (event.is<run::HoldStarted>())
     return predicate_for(run::Status::held) + " because " + for_chat(event.text);
-  if (event.is<run::ClusterSampled>() && !event.text.empty())
+  if (event.is<run::ServerExited>() || (event.is<run::ClusterSampled>() && !event.text.empty()))
     return "reports: " + for_chat(event.text);
   return event.ending() != nullptr ? describe_ending(state) : std::string();
 }

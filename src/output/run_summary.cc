@@ -105,7 +105,8 @@ std::string cause_of_stop(const run::RunState& state,
   return base::join(lines, "\n") + "\n";
 }
 
-// Returns a sentence for each kind of exit of each server, with the log line of its last crash.
+}  // namespace
+
 std::vector<std::string> describe_exits(const run::RunState& state) {
   struct Exits {
     std::string text;
@@ -119,7 +120,9 @@ std::vector<std::string> describe_exits(const run::RunState& state) {
     auto kind = std::ranges::find(kinds, text, &Exits::text);
     if (kind == kinds.end()) kind = kinds.insert(kind, {text});
     ++kind->count;
-    kind->log = exited.exit.log;
+    // The log line of a fatal signal only repeats it.
+    const auto& [cause, status, log] = exited.exit;
+    kind->log = !status.empty() && log.starts_with(status) ? "" : log;
   }
 
   std::vector<std::string> lines;
@@ -130,8 +133,6 @@ std::vector<std::string> describe_exits(const run::RunState& state) {
                                 log.empty() ? "." : ": " + log));
   return lines;
 }
-
-}  // namespace
 
 std::string describe_verification(const run::RunState& state, const run::Ending& ending) {
   std::vector<std::string> parts;

@@ -4,6 +4,7 @@
 #include "output/progress_state.h"
 
 #include <string>
+#include <vector>
 
 // The summary printed when a run stops. Text is wrapped to the terminal width, except for commands
 // and paths. No I/O.
@@ -27,6 +28,10 @@ std::string describe_verification(const run::RunState& state, const run::Ending&
 // clients reconnected". Consumers that are still stalled come first. Pauses shorter than a second
 // are omitted.
 std::string describe_consumer_impact(const run::ConsumerReport& readers);
+
+// Returns a sentence for each kind of unexpected exit of each server, with the log line of the last
+// crash: "During the run, B crashed (SIGKILL) on 2.14.5 (3 times)."
+std::vector<std::string> describe_exits(const run::RunState& state);
 
 // Returns the report location, followed by the recovery options.
 //

@@ -31,6 +31,8 @@ std::string report_header(const RunResult& result, int width) {
   add("consumers", describe_consumer_impact(result.readers));
   add("jetstream", jetstream_summary(result));
 
+  for (const auto& line : describe_exits(state))
+    add("exit", line);
   for (const auto& line : state.canary)
     add("canary", line);
   for (const auto& change : state.changes)

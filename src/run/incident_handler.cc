@@ -33,9 +33,9 @@ Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step,
   if (run_.leases.conflict()) return failure;
   if (failure.code == ErrorCode::canceled) return EarlyOutcome(TRY(interrupt()));
   // Retry a step at most once. Never retry a gate, which has already waited until progress stopped,
-  // or a command, which must not run twice.
-  const bool may_wait = !run_.steps.has_gate_failed() && !step.type().is_opaque() &&
-                        step.action != playbook::kPreflight &&
+  // a command, which must not run twice, or a request whose outcome is unknown.
+  const bool may_wait = !run_.steps.has_gate_failed() && failure.code != ErrorCode::inconclusive &&
+                        !step.type().is_opaque() && step.action != playbook::kPreflight &&
                         find_lost_tunnel(run_, step).empty() &&
                         repeated_steps_.insert(step.id).second;
   const auto response =
@@ -48,14 +48,15 @@ Result<EarlyOutcome> IncidentHandler::handle_failure(const Step& step,
   return EarlyOutcome(TRY(stop_after(step, is_symptom ? no_crash.error() : failure, response)));
 }
 
-// If the step's own server has exited before its change was complete, its turn begins again.
+// If the step's own server has exited before its change was complete, or natsctl may have left it
+// down (I7), its turn begins again.
 Result<EarlyOutcome> IncidentHandler::wait_for_cluster(const Step& step, base::nanoseconds took) {
   const auto& exits = run_.state().exits;
   const auto first_new = exits.begin() + static_cast<std::ptrdiff_t>(run_.handled_exits);
   const bool has_own_server_exited =
       std::any_of(first_new, exits.end(), [&](const auto& one) { return one.first == step.node; });
-  if (has_own_server_exited) {
-    if (auto early = TRY(settle_node(run_, step.node, Intent::pause, step.node + " has exited")))
+  if (has_own_server_exited || run_.state().phase_of(step.node) == NodePhase::restarting) {
+    if (auto early = TRY(settle_node(run_, step.node, Intent::pause, step.id + " was interrupted")))
       return early;
   }
 

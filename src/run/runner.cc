@@ -503,8 +503,6 @@ Result<Outcome> Runner::final_outcome() {
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
-  Ending ending{.reason = outcome.reason, .risks = outcome.risks};
-  base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   const auto now = run_.context.poller.latest();
   // Another run may have stopped a server, and a lost connection says nothing about any.
   const bool can_diagnose =
@@ -512,6 +510,14 @@ Result<Outcome> Runner::end(Outcome outcome) {
       outcome.reason != Reason::connection_lost && outcome.reason != Reason::interrupted;
   const auto faults =
       can_diagnose ? TRY(run_.exits.diagnose(now)) : std::vector<cluster::Diagnosis>();
+  // The run must not succeed if a server has crashed since the final verification (I37).
+  if (const auto no_crash = run_.exits.check_no_crash();
+      !no_crash && outcome.reason == Reason::succeeded)
+    outcome = Outcome::paused(Reason::step_failed, no_crash.error().what)
+                  .unless_accepted(no_crash.error().risks);
+
+  Ending ending{.reason = outcome.reason, .risks = outcome.risks};
+  base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   preview_rollback(run_, faults, ending);
   ending.faulty_servers = find_faulty_servers(run_, faults);
 

@@ -114,6 +114,7 @@ Headline headline_of(const PageState& page) {
   Headline headline{.status = status,
                     .title = subject_of(state) + " " + predicate_of(page, status),
                     .details = details_of(page, status)};
+  std::ranges::move(output::describe_exits(state), std::back_inserter(headline.details));
   if (state.reason)
     std::ranges::transform(state.canary, std::back_inserter(headline.details), as_sentence);
   std::erase(headline.details, "");

@@ -97,6 +97,22 @@ class Trial {
     }
   }
 
+  // Checks that a run that has stopped names the victim (I38), and that a server that has crashed
+  // without the change and is running again has not stopped it (I37).
+  void check_cause() {
+    INFO(transcript_);
+    if (last().exit_code == 0) return;
+    const auto says = [&](const std::string& text) {
+      return last().output.find(server_ + " " + text) != std::string::npos;
+    };
+    CHECK((says("crashed") || says("is down") || says("cannot reach any other server") ||
+           says("has disabled JetStream")));
+    const auto& host = scenario_.world().hosts.at(server_);
+    const bool has_crashed_once = host.is_supervised && host.crashing_version.empty();
+    if (has_crashed_once && job_.command == kUpgrade.command)
+      CHECK(says("crashed (SIGKILL) on 2.14.5"));
+  }
+
   // Removes the fault, and does what natsctl has suggested.
   void follow(const std::string& command) {
     play(server_ + " recovers\nwait 1m\nanswer y\n$ " + command + "\nexpect exit 0\nexpect T down");
@@ -143,13 +159,15 @@ void sweep_kills(const Job& job) {
 }
 
 // Repeats the trial for each command that natsctl suggests.
-void try_failure(const Job& job,
-                 const std::string& step,
-                 const std::string& fault,
-                 const std::string& victim) {
+void try_failure(
+    const Job& job,
+    const std::string& step,
+    const std::string& fault,
+    const std::string& victim,
+    const std::function<void(Trial&)>& check = [](Trial&) {}) {
   for (std::size_t choice = 0, count = 1; choice < count; ++choice) {
     Trial trial(job, step, fault, victim);
-    if (victim != server_of(job, step)) trial.check_other_servers();
+    if (choice == 0) check(trial);
     const auto commands = suggested_commands(trial.last().output);
     count = commands.size();
     if (trial.last().exit_code == 0) {
@@ -175,7 +193,10 @@ void sweep_failures_of_any_server(const Job& job, const std::string& fault) {
   const auto only = base::environment_variable("SWEEP_VICTIM");
   for (const auto& step : steps_of(job)) {
     for (const auto& victim : base::split(only.empty() ? "A,B,C" : only, ','))
-      try_failure(job, step, fault, victim);
+      try_failure(job, step, fault, victim, [](Trial& trial) {
+        trial.check_other_servers();
+        trial.check_cause();
+      });
   }
 }
 
