@@ -20,3 +20,9 @@ jetstream-healthy:
 node-recovered:
   all: [new-server-id, on-previous-version, identity-matches-plan, full-mesh, route-pools-complete, routes-stable,
         healthz-ok-or-catching-up, jetstream-enabled]
+# For the run in which `natsctl restart` takes a faulty server first. Other servers may still be faulty at the first gate.
+node-restarted:
+  all: [identity-matches-plan, in-service]
+cluster-recovered:
+  all: [full-mesh, route-pools-complete, healthz-ok, meta-peers-current, raft-groups-have-leader, replicas-current]
+  stable_for: 500ms

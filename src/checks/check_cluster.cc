@@ -4,9 +4,10 @@
 #include "checks/for_each_host.h"
 #include "checks/gate_preview.h"
 #include "checks/stream_plan.h"
+#include "cluster/diagnosis.h"
+#include "cluster/io/inspect_server.h"
 #include "cluster/restart_risks.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/store_recovery.h"
 #include "config/server_settings.h"
 #include "gates/unhealthy_assets.h"
 #include "net/dialer.h"
@@ -59,7 +60,9 @@ const findings::Kind kServerUnhealthy(
      .severity = findings::Severity::error,
      .why = "An unhealthy server cannot take over while another one restarts.",
      .explanation = "Every health gate requires /healthz to return ok, so the run would stop at "
-                    "the first gate. The server log usually shows the cause."});
+                    "the first gate. A server that is isolated, or has disabled JetStream, counts "
+                    "toward no quorum. `natsctl restart` takes such a server first, even while the "
+                    "cluster is unhealthy."});
 
 const findings::Kind kMissingRoutes(
     {.id = "missing-routes",
@@ -99,47 +102,47 @@ const nats::Varz* varz_of(const cluster::Snapshot& now, const std::string& node)
   return sample && sample->varz ? &*sample->varz : nullptr;
 }
 
-findings::Finding unreachable_server(const plan::Node& node, const cluster::Sample* sample) {
-  const auto reason = sample ? sample->error : "no sample";
-  // An error from the system account already names its source.
-  if (!node.monitor)
-    return kServerUnreachable.at(node.name,
-                                 "There is no monitoring data: " + reason + ".",
-                                 "Start the server, or set its `monitor` in the plan.");
-  return kServerUnreachable.at(node.name,
-                               fmt::format("The monitoring endpoint {} is not responding: {}.",
-                                           cluster::describe_monitoring(node),
-                                           reason),
-                               "Start the server, or correct its `monitor` in the plan.");
+// Returns one finding with the cause, the symptoms and the remedy.
+findings::Finding report_diagnosis(const Input& input, const cluster::Diagnosis& diagnosis) {
+  const auto& kind = varz_of(input.now, diagnosis.node) ? kServerUnhealthy : kServerUnreachable;
+  // The subject names the server, so that equal findings can be merged.
+  const auto what = "The server" + diagnosis.cause.substr(diagnosis.node.size()) + ".";
+  auto finding = kind.at(diagnosis.node, what, diagnosis.remedy);
+  for (const auto& symptom : cluster::find_symptoms(input.now, diagnosis))
+    finding.what += " " + symptom + ".";
+  return finding;
+}
+
+// Other checks compare storage limits and certificates with the config that the server loads next.
+void check_outages(findings::Findings& found, const Input& input) {
+  for (const auto& node : input.plan.nodes) {
+    const auto inspection =
+        input.host(node.name) && input.executors.contains(node.name)
+            ? cluster::inspect_process(node, input.now, *input.executors.at(node.name))
+            : cluster::Inspection();
+    const auto diagnosis = cluster::diagnose(input.now, node.name, inspection);
+    if (!diagnosis.is_unavailable()) continue;
+
+    const bool may_lack_tunnel = !varz_of(input.now, node.name) && inspection.is_running != false;
+    const auto tunnel = may_lack_tunnel ? net::tunnel_status(std::vector{node}).failure : "";
+    const bool is_host_reported = input.hosts.contains(node.name) && !input.host(node.name);
+    if (tunnel.empty()) {
+      found.push_back(report_diagnosis(input, diagnosis));
+    } else if (!is_host_reported) {
+      found.push_back(kTunnelFailed.at(
+          node.name, "Cannot connect directly or through a tunnel: " + tunnel + "."));
+    }
+  }
 }
 
 void check_identity(findings::Findings& found, const Input& input) {
   for (const auto& node : input.plan.nodes) {
     const auto* varz = varz_of(input.now, node.name);
-    if (!varz) {
-      const auto tunnel = net::tunnel_status(std::vector{node}).failure;
-      const bool is_host_reported = input.hosts.contains(node.name) && !input.host(node.name);
-      const auto* sample = input.now.find(node.name);
-      const auto* host = input.host(node.name);
-      if (host && !host->running && (!tunnel.empty() || (sample && sample->refused))) {
-        found.push_back(kServerUnreachable.at(
-            node.name,
-            fmt::format(
-                "The server is down: {} is not responding, and no server process is running.",
-                cluster::describe_monitoring(node)),
-            "Start the server, or correct its addresses in the plan."));
-      } else if (tunnel.empty()) {
-        found.push_back(unreachable_server(node, sample));
-      } else if (!is_host_reported) {
-        found.push_back(kTunnelFailed.at(
-            node.name, "Cannot connect directly or through a tunnel: " + tunnel + "."));
-      }
-    } else if (const auto difference = cluster::mismatch(input.plan, node, *varz);
-               !difference.empty()) {
+    const auto difference = varz ? cluster::mismatch(input.plan, node, *varz) : "";
+    if (!difference.empty())
       found.push_back(kWrongServer.at(node.name,
                                       "The server does not match the plan: " + difference + ".",
                                       "Correct the plan."));
-    }
   }
 }
 
@@ -183,13 +186,14 @@ void check_duplicates(findings::Findings& found, const Input& input) {
 
 void add_health_problem(findings::Findings& found,
                         const gates::ConditionResult& result,
-                        const cluster::Snapshot& now) {
+                        const Input& input) {
+  const auto& now = input.now;
   const auto& sample = *now.find(result.node);
-  if (!sample.healthz || sample.healthz->ok())
+  if (sample.healthz->ok())
     return found.push_back(to_finding(kServerUnhealthy, result, "Run the check again."));
 
-  const auto& error = sample.healthz->error;
   const auto assets = gates::find_unhealthy_assets(*sample.healthz);
+  if (assets.empty()) found.push_back(report_diagnosis(input, cluster::diagnose(now, result.node)));
   for (const auto& asset : assets) {
     if (asset.find('/') == std::string::npos) {
       found.push_back(gates::kAccountUnhealthy.at(
@@ -201,41 +205,21 @@ void add_health_problem(findings::Findings& found,
     found.push_back(cluster::kStreamUnhealthy.at(
         asset,
         "This stream or consumer causes /healthz on " + result.node + " to fail.",
-        "Wait, then check again. If it persists, check the server log."));
+        "Wait, then check again. If this persists, check the server logs."));
   }
-  if (!assets.empty()) return;
-
-  if (cluster::is_recovering_store(sample)) {
-    found.push_back(
-        kServerUnhealthy.at(result.node,
-                            cluster::describe_store_recovery(sample, now) + ".",
-                            "Wait, then check again. A restart would begin the recovery again."));
-    return;
-  }
-  const bool is_draining = error.find("failed to be ready for connections") != std::string::npos;
-  found.push_back(kServerUnhealthy.at(
-      result.node,
-      "/healthz is failing: " + error + ".",
-      is_draining ? "The server is starting up or in lame duck mode. Wait, then check again."
-                  : "Check the server log."));
 }
 
-// Checks conditions that every gate requires and that waiting does not fix. Servers that do not
-// respond have their own findings and are excluded, since no server can have a route to them.
+// Checks conditions that every gate requires and that waiting does not fix. No server can have a
+// route to an excluded server that is out.
 void check_mesh(findings::Findings& found, const Input& input) {
-  auto responsive = input.plan;
-  responsive.policy.accept = {};  // accepted risks are reported, too
-  for (auto* list : {&responsive.nodes, &responsive.excluded_nodes})
-    std::erase_if(*list, [&](const auto& node) { return !varz_of(input.now, node.name); });
-  for (const auto& result : preview_gate({"healthz-ok"}, responsive, input.now))
-    add_health_problem(found, result, input.now);
-
-  // A server opens its routes only after it has recovered its store.
-  for (auto* list : {&responsive.nodes, &responsive.excluded_nodes})
-    std::erase_if(*list, [&](const auto& node) {
-      return cluster::is_recovering_store(*input.now.find(node.name));
-    });
-  for (const auto& result : preview_gate({"full-mesh"}, responsive, input.now))
+  auto plan = input.plan;
+  plan.policy.accept = {};  // accepted risks are reported, too
+  std::erase_if(plan.excluded_nodes, [&](const plan::Node& node) {
+    return cluster::diagnose(input.now, node.name).is_unavailable();
+  });
+  for (const auto& result : preview_gate({"healthz-ok"}, plan, input.now))
+    add_health_problem(found, result, input);
+  for (const auto& result : preview_gate({"full-mesh"}, plan, input.now))
     found.push_back(to_finding(
         kMissingRoutes,
         result,
@@ -342,6 +326,12 @@ findings::Findings check_executor(const Input& input, const plan::Node& node) {
 
 }  // namespace
 
+bool has_outage(const Input& input) {
+  return std::ranges::any_of(input.plan.nodes, [&](const plan::Node& node) {
+    return cluster::diagnose(input.now, node.name).is_unavailable();
+  });
+}
+
 findings::Findings check_executors(const Input& input) {
   auto found = for_each_host(input, [&](const plan::Node& node, const platform::Facts&) {
     return check_executor(input, node);
@@ -356,9 +346,10 @@ findings::Findings check_executors(const Input& input) {
 
 findings::Findings check_cluster(const Input& input) {
   findings::Findings found;
+  check_outages(found, input);
   check_identity(found, input);
   check_duplicates(found, input);
-  check_mesh(found, input);
+  if (!has_outage(input)) check_mesh(found, input);
   if (input.occasion == Occasion::before_reload) return found;  // no server stops
   check_client_capacity(found, input);
   check_cluster_name(found, input);

@@ -7,7 +7,7 @@ namespace checks {
 
 findings::Findings check_interest(const Input& input) {
   const auto servers = cluster::comparable_servers(input.plan);
-  if (servers.size() < 2) return {};
+  if (servers.size() < 2 || has_outage(input)) return {};
   auto& poller = *input.poller;
   const auto compared = cluster::find_missing_subscriptions(poller, servers, "");
   if (!compared) return {};  // canceled, so no run will start

@@ -77,13 +77,6 @@ void add_unmet_conditions(findings::Findings& found,
   }
 }
 
-bool are_all_servers_seen(const Input& input) {
-  return std::ranges::all_of(input.plan.nodes, [&](const plan::Node& node) {
-    const auto* sample = input.now.find(node.name);
-    return sample && sample->varz;
-  });
-}
-
 bool has_peer_among(const cluster::RaftGroupView& group, const std::vector<std::string>& servers) {
   return std::ranges::any_of(
       servers, [&](const auto& server) { return cluster::is_peer_of(group, server); });
@@ -130,6 +123,7 @@ void add_unhealthy_groups(findings::Findings& found, const Input& input) {
 }  // namespace
 
 findings::Findings check_jetstream(const Input& input) {
+  if (has_outage(input)) return {};
   findings::Findings found;
   for (const auto& [node, sample] : input.now.nodes) {
     if (cluster::has_jetstream(sample) && !sample.jetstream)
@@ -156,11 +150,11 @@ findings::Findings check_jetstream(const Input& input) {
   // A repair or a replacement may be about to remove a peer.
   if (playbook::operation_of(input.steps).is_rolling)
     add_unmet_conditions(found, {"meta-peers-match"}, input);
-  if (are_all_servers_seen(input)) add_unhealthy_groups(found, input);
+  add_unhealthy_groups(found, input);
 
   const bool restarts_a_node = std::ranges::any_of(
       input.nodes, [&](const plan::Node* node) { return is_restarted(input, node->name); });
-  if (restarts_a_node && are_all_servers_seen(input) && has_two_server_meta_group(input.now))
+  if (restarts_a_node && has_two_server_meta_group(input.now))
     found.push_back(
         cluster::kJetStreamApiOffline.at("",
                                          "The JetStream meta group has only two servers.",

@@ -4,6 +4,7 @@
 #include "checks/cluster_checks.h"
 #include "checks/for_each_host.h"
 #include "checks/host_checks.h"
+#include "cluster/diagnosis.h"
 #include "config/read_config.h"
 #include "config/server_args.h"
 #include "net/dialer.h"
@@ -202,6 +203,10 @@ findings::Findings check_process(const plan::Node& node,
   findings::Findings found;
   const auto* sample = now.find(node.name);
   const bool is_responsive = sample && sample->varz;
+  // The diagnosis explains the closed ports of a server that is starting or shutting down.
+  if (const auto diagnosis = cluster::diagnose(now, node.name);
+      diagnosis.is_unavailable() && diagnosis.is_transient())
+    return found;
   if (is_responsive) check_listeners(found, node, facts, *sample->varz);
   if (platform::traits_of(node.executor).has_own_network) return found;  // identified by name
   // The system account may return no data for any server, for example after an authentication

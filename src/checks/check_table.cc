@@ -9,6 +9,7 @@
 #include "checks/jetstream_checks.h"
 #include "checks/version_checks.h"
 #include "cluster/offline_peers.h"
+#include "gates/unhealthy_assets.h"
 #include "platform/audit.h"
 #include "platform/for_each_node_parallel.h"
 #include "playbook/replacement.h"
@@ -27,6 +28,7 @@ const std::vector<Check>& check_table() {
   static const std::vector<Check> table = {
       // The cluster
       {check_cluster, snapshot, {before_run, before_reload, before_repair, before_replacement}},
+      {check_cure, snapshot, {before_cure}},
       {check_members, servers, {before_run, before_reload, before_repair, before_replacement}},
       {check_credentials, servers, {before_run, before_reload, before_repair, before_replacement}},
       {check_monitoring, servers, {before_run}},
@@ -40,15 +42,15 @@ const std::vector<Check>& check_table() {
       {check_repair, servers, {before_repair}},
       {check_replacement, live_cluster, {before_replacement}},
       {check_streams, snapshot, {before_run, before_rollback}},
-      {check_store, live_cluster, {before_run, before_rollback}},
-      {check_dead_letters, snapshot, {before_run, before_node, before_rollback}},
+      {check_store, live_cluster, {before_run, before_rollback, before_cure}},
+      {check_dead_letters, snapshot, {before_run, before_node, before_rollback, before_cure}},
       {check_backup, snapshot, {before_run}},
       {check_content_verification, snapshot, {before_run}},
       {check_leaders, servers, {before_run}},
 
       // Version compatibility
       {check_release_change, snapshot, {before_run, before_reload}},
-      {check_pending_release, live_cluster, {before_run, before_node}},
+      {check_pending_release, live_cluster, {before_run, before_node, before_cure}},
       {check_versions, snapshot, {before_run, before_rollback}},
 
       // Configs
@@ -59,27 +61,32 @@ const std::vector<Check>& check_table() {
         before_repair,
         before_replacement,
         before_node,
-        before_rollback}},
+        before_rollback,
+        before_cure}},
       {check_users, snapshot, {before_run, before_reload}},
       {check_release_accepts_configs,
        live_cluster,
-       {before_run, before_reload, before_path, before_node, before_rollback}},
-      {check_edited_configs, live_cluster, {before_run, before_node, before_rollback}},
+       {before_run, before_reload, before_path, before_node, before_rollback, before_cure}},
+      {check_edited_configs, live_cluster, {before_run, before_node, before_rollback, before_cure}},
       {check_config_changes,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback}},
-      {check_permissions, live_cluster, {before_run, before_reload, before_node, before_rollback}},
+       {before_run, before_reload, before_node, before_rollback, before_cure}},
+      {check_permissions,
+       live_cluster,
+       {before_run, before_reload, before_node, before_rollback, before_cure}},
       {check_jetstream_toggle, live_cluster, {before_run, before_reload}},
-      {check_certificates, live_cluster, {before_run, before_reload, before_node, before_rollback}},
+      {check_certificates,
+       live_cluster,
+       {before_run, before_reload, before_node, before_rollback, before_cure}},
       {check_route_credentials,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback}},
+       {before_run, before_reload, before_node, before_rollback, before_cure}},
       {check_stored_streams,
        live_cluster,
-       {before_run, before_reload, before_node, before_rollback}},
+       {before_run, before_reload, before_node, before_rollback, before_cure}},
       {check_new_files, live_cluster, {before_run, before_reload}},
       {check_directories, live_cluster, {before_run, before_reload}},
-      {check_resources, live_cluster, {before_run, before_reload}},
+      {check_resources, live_cluster, {before_run, before_reload, before_cure}},
 
       // Hosts
       {check_host_access,
@@ -89,11 +96,12 @@ const std::vector<Check>& check_table() {
         before_repair,
         before_replacement,
         before_node,
-        before_rollback}},
-      {check_executors, live_cluster, {before_run, before_reload, before_replacement}},
+        before_rollback,
+        before_cure}},
+      {check_executors, live_cluster, {before_run, before_reload, before_replacement, before_cure}},
       {check_processes, live_cluster, {before_run}},
       {check_maintenance, live_cluster, {before_run}},
-      {check_commands, live_cluster, {before_run, before_reload}},
+      {check_commands, live_cluster, {before_run, before_reload, before_cure}},
       {check_disk_space, snapshot, {before_run}},
       {check_platforms, live_cluster, {before_run}},
       {check_drain_time, live_cluster, {before_run}},
@@ -125,6 +133,8 @@ findings::Findings run_checks(const Input& input) {
   std::set<std::string> lines;  // deduplicates `found`
   for (auto& some : by_row) {
     for (auto& finding : some) {
+      if (input.occasion == Occasion::before_reload && gates::is_about_stream_health(finding))
+        finding.severity = findings::Severity::note;  // no server stops (I39)
       if (lines.insert(findings::to_line(finding)).second) found.push_back(std::move(finding));
     }
   }
@@ -204,7 +214,16 @@ findings::Findings check_before_run(const plan::Plan& plan,
     return base::contains(playbook::replacement_of(steps).ahead, node.name) &&
            cluster::has_left_meta_group(now, node.name);
   });
-  return check_live_cluster({occasion, checked, steps, all_members(checked), now, {}}, live);
+  auto nodes = all_members(checked);
+  // A cure concerns one server. A broken Pod is replaced with its files, and a later step tests the
+  // template instead.
+  std::erase_if(nodes, [&](const plan::Node* node) {
+    if (occasion != Occasion::before_cure) return false;
+    if (!base::contains(playbook::members_of(steps), node->name)) return true;
+    const auto facts = live.executors.at(node->name)->facts();
+    return facts && facts->is_outdated && !facts->is_ready;
+  });
+  return check_live_cluster({occasion, checked, steps, nodes, now, {}}, live);
 }
 
 findings::Findings check_release_on_path(plan::Plan plan,

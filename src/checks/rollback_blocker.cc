@@ -20,9 +20,6 @@ std::string rollback_blocker(const plan::Plan& plan,
 
   const auto& catalog = rules::built_in_rules();
   auto all = rules::evaluate_rules(catalog.only(rules::Kind::start), facts);
-  // The streams of unresponsive servers are unknown now; `check` evaluated them when all servers
-  // responded.
-  if (!facts.assets) facts.assets.emplace();
   findings::append(all, rules::evaluate_rules(catalog.only(rules::Kind::downgrade), facts));
 
   const auto found = findings::blocking(all, plan.policy.accept);

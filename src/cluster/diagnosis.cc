@@ -33,13 +33,13 @@ Diagnosis diagnose_silence(const std::string& node,
             node + " is not responding" + error,
             inspection.is_running
                 ? "Its process is running. Check its host, its log and its monitoring port."
-                : "It may still be running. Check its host, its log and the network."};
+                : "It may still be running. Check its host, its log and its monitoring address."};
   }
   const auto& exit = inspection.last_exit;
   return {node,
           Health::down,
           node + " is down" + (exit ? ": it " + describe(*exit) : error),
-          "Start " + node + "."};
+          "Start " + node + (exit ? "." : ". If it is running, check its addresses and network.")};
 }
 
 // Returns whether two other servers of the cluster have a route to each other.
@@ -83,8 +83,9 @@ std::optional<Diagnosis> diagnose_storage(const Sample& sample) {
                   sample.node,
                   is_file ? "storage" : "memory",
                   base::format_bytes(is_file ? jsz.config.max_storage : jsz.config.max_memory)),
-      fmt::format("Raise {} in its config, or lower the limits of its streams.",
-                  is_file ? "max_file_store" : "max_memory_store")};
+      fmt::format(
+          "Raise {} in its config and run `natsctl reload`, or lower the limits of its streams.",
+          is_file ? "max_file_store" : "max_memory_store")};
 }
 
 // A server shuts down JetStream after a write error, and when it is removed from the meta group.
@@ -101,7 +102,7 @@ Diagnosis diagnose_disabled_jetstream(const Sample& sample, const Snapshot& now)
   return {node,
           Health::jetstream_disabled,
           node + " has disabled JetStream, usually because its disk was full",
-          "Check its log, free up disk space, and restart " + node + "."};
+          "Check its log, free up disk space, and run `natsctl restart --only " + node + "`."};
 }
 
 Diagnosis diagnose_responding(const Sample& sample,
@@ -130,7 +131,7 @@ Diagnosis diagnose_responding(const Sample& sample,
             fmt::format("{} serves a certificate that is not valid now (it expires {})",
                         node,
                         certificate->expires_at),
-            "Renew the certificate, and run natsctl reload."};
+            "Renew the certificate, and run `natsctl reload`."};
 
   const auto& health = *sample.healthz;
   if (health.ok()) return {node};
@@ -169,6 +170,13 @@ std::string name_of(Health health) {
   return {};
 }
 
+std::optional<Health> parse_health(const std::string& name) {
+  for (int value = 0; value <= static_cast<int>(Health::healthy); ++value) {
+    if (const auto health = static_cast<Health>(value); name_of(health) == name) return health;
+  }
+  return std::nullopt;
+}
+
 // A replica is also "not current" if its group has no leader, which may be due to a peer.
 bool Diagnosis::is_at_fault() const {
   return health != Health::healthy && health != Health::unhealthy && health != Health::catching_up;
@@ -195,17 +203,25 @@ Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspectio
   return diagnose_responding(*sample, now, inspection);
 }
 
+Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspections& inspections) {
+  const auto at = inspections.find(node);
+  return diagnose(now, node, at == inspections.end() ? Inspection() : at->second);
+}
+
 std::vector<Diagnosis> find_faults(const Snapshot& now,
                                    const std::vector<std::string>& nodes,
                                    const Inspections& inspections) {
   std::vector<Diagnosis> faults;
   for (const auto& node : nodes) {
-    const auto inspection = inspections.find(node);
-    auto diagnosis =
-        diagnose(now, node, inspection == inspections.end() ? Inspection() : inspection->second);
+    auto diagnosis = diagnose(now, node, inspections);
     if (diagnosis.is_at_fault()) faults.push_back(std::move(diagnosis));
   }
   return faults;
+}
+
+bool is_leaderless(const RaftGroupView& group) {
+  return std::ranges::all_of(group.replicas,
+                             [](const auto& replica) { return replica.reported_leader().empty(); });
 }
 
 std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fault) {
@@ -220,7 +236,7 @@ std::vector<std::string> find_symptoms(const Snapshot& now, const Diagnosis& fau
   const auto groups = shared_raft_groups(others);
   for (const auto& [key, group] : *groups) {
     if (!group.consumer.empty() || !is_peer_of(group, fault.node)) continue;
-    (group.leader() != nullptr ? degraded : leaderless).push_back(group.path());
+    (is_leaderless(group) ? leaderless : degraded).push_back(group.path());
   }
 
   std::vector<std::string> symptoms;

@@ -19,6 +19,8 @@
 // its platform report about the server itself. Its peers only serve for comparison.
 namespace cluster {
 
+struct RaftGroupView;
+
 // If several apply, the first one is the diagnosis.
 enum class Health {
   down,                 // no server process is running
@@ -35,6 +37,7 @@ enum class Health {
 };
 
 std::string name_of(Health health);  // "not responding"
+std::optional<Health> parse_health(const std::string& name);
 
 // What is known about a server apart from monitoring. All of it is optional, since it takes
 // additional requests.
@@ -49,7 +52,7 @@ using Inspections = std::map<std::string, Inspection>;  // by node
 struct Diagnosis {
   std::string node;
   Health health = Health::healthy;
-  std::string cause = {};   // without a period: "n3 has disabled JetStream"; empty if healthy
+  std::string cause = {};   // starts with `node`: "n3 has disabled JetStream"; empty if healthy
   std::string remedy = {};  // complete sentences; never a command that deletes data
 
   bool is_healthy() const { return health == Health::healthy; }
@@ -70,11 +73,16 @@ struct Diagnosis {
 
 // Takes constant time for a healthy server. A node without a sample is not responding.
 Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspection& inspection = {});
+Diagnosis diagnose(const Snapshot& now, const std::string& node, const Inspections& inspections);
 
 // Returns the diagnoses of those `nodes` that are at fault, in the same order.
 std::vector<Diagnosis> find_faults(const Snapshot& now,
                                    const std::vector<std::string>& nodes,
                                    const Inspections& inspections = {});
+
+// Returns whether no responding replica knows a leader. A group whose leader does not respond to
+// natsctl is not leaderless.
+bool is_leaderless(const RaftGroupView& group);
 
 // Returns the effects of a fault that the other servers report, such as "stream APP/ORDERS has no
 // leader". They need no remedy of their own. Lists only the first few.

@@ -35,7 +35,7 @@ ServerStatuses server_statuses(const Snapshot& snapshot) {
   ServerStatuses statuses;
   for (const auto& [node, sample] : snapshot.nodes) {
     auto& status = statuses[node];
-    status.state = name_of(diagnose(snapshot, node).health);
+    status.health = diagnose(snapshot, node).health;
     if (!sample.varz) {
       status.error = sample.error;
       continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/diagnosis.h"
 #include "cluster/sample.h"
 
 #include <cstdint>
@@ -21,8 +22,8 @@ struct Leadership {
 
 // The subset of a server's monitoring data that is shown to the operator during a run.
 struct ServerStatus {
-  std::string state = "unknown";  // for display only; see name_of(Health)
-  std::string version = {};       // empty if the server is not responding
+  std::optional<Health> health = {};  // unset before the first sample
+  std::string version = {};           // empty if the server is not responding
   std::int64_t clients = 0;
   std::int64_t routes = 0;  // number of route peers
   std::int64_t in_msgs = 0;
@@ -30,6 +31,8 @@ struct ServerStatus {
   std::string error = {};                     // why the server is not responding
   base::milliseconds uptime{};                // server uptime when the message counters were read
   std::optional<Leadership> leadership = {};  // unset without JetStream
+
+  std::string state() const { return health ? name_of(*health) : "unknown"; }
 
   bool operator==(const ServerStatus&) const = default;
 };

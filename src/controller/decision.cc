@@ -19,7 +19,7 @@ namespace {
 using enum platform::ControllerState;
 
 // Returns a decision if an unready Pod blocks the next run. A broken Pod that the run would replace
-// does not (upgrade/broken_pods.h).
+// does not (upgrade/operations/cure.h).
 std::optional<Decision> find_unready_pod(const Workload& workload) {
   const auto is_broken = [&](const platform::Pod& pod) {
     return !pod.uid.empty() && pod.revision != workload.set.revision && !pod.ready &&

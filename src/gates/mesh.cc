@@ -166,6 +166,21 @@ std::vector<ConditionResult> healthz_ok_or_catching_up(const GateContext& contex
   return results.take();
 }
 
+std::vector<ConditionResult> in_service(const GateContext& context) {
+  ConditionResults results("in-service");
+  for (const auto* node : target_nodes(context)) {
+    const auto diagnosis = cluster::diagnose(context.now, node->name);
+    if (const auto now = fresh_sample(context, node->name); !now) {
+      results.unknown(node->name, now.missing, "");
+    } else if (diagnosis.is_unavailable()) {
+      results.not_met(node->name, name_of(diagnosis.health), "in service", diagnosis.remedy);
+    } else {
+      results.met(node->name, "in service");
+    }
+  }
+  return results.take();
+}
+
 // Reports routes that have connected since the previous poll. A flapping route can look healthy in
 // a single sample.
 void check_no_new_routes(ConditionResults& results,
@@ -225,6 +240,9 @@ std::vector<Condition> mesh_conditions() {
           {"healthz-ok-or-catching-up",
            "/healthz returns ok, or reports that JetStream is recovering or not current",
            healthz_ok_or_catching_up},
+          {"in-service",
+           "the server has started, is not isolated, and has not disabled JetStream",
+           in_service},
           {"other-nodes-healthy",
            "all servers except the one that this step targets are healthy and connected by routes "
            "and gateways",

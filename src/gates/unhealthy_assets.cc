@@ -96,9 +96,18 @@ nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances
   return health;
 }
 
-void accept_streams_of_unhealthy_accounts(findings::Acceptances& accepted,
-                                          const findings::Findings& found,
-                                          const cluster::Snapshot& now) {
+bool is_about_stream_health(const findings::Finding& finding) {
+  return finding.id == cluster::kStreamUnhealthy.id || finding.id == cluster::kStreamDamaged.id ||
+         finding.id == kAccountUnhealthy.id;
+}
+
+void tolerate_unhealthy_streams(findings::Acceptances& accepted,
+                                const findings::Findings& found,
+                                const cluster::Snapshot& now) {
+  for (const auto& note : found) {
+    if (note.severity == findings::Severity::note && is_about_stream_health(note))
+      accepted.add(findings::entry_for(note));
+  }
   for (const auto& risk : findings::with_id(found, kAccountUnhealthy.id)) {
     if (findings::blocks(risk, accepted)) continue;
     for (const auto& account : {risk.subject, name_of_account(risk.subject, now) + "/*"})

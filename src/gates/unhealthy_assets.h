@@ -31,12 +31,15 @@ bool serves_clients(const nats::Healthz& health);
 // operator has allowed to be unhealthy.
 nats::Healthz without_accepted(nats::Healthz health, const findings::Acceptances& accepted);
 
-// If the operator has chosen to proceed despite an unhealthy account reported in `found`, adds that
-// account's streams to the `accepted` risks. Health gates tolerate only these streams, so an
-// account that becomes unhealthy later still stops the run.
-void accept_streams_of_unhealthy_accounts(findings::Acceptances& accepted,
-                                          const findings::Findings& found,
-                                          const cluster::Snapshot& now);
+// Returns whether the finding reports an unhealthy or damaged stream, consumer or account.
+bool is_about_stream_health(const findings::Finding& finding);
+
+// Adds the unhealthy and damaged streams in `found` that do not block the run to the `accepted`
+// risks, including those of an unhealthy account. Health gates tolerate only these streams, so one
+// that becomes unhealthy later still stops the run.
+void tolerate_unhealthy_streams(findings::Acceptances& accepted,
+                                const findings::Findings& found,
+                                const cluster::Snapshot& now);
 
 // Returns whether all `assets` are streams or consumers that were only just created.
 bool are_forming(const std::vector<std::string>& assets, const cluster::Sample& sample);

@@ -5,6 +5,7 @@
 #include "cluster/diagnosis.h"
 #include "cluster/snapshot_summary.h"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
@@ -44,11 +45,13 @@ std::string format_count(const std::optional<std::int64_t>& number) {
   return number ? fmt::format("{}", *number) : "-";
 }
 
-std::string color_state(const std::string& state, const Terminal& terminal) {
-  const auto color = state == "healthy"                              ? Color::green
-                     : state == "not ready" || state == "recovering" ? Color::yellow
-                                                                     : Color::red;
-  return terminal.paint(color, state);
+std::string color_state(std::optional<cluster::Health> health, const Terminal& terminal) {
+  if (!health) return terminal.paint(Color::red, "unknown");
+  const cluster::Diagnosis diagnosis{{}, *health};
+  const auto color = diagnosis.is_healthy()     ? Color::green
+                     : diagnosis.is_transient() ? Color::yellow
+                                                : Color::red;
+  return terminal.paint(color, name_of(*health));
 }
 
 }  // namespace
@@ -62,7 +65,8 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const cluster::Snapshot& snapshot,
                     const Notes& notes,
                     const Terminal& terminal,
-                    const Drains& drains) {
+                    const Drains& drains,
+                    const cluster::Inspections& inspections) {
   Table table;
   table.heads = {"NODE", "VERSION", "STATE", "CLIENTS", "MSGS IN", "MSGS OUT", "UPTIME", "ROUTES"};
   // Insert from right to left, so that the column indexes stay valid.
@@ -71,7 +75,7 @@ Table cluster_table(const std::vector<std::string>& nodes,
 
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    const auto state = name_of(cluster::diagnose(snapshot, node).health);
+    const auto state = cluster::diagnose(snapshot, node, inspections).health;
     std::vector<std::string> row = {
         node, "-", color_state(state, terminal), "-", "-", "-", "-", "-"};
     if (sample != nullptr && sample->varz) {
@@ -84,8 +88,6 @@ Table cluster_table(const std::vector<std::string>& nodes,
              format_count(varz.out_msgs),
              varz.uptime,
              routes_of(*sample, snapshot)};
-    } else if (sample != nullptr && !sample->error.empty()) {
-      row.back() = sample->error;
     }
 
     if (!drains.empty()) row.insert(row.begin() + kDrainColumn, value_or(drains, node, "-"));
@@ -93,6 +95,26 @@ Table cluster_table(const std::vector<std::string>& nodes,
     table.rows.push_back(std::move(row));
   }
   return table;
+}
+
+std::string diagnoses_text(const std::vector<std::string>& nodes,
+                           const cluster::Snapshot& snapshot,
+                           const cluster::Inspections& inspections,
+                           int width) {
+  constexpr int kSymptomIndent = 2;
+  std::vector<cluster::Diagnosis> all;
+  for (const auto& node : nodes)
+    all.push_back(cluster::diagnose(snapshot, node, inspections));
+  const bool has_outage = std::ranges::any_of(all, &cluster::Diagnosis::is_unavailable);
+
+  std::string text;
+  for (const auto& diagnosis : all) {
+    if (diagnosis.is_healthy() || (has_outage && !diagnosis.is_at_fault())) continue;
+    text += wrap(describe(diagnosis), width);
+    for (const auto& symptom : cluster::find_symptoms(snapshot, diagnosis))
+      text += wrap(symptom, width, kSymptomIndent);
+  }
+  return text;
 }
 
 Table rollout_table(const std::vector<std::string>& nodes,
@@ -107,7 +129,7 @@ Table rollout_table(const std::vector<std::string>& nodes,
     const auto number = [&](std::int64_t value) { return responds ? std::to_string(value) : "-"; };
     table.rows.push_back({node,
                           responds ? status.version : "-",
-                          color_state(status.state, terminal),
+                          color_state(status.health, terminal),
                           value_or(notes, node, ""),
                           number(status.clients),
                           number(status.in_msgs),
@@ -119,12 +141,18 @@ Table rollout_table(const std::vector<std::string>& nodes,
 
 base::Json cluster_json(const std::vector<std::string>& nodes,
                         const cluster::Snapshot& snapshot,
-                        const Drains& drains) {
+                        const Drains& drains,
+                        const cluster::Inspections& inspections) {
   auto list = base::Json::array();
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    auto json = base::Json::object(
-        {{"name", node}, {"state", name_of(cluster::diagnose(snapshot, node).health)}});
+    const auto diagnosis = cluster::diagnose(snapshot, node, inspections);
+    auto json = base::Json::object({{"name", node}, {"state", name_of(diagnosis.health)}});
+    if (!diagnosis.is_healthy()) {
+      json.set("cause", diagnosis.cause);
+      json.set("remedy", diagnosis.remedy);
+      json.set("symptoms", base::Json(cluster::find_symptoms(snapshot, diagnosis)));
+    }
     if (sample != nullptr && sample->varz) {
       const auto& varz = *sample->varz;
       const auto names = route_peer_names(*sample, snapshot);

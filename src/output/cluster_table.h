@@ -25,7 +25,15 @@ Table cluster_table(const std::vector<std::string>& nodes,
                     const cluster::Snapshot& snapshot,
                     const Notes& notes,
                     const Terminal& terminal,
-                    const Drains& drains = {});
+                    const Drains& drains = {},
+                    const cluster::Inspections& inspections = {});
+
+// Returns the cause, the remedy and the symptoms of each server's problem, for the text below the
+// table. Omits servers whose problem may be due to the outage of another one.
+std::string diagnoses_text(const std::vector<std::string>& nodes,
+                           const cluster::Snapshot& snapshot,
+                           const cluster::Inspections& inspections,
+                           int width);
 
 // Returns a compact server table for the live progress display, built only from data in the run's
 // journal.
@@ -40,6 +48,7 @@ std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& sn
 // Returns the table as JSON, for `natsctl status --output json`.
 base::Json cluster_json(const std::vector<std::string>& nodes,
                         const cluster::Snapshot& snapshot,
-                        const Drains& drains = {});
+                        const Drains& drains = {},
+                        const cluster::Inspections& inspections = {});
 
 }  // namespace output

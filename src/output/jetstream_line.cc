@@ -3,6 +3,7 @@
 
 #include "base/first_few.h"
 #include "base/text.h"
+#include "cluster/diagnosis.h"
 #include "cluster/raft_groups.h"
 
 #include <fmt/format.h>
@@ -13,16 +14,24 @@ namespace {
 
 constexpr std::size_t kMaxNames = 3;
 
-// Returns the self-reported meta leader of each domain: "meta leader b (3 peers)".
-std::vector<std::string> meta_leaders(const cluster::Snapshot& snapshot) {
+// Describes the meta leader of each domain: "meta leader b (3 peers)". A leader that does not
+// respond is known only from its followers.
+std::string describe_meta_leaders(const cluster::Snapshot& snapshot) {
   std::vector<std::string> found;
+  std::string followed;
+  bool is_reported = false;
   for (const auto& [node, sample] : snapshot.nodes) {
-    if (!sample.jetstream || !sample.varz || !sample.jetstream->jsz.meta_cluster) continue;
-    const auto& meta = *sample.jetstream->jsz.meta_cluster;
-    if (meta.leader == sample.varz->server_name)
-      found.push_back(fmt::format("meta leader {} ({} peers)", node, meta.cluster_size));
+    if (!sample.jetstream || !sample.varz || sample.jetstream->jsz.disabled) continue;
+    is_reported = true;
+    const auto& meta = sample.jetstream->jsz.meta_cluster;
+    if (!meta || meta->leader.empty()) continue;
+    followed = meta->leader;
+    if (meta->leader == sample.varz->server_name)
+      found.push_back(fmt::format("meta leader {} ({} peers)", node, meta->cluster_size));
   }
-  return found;
+  if (!found.empty()) return base::join(found, ", ");
+  if (!followed.empty()) return "meta leader " + followed + " (according to its peers)";
+  return is_reported ? "the meta group has no leader" : "";
 }
 
 }  // namespace
@@ -33,6 +42,8 @@ std::string jetstream_line(const cluster::Snapshot& snapshot) {
         return cluster::has_jetstream(at.second);
       });
   if (!has_jetstream) return {};
+  const auto meta = describe_meta_leaders(snapshot);
+  if (meta.empty()) return "JetStream: no server reports its state";
 
   std::size_t streams = 0;
   std::size_t consumers = 0;
@@ -43,12 +54,11 @@ std::string jetstream_line(const cluster::Snapshot& snapshot) {
     ++(group.consumer.empty() ? streams : consumers);
     const auto* leader = group.leader();
     if (leader) ++leader_counts[leader->node];
-    if (!leader) leaderless.push_back(group.name());
+    if (cluster::is_leaderless(group)) leaderless.push_back(group.name());
   }
 
-  const auto meta = meta_leaders(snapshot);
   auto text = fmt::format("JetStream: {}; {}, {}",
-                          meta.empty() ? "the meta group has no leader" : base::join(meta, ", "),
+                          meta,
                           base::count_of(streams, "stream"),
                           base::count_of(consumers, "consumer"));
   std::vector<std::string> counts;

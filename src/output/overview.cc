@@ -229,6 +229,27 @@ std::string overview_of_run(const plan::Plan& plan,
          rows("hosts", details.host_changes, kMaxHostChanges, terminal);
 }
 
+std::string overview_of_cure(const plan::Plan& plan,
+                             const cluster::Snapshot& now,
+                             const cluster::Diagnosis& fault,
+                             const Terminal& terminal) {
+  Texts others;
+  for (const auto& node : plan.nodes) {
+    if (node.name != fault.node && plan.is_selected(node.name)) others.push_back(node.name);
+  }
+  return first_line(name_clusters(plan),
+                    "restart of " + fault.node,
+                    size_of_cluster(plan, cluster::observe(plan, now), now),
+                    terminal) +
+         row("because", fault.cause, terminal) +
+         rows("", cluster::find_symptoms(now, fault), kMaxListed, terminal) +
+         row("then",
+             others.empty() ? ""
+                            : "natsctl checks the cluster again, and continues with " +
+                                  base::first_few(others, kMaxOrderedNodes),
+             terminal);
+}
+
 std::string overview_of_repair(const plan::Plan& plan,
                                const playbook::Preview& preview,
                                const cluster::Snapshot& now,

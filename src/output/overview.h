@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/diagnosis.h"
 #include "cluster/sample.h"
 #include "output/terminal.h"
 #include "plan/plan.h"
@@ -35,6 +36,12 @@ std::string overview_of_run(const plan::Plan& plan,
                             const cluster::Snapshot& now,
                             const RunDetails& details,
                             const Terminal& terminal);
+
+// `plan` selects all servers that the command restarts, including the faulty one.
+std::string overview_of_cure(const plan::Plan& plan,
+                             const cluster::Snapshot& now,
+                             const cluster::Diagnosis& fault,
+                             const Terminal& terminal);
 
 struct RepairDetails {
   findings::Findings streams;      // a note for each stream to repair

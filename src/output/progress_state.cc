@@ -167,8 +167,8 @@ void mark_starting_server_not_ready(ProgressState& progress) {
       progress.state.current ? progress.state.find(*progress.state.current) : nullptr;
   if (step == nullptr || !step->type().starts_server()) return;
   const auto at = progress.statuses.find(step->node);
-  if (at != progress.statuses.end() && at->second.state == "unhealthy")
-    at->second.state = "not ready";
+  if (at != progress.statuses.end() && at->second.health == cluster::Health::unhealthy)
+    at->second.health = cluster::Health::not_ready;
 }
 
 }  // namespace
@@ -219,12 +219,11 @@ std::string describe_server_to_approve(const ProgressState& progress) {
   const auto& [node, status] = *at;
   if (status.version.empty()) return node + " is not responding.";
 
-  auto text =
-      fmt::format("{} runs {} and {}. It has {}",
-                  node,
-                  status.version,
-                  status.state == "unknown" ? "its health is unknown" : "is " + status.state,
-                  base::count_of(static_cast<std::size_t>(status.clients), "client"));
+  auto text = fmt::format("{} runs {} and {}. It has {}",
+                          node,
+                          status.version,
+                          status.health ? "is " + status.state() : "its health is unknown",
+                          base::count_of(static_cast<std::size_t>(status.clients), "client"));
   if (const auto& leads = status.leadership) {
     text += fmt::format(" and leads {}{} {}",
                         leads->of_meta_group ? "the meta group and " : "",

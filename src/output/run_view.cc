@@ -67,7 +67,7 @@ void RunView::show(const run::Event& event) {
 std::string RunView::health_to_approve() const {
   const auto& question = progress_.state.question;
   const auto at = question ? progress_.statuses.find(question->node) : progress_.statuses.end();
-  return at == progress_.statuses.end() ? std::string() : at->second.state;
+  return at == progress_.statuses.end() ? std::string() : at->second.state();
 }
 
 void RunView::print_server_to_approve() {

@@ -50,7 +50,8 @@ NodeOrder order_nodes(const plan::Plan& plan,
 
   for (const auto& node : plan.nodes) {
     const auto node_view = view_of(node.name);
-    if (!plan.is_selected(node.name)) {
+    const bool is_restarted = includes_upgraded && view.left_over.restarted.contains(node.name);
+    if (!plan.is_selected(node.name) && !is_restarted) {
       result.skipped.push_back({node.name, node.name + " is not selected"});
     } else if (!includes_upgraded && node_view.reachable &&
                node_view.version == plan.release.version) {
@@ -58,7 +59,7 @@ NodeOrder order_nodes(const plan::Plan& plan,
           {node.name, fmt::format("{} already runs {}", node.name, node_view.version)});
     } else if (node_view.config_load == plan::ConfigLoad::none) {
       result.skipped.push_back({node.name, node.name + " has already loaded its config"});
-    } else if (includes_upgraded && view.left_over.restarted.contains(node.name)) {
+    } else if (is_restarted) {
       result.skipped.push_back({node.name, node.name + " has already been restarted"});
     } else {
       result.nodes.push_back(node.name);

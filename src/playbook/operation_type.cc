@@ -37,6 +37,12 @@ const std::vector<OperationType>& operation_types() {
        .noun = "replacement",
        .heading = "replacement",
        .checks = Occasion::before_replacement},
+      {.kind = OperationKind::cure,
+       .name = "cure",
+       .noun = "restart",
+       .heading = "restart",
+       .checks = Occasion::before_cure,
+       .restarts_faulty_server = true},
   };
   return table;
 }
@@ -69,8 +75,10 @@ base::Result<OperationKind> parse_operation(const std::string& name) {
 }
 
 Occasion occasion_of(const Steps& steps) {
-  return has_effect(steps, Effect::restarts_server) ? Occasion::before_run
-                                                    : operation_of(steps).checks;
+  const auto& operation = operation_of(steps);
+  return has_effect(steps, Effect::restarts_server) && !operation.restarts_faulty_server
+             ? Occasion::before_run
+             : operation.checks;
 }
 
 std::optional<std::string> describe_progress(const Steps& steps,

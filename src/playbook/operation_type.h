@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-// Static properties of each operation: rolling change, reload, repair and replacement. Checks, the
+// Static properties of each operation: rolling change, reload, repair, replacement and cure. Checks, the
 // runner and the output code read these properties instead of branching on the kind of operation.
 // The operations themselves implement the interface in upgrade/operations/operation.h. No I/O.
 namespace playbook {
@@ -22,6 +22,7 @@ enum class Occasion {
   before_reload,       // `reload` without restarts
   before_repair,       // `repair`
   before_replacement,  // `replace`
+  before_cure,         // `restart`, for a faulty server that it takes first
 };
 
 struct OperationType {
@@ -42,6 +43,8 @@ struct OperationType {
   // Whether the operation is meant to apply pending config edits. If so, a server is restarted only
   // when an edit requires it.
   bool applies_config_edits = false;
+  // Whether the run restarts a faulty server, and so cannot expect a healthy cluster (I39).
+  bool restarts_faulty_server = false;
   bool is_undone_by_new_run = false;  // if false, a rollback is part of the original run
 };
 
@@ -53,8 +56,8 @@ OperationKind operation_kind_of(const Playbook& playbook);
 
 base::Result<OperationKind> parse_operation(const std::string& name);
 
-// Returns which set of preflight checks applies to `steps`. If any step restarts a server, the full
-// set for a rolling change applies.
+// Returns which set of preflight checks applies to `steps`. If any step restarts a healthy server,
+// the full set for a rolling change applies.
 Occasion occasion_of(const Steps& steps);
 
 // Returns a message that tells the operator how far a stopped reload or replacement got, given the

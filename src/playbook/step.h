@@ -62,7 +62,7 @@ struct Skipped {
 };
 
 // The operation that the operator requested; see operation_type.h.
-enum class OperationKind { rolling_change, reload, repair, replace };
+enum class OperationKind { rolling_change, reload, repair, replace, cure };
 
 // The complete set of steps for a run, as produced by compile(). Previews, runbooks, rehearsals and
 // reports are based on the same data.

@@ -24,9 +24,7 @@ Matches make_result(std::vector<std::string> matches) {
 
 Matches jetstream(const ConditionInput& input) {
   std::vector<std::string> with;
-  bool known = true;
   for (const auto& server : input.facts.servers) {
-    known = known && server.jetstream.has_value();
     if (server.jetstream.value_or(false)) with.push_back(server.name);
   }
   const auto is_clustered = [&](const ServerFacts& server) {
@@ -35,8 +33,7 @@ Matches jetstream(const ConditionInput& input) {
   const bool holds = input.argument.text() == "clustered"
                          ? std::ranges::any_of(input.facts.servers, is_clustered)
                          : !with.empty();
-  if (holds) return {Status::yes, with};
-  return {known ? Status::no : Status::unknown, with};
+  return {holds ? Status::yes : Status::no, with};
 }
 
 Matches pool_sizes_differ(const ConditionInput& input) {

@@ -70,27 +70,20 @@ bool releases_match(const Rule& rule, const Transition& transition) {
 
 // Returns the names that match the rule's conditions, or nullopt if any condition does not hold.
 std::optional<std::string> find_matches(const Rules& rules,
-                                        const Incompatibility& own,
                                         const Rule& rule,
                                         const Facts& facts,
                                         const Transition& transition) {
   std::vector<std::string> matches;
-  bool known = true;
   for (const auto& when : rule.when) {
     const auto* condition = find_condition(when.condition);
     if (!condition) return std::nullopt;
     auto result =
         condition->evaluate({rules, facts, transition.from, transition.to, when.argument});
     if (result.status == Matches::Status::no) return std::nullopt;
-    if (result.status == Matches::Status::unknown) {
-      if (own.only_if_seen && result.names.empty()) return std::nullopt;
-      known = known && own.only_if_seen;
-    }
+    if (result.status == Matches::Status::unknown && result.names.empty()) return std::nullopt;
     if (!result.names.empty())
       matches = std::move(result.names);  // the last condition is the most specific
   }
-
-  if (!known) return "unknown, because /jsz did not respond";
   return base::first_few(matches, kMaxMatches);
 }
 
@@ -157,7 +150,7 @@ findings::Findings evaluate_rules(const Rules& rules, const Facts& facts) {
         const bool is_rollback = transition.direction == Direction::rollback;
         if (is_rollback && own.description.severity == Severity::note) continue;
         if (!releases_match(rule, transition)) continue;
-        const auto matches = find_matches(rules, own, rule, facts, transition);
+        const auto matches = find_matches(rules, rule, facts, transition);
         if (!matches) continue;
 
         const auto& reported = *rules.find(reported_id(own.description, rule, facts, transition));

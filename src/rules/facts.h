@@ -10,8 +10,8 @@
 #include <vector>
 
 // The cluster state that the compatibility rules are evaluated against. Unknown values are left
-// unset. To be safe, a rule condition that depends on an unknown value is assumed to hold (and the
-// finding mentions this), unless Incompatibility::only_if_seen is set.
+// unset, and never match a condition: a rule counts only what the responding servers report. Other
+// checks refuse a new run while a server is silent.
 namespace rules {
 
 struct ServerFacts {

@@ -71,10 +71,6 @@ struct Incompatibility {
   // True if an upgraded server cannot rejoin its Raft groups until its peers are upgraded too. If
   // the risk is accepted, the run continues without waiting for that server (run/impact.h).
   bool ends_with_upgrade = false;
-  // If true, the problem is reported only when a matching stream is actually found. By default,
-  // natsctl assumes a match whenever it cannot list a server's streams, which is too pessimistic
-  // for rare problems.
-  bool only_if_seen = false;
 };
 
 // The JetStream store format and API level that nats-server uses from version `since` onward, until

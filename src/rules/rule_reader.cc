@@ -98,7 +98,7 @@ Incompatibility read_incompatibility(const base::Yaml& yaml) {
   incompatibility.remedy = map.required("remedy").text();
   if (const auto ends = map.optional("ends_with_upgrade"))
     incompatibility.ends_with_upgrade = ends.flag();
-  if (const auto seen = map.optional("only_if_seen")) incompatibility.only_if_seen = seen.flag();
+
   if (const auto rules = map.optional("rules")) {
     for (const auto& item : rules.items())
       incompatibility.rules.push_back(read_rule(item));

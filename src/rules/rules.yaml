@@ -428,7 +428,6 @@ incompatibilities:
     severity: risk
     why: The affected streams and consumers go offline on every upgraded server.
     remedy: Change these settings first.
-    only_if_seen: true
     explanation: >-
       A server revalidates every stream and consumer config at startup, and newer versions are stricter.
       If validation fails, the server keeps the files but does not serve the stream or consumer. A subject
@@ -543,7 +542,6 @@ incompatibilities:
     severity: risk
     why: If an affected follower becomes the leader, these messages are lost.
     remedy: If a filter was edited, stop publishing during the run and let the consumers catch up first.
-    only_if_seen: true
     explanation: >-
       When a consumer's filter is edited, only the consumer leader picks up the change. The other replicas
       of an interest stream drop that consumer's messages until their server restarts. This was fixed in
@@ -561,7 +559,6 @@ incompatibilities:
     severity: risk
     why: Data is lost or becomes unreachable, and the servers report no error.
     remedy: Use the latest patch of a supported series.
-    only_if_seen: true
     explanation: >-
       Some versions damage certain streams at startup. Before 2.10.28 and 2.11.2, a stream with first_seq
       is emptied if it still holds its first message. Before 2.11.6, an encrypted stream that has never
@@ -700,7 +697,6 @@ incompatibilities:
     severity: risk
     why: The messages are silently deleted from all replicas.
     remedy: Use 2.14.6 or later.
-    only_if_seen: true
     explanation: >-
       Since 2.14, a source or mirror acks the messages it copies from a work queue. Up to 2.14.5, a
       filtered source or mirror also removes earlier messages from a replicated work queue if no consumer

@@ -16,7 +16,7 @@ constexpr base::milliseconds kSampleIntervalPerServer{100};
 
 bool have_same_states(const cluster::ServerStatuses& one, const cluster::ServerStatuses& other) {
   return std::ranges::equal(one, other, [](const auto& left, const auto& right) {
-    return left.second.state == right.second.state && left.second.version == right.second.version;
+    return left.second.health == right.second.health && left.second.version == right.second.version;
   });
 }
 

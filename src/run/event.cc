@@ -245,7 +245,7 @@ struct JsonWriter {
 
   // Uses a compact array, because the journal stores each server's status every few seconds.
   static Json write(const cluster::ServerStatus& value) {
-    Json json = Json::Array{value.state,
+    Json json = Json::Array{value.state(),
                             value.version,
                             value.clients,
                             value.routes,
@@ -364,7 +364,7 @@ struct JsonReader {
   static void read(const Json& json, cluster::ServerStatus& value) {
     auto items = json.items();
     items.resize(9);
-    value = {items[0].text(),
+    value = {cluster::parse_health(items[0].text()),
              items[1].text(),
              items[2].integer(),
              items[3].integer(),

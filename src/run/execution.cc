@@ -13,6 +13,7 @@
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
+#include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/consumer_recovery.h"
 #include "run/next_steps.h"
@@ -97,10 +98,14 @@ Execution::Execution(RunnerContext& runner_context, RunnerOptions runner_options
              .deadline = options.deadline}) {}
 
 Result<void> Execution::hold_lease() {
-  if (state().command != kUpgrade) return leases.hold({});
+  // A cure changes a server, but leaves the record of an unfinished run as it is.
+  const bool has_record = state().command == kUpgrade;
+  if (!has_record && !playbook::operation_of(state().steps).restarts_faulty_server)
+    return leases.hold({});
   const auto& found = state().predecessor ? state().predecessor : state().paused_run;
-  auto held = leases.hold({record_of(state()), state().is_recorded, found});
-  if (held && !state().is_recorded && state().phase == Phase::running)
+  auto held =
+      has_record ? leases.hold({record_of(state()), state().is_recorded, found}) : leases.hold({});
+  if (has_record && held && !state().is_recorded && state().phase == Phase::running)
     TRY(recorder.record({.data = RecordChanged{true}}));
   if (!has_begun_change_ && leases.is_held()) {
     TRY(for_each_member(context, &platform::Deployment::begin_change));
@@ -358,7 +363,10 @@ Result<void> Execution::run_with_retries(const Step& step,
 Result<void> Execution::execute(const Step& step, const std::stop_token& stop) {
   if (context.readers != nullptr) context.readers->begin_step();
   return run_with_retries(step, stop, [&](const std::stop_token& token) -> Result<void> {
-    if (!leases.is_held() && (step.type().needs_leases() || state().predecessor)) TRY(hold_lease());
+    const bool may_follow_other_run =
+        state().predecessor || playbook::operation_of(state().steps).restarts_faulty_server;
+    if (!leases.is_held() && (step.type().needs_leases() || may_follow_other_run))
+      TRY(hold_lease());
     // Clearing consumer stalls requires the access that the temporary node provides.
     if (step.type().removes_temp_node() || step.action == playbook::kVerify)
       TRY(wait_for_consumers(step, token));
@@ -469,7 +477,12 @@ Result<void> Execution::record_baseline(const cluster::Snapshot& snapshot,
   cluster::Baseline baseline;
   for (const auto& node : nodes) {
     const auto* sample = snapshot.find(node);
-    if (sample == nullptr || !sample->varz) continue;
+    if (sample == nullptr || !sample->varz) {
+      // Otherwise, a silent process would pass for the one that the run starts.
+      if (playbook::operation_of(state().steps).restarts_faulty_server && pids.contains(node))
+        baseline[node] = {.version = state().release, .server_pid = pids.at(node)};
+      continue;
+    }
     auto& before = baseline[node];
     before = cluster::node_baseline(node, snapshot);
     if (!version.empty()) before.version = version;

@@ -309,7 +309,9 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;
     }
-    if (is_changed(state.phase_of(node)) && !std::exchange(has_redone_effects, true)) {
+    // The temporary node could not join while the server is down.
+    if (is_changed(state.phase_of(node)) && !base::contains(run_.unresponsive_members(), node) &&
+        !std::exchange(has_redone_effects, true)) {
       if (auto early = TRY(redo_effects(cause))) return early;
     }
     if (auto early = TRY(settle_node(run_, node, Intent::roll_back, cause))) return early;

@@ -274,6 +274,12 @@ Result<void> Runner::execute(const Step& step) {
 // Prepares a node's first change: waits until all other nodes are healthy (I1), checks the node,
 // and records its baseline.
 Result<void> Runner::prepare_change(const Step& step, const std::stop_token& stop) {
+  // The fault may keep the other servers unhealthy. They are considered right before the stop.
+  if (playbook::operation_of(state().steps).restarts_faulty_server) {
+    TRY(run_.record_baseline(run_.context.poller.fetch(), {step.node}));
+    return run_.recorder.reserve();
+  }
+
   const auto& list = state().steps.list;
   const bool has_observed = std::any_of(list.begin(), list.end(), [&](const Step& earlier) {
     return earlier.node == step.node && earlier.gate && executed_.contains(earlier.id);

@@ -8,9 +8,11 @@
 #include "base/units.h"
 #include "base/wait.h"
 #include "cluster/data_loss.h"
+#include "cluster/diagnosis.h"
 #include "net/dialer.h"
 #include "platform/fact_cache.h"
 #include "platform/last_output.h"
+#include "playbook/operation_type.h"
 #include "playbook/playbook.h"
 #include "run/impact.h"
 
@@ -424,13 +426,25 @@ Result<void> StepRunner::wait_until_safe_to_stop(const playbook::Step& step,
   if (step.is_undo() && state.phase_of(step.node) != NodePhase::rolling_back)
     return exits_.expect_exit(step.node);
 
+  // No group depends on a server that is out of service (I39). The quorum conditions need the
+  // server's own report, so healthy peers must do for a silent one.
+  bool checks_quorum = context_.plan.is_member(step.node);
+  if (playbook::operation_of(state.steps).restarts_faulty_server) {
+    const auto diagnosis = cluster::diagnose(context_.poller.fetch(), step.node);
+    if (diagnosis.is_out_of_service()) {
+      TRY(guard_.before_effect(step));
+      return exits_.expect_exit(step.node);
+    }
+    checks_quorum = diagnosis.health != cluster::Health::not_responding;
+  }
+
   auto check = step;
   check.gate = {.name = kOtherNodesHealthy,
                 .conditions = {kOtherNodesHealthy},
                 .stable_for = {},
                 .timeout = context_.plan.policy.gates.timeout};
   auto& gate = *check.gate;
-  if (context_.plan.is_member(step.node))
+  if (checks_quorum)
     gate.conditions.insert(
         gate.conditions.end(), gates::kQuorumConditions.begin(), gates::kQuorumConditions.end());
 

@@ -190,7 +190,8 @@ int resume_run(const Settings& settings, const ControlOptions& options) {
   RunSummary summary;
   {  // the session stops polling at the end of this scope
     Session session(settings, *std::move(plan));
-    session.complete_releases();  // on failure, the already staged releases are enough
+    // On failure, the already staged releases are enough. A cure installs nothing.
+    if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
     MonitoringProxy proxy(session);
     if (const int exit_code = store.holder() ? run::kSuccess : proxy.open(true)) return exit_code;
     summary = proxy.after(resume(session, *run, *run_options));
@@ -235,7 +236,8 @@ int send_or_execute(const Settings& settings,
 
   // The run may have stopped during the confirmation prompt.
   if (is_running && store.holder()) return send_and_confirm(store, state, request);
-  session.complete_releases();  // needed only if the temporary node was removed
+  // Needed only if the temporary node was removed.
+  if (!playbook::operation_of(state.steps).restarts_faulty_server) session.complete_releases();
   return proxy.after(handle_idle_run(session, *run, request, options.run_options)).exit_code();
 }
 

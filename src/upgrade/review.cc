@@ -30,6 +30,7 @@
 #include "rules/rule_reader.h"
 #include "run/recovery_options.h"
 #include "upgrade/monitoring_proxy.h"
+#include "upgrade/operations/cure.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/release_advice.h"
 #include "upgrade/unfinished_run.h"
@@ -135,7 +136,8 @@ std::string format_verdict(const findings::Findings& found,
 }
 
 // Polls at least twice, and waits out leader elections and missed polls, which also occur in a
-// healthy cluster. Does not wait for a server that has never responded.
+// healthy cluster. Does not wait for a server that has never responded, or has disabled
+// JetStream.
 cluster::Snapshot poll_between_elections(const Session& session) {
   constexpr auto kMaxElectionTime = std::chrono::seconds(10);
   std::set<std::string> seen;
@@ -153,7 +155,11 @@ cluster::Snapshot poll_between_elections(const Session& session) {
   const auto is_calm = [&] {
     poll();
     const auto was_seen = [&](const plan::Node& node) { return seen.contains(node.name); };
+    const auto is_off = [&](const plan::Node& node) {
+      return cluster::diagnose(now, node.name).health == cluster::Health::jetstream_disabled;
+    };
     return !std::ranges::all_of(session.plan.nodes, was_seen) ||
+           std::ranges::any_of(session.plan.nodes, is_off) ||
            checks::preview_gate(
                {"healthz-ok", "meta-leader-agreed", "raft-groups-have-leader"}, session.plan, now)
                .empty();
@@ -356,7 +362,9 @@ int with_review(const Settings& settings,
   const auto playbook = load_playbook(*session);
   if (!playbook) return run::kUsageError;
   if (needs_monitoring_proxy(*session)) return review_unmonitored(*session);
-  const auto review = review_cluster(*session, *playbook, read_unfinished_run(*session));
+  const auto unfinished = read_unfinished_run(*session);
+  const auto cure = unfinished.obstacle.empty() ? review_cure(*session, *playbook) : std::nullopt;
+  const auto review = cure ? *cure : review_cluster(*session, *playbook, unfinished);
   if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   if (const int exit_code = verify_names(*session, review)) return exit_code;
   if (settings.output == output::Output::text)
@@ -416,6 +424,8 @@ Review review_cluster(const Session& session,
   if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
   if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
     mark_up_to_date_pods(session, view);
+  if (!playbook::maintains(playbook))
+    view.left_over.restarted.insert(session.cured.begin(), session.cured.end());
   operation_for(playbook.name).examine(session, review, view);
   // This check queries every host, so run it only if the temporary node will take clients.
   if (plan.temp_node && playbook::choose_temp_node(plan, view).use)
@@ -513,7 +523,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
 
   for (const auto& risk : open)
     accepted.add(findings::entry_for(risk));
-  gates::accept_streams_of_unhealthy_accounts(accepted, found, session.poller->latest());
+  gates::tolerate_unhealthy_streams(accepted, found, session.poller->latest());
   return run::kSuccess;
 }
 

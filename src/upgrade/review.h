@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "cluster/diagnosis.h"
 #include "config/differences.h"
 #include "findings/acceptances.h"
 #include "playbook/preview.h"
@@ -43,6 +44,7 @@ struct Review {
   std::vector<std::string> change_lines = {};               // "max_payload: 1048576 → 2097152"
   // The streams and consumers to scale, if the scaling budget does not cover all of them.
   std::optional<std::vector<std::string>> kept_online = {};
+  std::optional<cluster::Diagnosis> fault = {};  // the reason for a cure (operations/cure.h)
 
   std::vector<std::string> subjects_of(const findings::Kind& kind) const;
   bool has_error() const;

@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ class Session {
   PlanSource source;                    // command-line options; empty for an existing run
   bool has_plan_file = true;            // false for a discovered plan that was not saved
   std::vector<std::string> found_down;  // servers that were down during discovery
+  std::set<std::string> cured;  // servers that the command has restarted in runs of their own
 
   Session(const Settings& options, plan::Plan initial_plan);
 

@@ -6,15 +6,17 @@
 #include "cluster/damage.h"
 #include "cluster/diagnosis.h"
 #include "cluster/io/compare_streams.h"
+#include "cluster/io/inspect_server.h"
 #include "cluster/offline_peers.h"
 #include "cluster/server_status.h"
 #include "cluster/snapshot_summary.h"
-#include "cluster/store_recovery.h"
 #include "output/cluster_table.h"
 #include "output/console.h"
 #include "output/findings_text.h"
 #include "output/jetstream_line.h"
 #include "output/line_printer.h"
+#include "platform/fact_cache.h"
+#include "platform/for_each_node_parallel.h"
 #include "playbook/forecast.h"
 #include "playbook/large_clusters.h"
 #include "playbook/table.h"
@@ -27,6 +29,7 @@
 #include "upgrade/unfinished_run.h"
 
 #include <algorithm>
+#include <mutex>
 #include <optional>
 
 namespace upgrade {
@@ -88,12 +91,51 @@ output::Drains estimate_drain_times(const Session& session, const cluster::Snaps
   return drains;
 }
 
-bool all_healthy(const Session& session, const cluster::Snapshot& snapshot) {
+cluster::Inspections inspect_members(const Session& session, const cluster::Snapshot& snapshot) {
+  std::vector<const plan::Node*> members;
+  for (const auto& node : session.plan.nodes)
+    members.push_back(&node);
+  platform::invalidate_cached_facts();
+  std::mutex mutex;
+  cluster::Inspections inspections;
+  platform::for_each_node_parallel(members, [&](const plan::Node& node) {
+    auto inspection = cluster::inspect_server(node, snapshot, *session.executors.at(node.name));
+    const std::lock_guard guard(mutex);
+    inspections[node.name] = std::move(inspection);
+  });
+  return inspections;
+}
+
+// Limits the requests of `status --watch` to the hosts and the client ports.
+class RecentInspections {
+ public:
+  // Inspects the members again after a minute, or if a server has started or stopped responding.
+  const cluster::Inspections& update(const Session& session, const cluster::Snapshot& snapshot) {
+    std::vector<std::string> ids;
+    for (const auto& [node, sample] : snapshot.nodes)
+      ids.push_back(sample.varz ? sample.varz->server_id : sample.error);
+    if (ids != ids_ || session.clock->now() - taken_ >= std::chrono::minutes(1)) {
+      inspections_ = inspect_members(session, snapshot);
+      ids_ = std::move(ids);
+      taken_ = session.clock->now();
+    }
+    return inspections_;
+  }
+
+ private:
+  cluster::Inspections inspections_;
+  std::vector<std::string> ids_;
+  base::Time taken_;
+};
+
+bool all_healthy(const Session& session,
+                 const cluster::Snapshot& snapshot,
+                 const cluster::Inspections& inspections) {
   const auto is_planned = [&](const auto& name) { return session.plan.is_member(name); };
   return std::ranges::all_of(session.found_down, is_planned) &&
          std::all_of(
              session.plan.nodes.begin(), session.plan.nodes.end(), [&](const plan::Node& node) {
-               return cluster::diagnose(snapshot, node.name).is_healthy();
+               return cluster::diagnose(snapshot, node.name, inspections).is_healthy();
              });
 }
 
@@ -134,15 +176,15 @@ class LiveRun {
   std::string progress_;  // of the current step
 };
 
-// Describes what the active run is waiting for, or else any store recoveries in progress.
-std::string describe_wait(LiveRun& live_run, const cluster::Snapshot& now) {
-  if (auto wait = live_run.describe_wait(); !wait.empty()) return wait;
-  std::vector<std::string> recoveries;
-  for (const auto& [node, sample] : now.nodes) {
-    if (cluster::is_recovering_store(sample))
-      recoveries.push_back(cluster::describe_store_recovery(sample, now) + ".");
-  }
-  return base::join(recoveries, " ");
+// Describes what the active run is waiting for, or else what is wrong with the servers. The remedies
+// do not apply to a server that a run is restarting.
+std::string describe_problems(const std::string& wait,
+                              const std::vector<std::string>& servers,
+                              const cluster::Snapshot& now,
+                              const cluster::Inspections& inspections,
+                              int width) {
+  return wait.empty() ? output::diagnoses_text(servers, now, inspections, width)
+                      : output::wrap(wait, width);
 }
 
 // Discovery cannot tell whether a peer is down or only in another cluster. The meta leader can.
@@ -166,13 +208,14 @@ int print_status(Session session, LiveRun& live_run) {
   const auto damage = cluster::to_findings({.damages = comparison.damages});
   const auto servers = shown_servers(session, snapshot);
   const auto drains = estimate_drain_times(session, snapshot);
-  const auto wait = describe_wait(live_run, snapshot);
+  const auto inspections = inspect_members(session, snapshot);
+  const auto wait = live_run.describe_wait();
   const auto unfinished = read_unfinished_run(session);
   const auto controller =
       session.executors.at(session.plan.nodes.front().name)->describe_controller();
 
   if (session.settings.output != output::Output::text) {
-    auto json = output::cluster_json(servers, snapshot, drains);
+    auto json = output::cluster_json(servers, snapshot, drains, inspections);
     if (const auto& temp = session.plan.temp_node; temp && base::contains(servers, temp->node.name))
       json.set("temp_node", temp->node.name);
     if (!damage.empty()) json.set("findings", output::findings_json(damage, {}));
@@ -183,22 +226,26 @@ int print_status(Session session, LiveRun& live_run) {
                                                                        : json.dump());
   } else {
     const auto terminal = session.settings.terminal();
-    for (const auto& line : format_table(
-             output::cluster_table(
-                 servers, snapshot, server_role_notes(session, snapshot), terminal, drains),
-             terminal))
+    for (const auto& line : format_table(output::cluster_table(servers,
+                                                               snapshot,
+                                                               server_role_notes(session, snapshot),
+                                                               terminal,
+                                                               drains,
+                                                               inspections),
+                                         terminal))
       output::print_line(line);
-    if (const auto line = output::jetstream_line(snapshot); !line.empty()) output::print_line(line);
+    if (const auto line = output::jetstream_line(snapshot); !line.empty())
+      output::print(output::wrap(line, terminal.width));
     if (!controller.empty()) output::print(output::wrap(controller, terminal.width));
-    if (!wait.empty()) output::print(output::wrap(wait, terminal.width));
-    if (const auto text = describe_unfinished_run(unfinished);
-        !text.empty() && live_run.describe_wait().empty())
+    output::print(describe_problems(wait, servers, snapshot, inspections, terminal.width));
+    if (const auto text = describe_unfinished_run(unfinished); !text.empty() && wait.empty())
       output::print(output::wrap(text, terminal.width));
     if (!damage.empty())
       output::print("\n" + output::findings_text(damage, {}, terminal) +
                     repair_hint(session.settings));
   }
-  return all_healthy(session, snapshot) && damage.empty() ? run::kSuccess : run::kRefused;
+  return all_healthy(session, snapshot, inspections) && damage.empty() ? run::kSuccess
+                                                                       : run::kRefused;
 }
 
 int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval) {
@@ -212,6 +259,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
 
   output::LinePrinter printer(output::console().out(), session.settings.terminal());
   auto snapshot = session.poller->fetch();
+  RecentInspections recent;
   bool first = true;
   do {
     if (!std::exchange(first, false)) {
@@ -222,16 +270,20 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
     }
 
     snapshot = with_down_members(session, std::move(snapshot));
-    const auto table = output::cluster_table(shown_servers(session, snapshot),
+    const auto servers = shown_servers(session, snapshot);
+    const auto& inspections = recent.update(session, snapshot);
+    const auto table = output::cluster_table(servers,
                                              snapshot,
                                              server_role_notes(session, snapshot),
                                              printer.terminal(),
-                                             estimate_drain_times(session, snapshot));
+                                             estimate_drain_times(session, snapshot),
+                                             inspections);
     auto lines = format_table(table, printer.terminal());
     if (auto line = output::jetstream_line(snapshot); !line.empty())
       lines.push_back(std::move(line));
-    for (auto& line : base::split(
-             output::wrap(describe_wait(live_run, snapshot), printer.terminal().width - 1), '\n')) {
+    const auto problems = describe_problems(
+        live_run.describe_wait(), servers, snapshot, inspections, printer.terminal().width - 1);
+    for (auto& line : base::split(problems, '\n')) {
       if (!line.empty()) lines.push_back(std::move(line));
     }
 
@@ -242,7 +294,8 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
         output::print_line(line);
     }
   } while (session.clock->wait(interval, session.settings.graceful()));
-  return all_healthy(session, snapshot) ? run::kSuccess : run::kRefused;
+  return all_healthy(session, snapshot, recent.update(session, snapshot)) ? run::kSuccess
+                                                                          : run::kRefused;
 }
 
 }  // namespace

@@ -99,17 +99,14 @@ bool wait_for_last_restart(Session& session, const run::RunRecord& record) {
   const auto limit = actions::drain_limit(session.plan, *session.plan.find(node));
   if (!base::wait_until({"waiting for " + node + " to restart", limit}, is_over) || is_down)
     return !is_down;
-  wait_until_healthy(session, node);
+  // After a timeout, the preflight checks report the server.
+  static_cast<void>(
+      base::wait_until({"waiting for " + node + " to become healthy", kTimeToBecomeHealthy},
+                       [&] { return has_rejoined(session, node); }));
   return true;
 }
 
 }  // namespace
-
-void wait_until_healthy(const Session& session, const std::string& node) {
-  static_cast<void>(
-      base::wait_until({"waiting for " + node + " to become healthy", kTimeToBecomeHealthy},
-                       [&] { return has_rejoined(session, node); }));
-}
 
 run::LeaseOptions lease_options(const std::string& run, bool take_over) {
   return {.self = {.run = run,

@@ -53,8 +53,4 @@ findings::Findings check_take_over(const run::Leases::Status& status,
 // No I/O.
 std::string describe_unfinished_run(const run::Leases::Status& status);
 
-// Waits up to a minute for the server to become healthy. A timeout is not an error, because the
-// preflight checks that follow report an unhealthy server.
-void wait_until_healthy(const Session& session, const std::string& node);
-
 }  // namespace upgrade

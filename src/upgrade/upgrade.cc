@@ -15,6 +15,7 @@
 #include "run/recovery_options.h"
 #include "upgrade/edit_configs.h"
 #include "upgrade/monitoring_proxy.h"
+#include "upgrade/operations/cure.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/oversight.h"
 #include "upgrade/previous_run.h"
@@ -198,16 +199,55 @@ NewRun make_new_run(const Review& review) {
           .kept_online = review.kept_online};
 }
 
-// Cleans up after an unfinished run or a broken template. Returns 0 to continue.
-int recover_cluster(Session& session,
-                    const playbook::Playbook& playbook,
-                    const run::Leases::Status& unfinished,
-                    bool yes,
-                    const RunOptions& options) {
-  const auto& operation = operation_for(playbook.name);
-  if (const int exit_code = operation.heal(session, playbook, yes)) return exit_code;
-  return unfinished.record ? operation.settle(session, *unfinished.record, yes, options)
-                           : run::kSuccess;
+// Confirms and executes a cure. Its command name keeps it out of the cluster's run record.
+Hop run_cure(Session& session,
+             const playbook::Playbook& playbook,
+             const Review& review,
+             bool yes,
+             RunOptions options) {
+  if (const auto exit_code = end_without_question(session, review)) return *exit_code;
+  const auto reviewed_at = session.clock->now();
+  auto cure = session.with(review.plan);
+  if (const int exit_code = confirm_review(cure, playbook, review, {.yes = yes})) return exit_code;
+  options.is_checked = session.clock->now() - reviewed_at < kMaxAgeOfReview;
+  auto new_run = make_new_run(review);
+  new_run.command = "restart";
+  return execute_run(cure, new_run, options);
+}
+
+// Cures the faulty servers, and deselects them in the session's plan. Returns nullopt if the command
+// has more to do.
+std::optional<Hop> cure_servers(Session& session,
+                                const playbook::Playbook& playbook,
+                                const std::optional<run::RunRecord>& unfinished,
+                                bool yes,
+                                RunOptions& options) {
+  // The command takes over an unfinished restart, and a cure runs no maintenance.
+  const bool needs_run =
+      playbook::maintains(playbook) || (unfinished && unfinished->playbook == playbook.name);
+  auto& cured = session.cured;
+  while (auto review = review_cure(session, playbook)) {
+    cured.insert(review->fault->node);
+    std::vector<std::string> others;
+    for (const auto& node : session.plan.nodes) {
+      if (session.plan.is_selected(node.name) && !cured.contains(node.name))
+        others.push_back(node.name);
+    }
+    const bool is_last = others.empty() && !needs_run;
+    if (is_last) review->paused_run = unfinished;
+
+    auto hop = run_cure(session, playbook, *review, yes, options);
+    const auto* summary = std::get_if<RunSummary>(&hop);
+    if (is_last || summary == nullptr || summary->reason != run::Reason::succeeded) return hop;
+    if (summary->is_asked_to_stop)
+      return output::fail(session.settings.output,
+                          run::Reason::interrupted,
+                          "stopped after the restart of " + review->fault->node);
+    if (summary->time_left) options.deadline = base::format_duration(*summary->time_left);
+    if (!others.empty() && !playbook::maintains(playbook)) session.plan.only = others;
+    if (session.settings.output == output::Output::text) output::print("\n");
+  }
+  return std::nullopt;
 }
 
 // Upgrades the cluster to the first version on its path: plan, check, confirm, run. Starts over at
@@ -222,8 +262,13 @@ Hop run_next_hop(Session& session, Consent consent, RunOptions options) {
       return output::fail(session.settings.output, run::Reason::locked, unfinished.obstacle);
     MonitoringProxy proxy(session);
     if (const int exit_code = proxy.open(consent.yes)) return exit_code;
-    if (const int exit_code = recover_cluster(session, *playbook, unfinished, consent.yes, options))
-      return exit_code;
+    if (auto hop = cure_servers(session, *playbook, unfinished.record, consent.yes, options))
+      return *std::move(hop);
+    if (const auto& record = unfinished.record) {
+      const auto& operation = operation_for(playbook->name);
+      if (const int exit_code = operation.settle(session, *record, consent.yes, options))
+        return exit_code;
+    }
 
     // Plan and check.
     auto review = review_cluster(session, *playbook, unfinished);

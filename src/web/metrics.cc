@@ -60,7 +60,7 @@ void add_node_gauges(Gauges& gauges, const PageState& page) {
   }
   gauges.begin("node_healthy", "Whether the node passes its health check.");
   for (const auto& [node, status] : statuses)
-    gauges.add(status.state == "healthy", {label("node", node)});
+    gauges.add(status.health == cluster::Health::healthy, {label("node", node)});
   gauges.begin("node_clients", "Number of client connections on the node.");
   for (const auto& [node, status] : statuses)
     gauges.add(status.clients, {label("node", node)});

@@ -188,6 +188,17 @@ std::pair<std::string, std::string> state_of_node(const PageState& page, const s
   return {"pending", is_executing(page) ? "pending" : "not changed"};
 }
 
+// Returns the page's name for the color of a server's health.
+std::string style_of(std::optional<cluster::Health> health) {
+  if (!health) return "pending";
+  if (health == cluster::Health::healthy) return "done";
+  // A server does not respond while the run restarts it.
+  const cluster::Diagnosis diagnosis{{}, *health};
+  const bool may_be_restarting = diagnosis.is_transient() || health == cluster::Health::down ||
+                                 health == cluster::Health::not_responding;
+  return may_be_restarting ? "undone" : "failed";
+}
+
 Json node_json(const PageState& page, const std::string& node) {
   const auto [state, label] = state_of_node(page, node);
   const bool is_temporary = node == page.progress.temp_node;
@@ -201,7 +212,8 @@ Json node_json(const PageState& page, const std::string& node) {
   if (first != page.first_versions.end() && first->second != status.version)
     json.set("was", first->second);
   json.set("version", status.version);
-  json.set("health", status.state);
+  json.set("health", status.state());
+  json.set("health_state", style_of(status.health));
   json.set("clients", status.clients);
   if (status.leadership) {
     json.set("leaders", status.leadership->groups);

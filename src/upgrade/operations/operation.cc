@@ -18,6 +18,8 @@ const Operation& implementation_of(playbook::OperationKind kind) {
       return repair_operation();
     case playbook::OperationKind::replace:
       return replace_operation();
+    case playbook::OperationKind::cure:
+      return cure_operation();
     case playbook::OperationKind::rolling_change:
       break;
   }

@@ -11,8 +11,8 @@
 namespace upgrade {
 
 // Interface for the behavior that is specific to one kind of operation: a rolling upgrade or
-// restart, a config reload, a repair, or a server replacement. upgrade/upgrade.cc drives every
-// operation through the same phases: discover, plan, check, confirm, run. Methods are listed in
+// restart, a config reload, a repair, a server replacement, or a cure. upgrade/upgrade.cc drives
+// every operation through the same phases: discover, plan, check, confirm, run. Methods are listed in
 // call order, and any error they return is reported as a usage error.
 //
 // Each implementation is stateless and has its own file in this directory. Lower layers use the
@@ -41,12 +41,6 @@ class Operation {
   virtual void prepare_session(Session&) const {}
 
   virtual base::Result<void> prepare_playbook(playbook::Playbook&, const Session&) const = 0;
-
-  // Restores broken servers that would otherwise fail the preflight checks. Returns 0 on success,
-  // or the exit code to fail with.
-  virtual int heal(Session&, const playbook::Playbook&, bool /*yes*/) const {
-    return run::kSuccess;
-  }
 
   // Waits for the cluster to recover from the last step of an unfinished run, and may start a
   // server that the run left stopped. Returns 0 on success, or the exit code to fail with.
@@ -82,6 +76,7 @@ const Operation& rolling_change();
 const Operation& reload_operation();
 const Operation& repair_operation();
 const Operation& replace_operation();
+const Operation& cure_operation();
 
 const Operation& operation_for(const playbook::Steps& steps);
 const Operation& operation_for(const Review& review);

@@ -8,7 +8,6 @@
 #include "platform/for_each_node_parallel.h"
 #include "platform/platform.h"
 #include "playbook/render.h"
-#include "upgrade/broken_pods.h"
 #include "upgrade/operations/operation.h"
 #include "upgrade/previous_run.h"
 #include "upgrade/unfinished_run.h"
@@ -44,10 +43,6 @@ class RollingChange final : public Operation {
         base::ErrorCode::invalid,
         "--run, --run-local and --reboot need a playbook that restarts every server, and " +
             playbook.name + " does not");
-  }
-
-  int heal(Session& session, const playbook::Playbook& playbook, bool yes) const override {
-    return replace_broken_pods(session, playbook, yes);
   }
 
   int settle(Session& session,

@@ -110,13 +110,12 @@ function renderAttention() {
 }
 
 function nodeCard(node) {
-  const health = { healthy: "done", unknown: "pending", unhealthy: "failed" }[node.health] ?? "undone";
   const classes = [node.temporary && "temporary", !node.version && "detached"].filter(Boolean).join(" ");
   return el("li", { "data-state": node.state, class: classes }, el("div", { class: "node card" },
     el("h3", {}, node.name, " ", el("span", { class: "label" }, node.label)),
     node.health && el("p", { class: "version" }, node.version || "–", " ", node.was && hint(`was ${node.was}`)),
     node.health && el("p", { class: "values" },
-      el("span", { class: "health", "data-state": health }, node.health), node.version && ` · ${countOf(node.clients, "client")}`),
+      el("span", { class: "health", "data-state": node.health_state }, node.health), node.version && ` · ${countOf(node.clients, "client")}`),
     node.leaders !== undefined && el("p", { class: "hint" }, countOf(node.leaders, "JetStream leader"), node.meta_leader && " · meta leader"),
     node.temporary && el("p", { class: "hint" }, "temporary, only for this run")));
 }

@@ -333,6 +333,7 @@ void Scenario::check_end(const Words& command, int changes) {
   if (only_reads || last_.exit_code != 0 ||
       !has_any(command, "upgrade restart reload replace resume"))
     return;
+  if (holds({"output", "is back in service"}) && holds({"output", "is still paused"})) return;
   // What a run cannot undo, it names, and leaves on record for the next run.
   const bool names_leftovers = holds({"output", "Additional replicas remain"});
   std::set<std::string> versions;

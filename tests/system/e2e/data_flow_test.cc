@@ -168,6 +168,8 @@ TEST_SUITE("e2e: data flow") {
     REQUIRE(base::write_file(place, "in the way"));
     testbed.manual_start("B", cluster.options.from.binary);
     testbed.wait_for_stable_meta_group();
+    auto text = *base::read_file(testbed.path("A.conf"));
+    testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
     e2e::CommandOutput check;
     support::eventually(
         "the consumer is named",
@@ -179,8 +181,6 @@ TEST_SUITE("e2e: data flow") {
     CHECK(check.exit_code == 3);
     CHECK_FALSE(check.has("nats consumer rm"));  // a consumer that only lags looks the same
     testbed.accept({"stream-unhealthy:ORDERS/GHOST"});
-    auto text = *base::read_file(testbed.path("A.conf"));
-    testbed.file("A.conf", text + "max_pending: 10000000\n");  // requires a restart
     support::eventually(
         "B has rejoined JetStream",
         [&] {

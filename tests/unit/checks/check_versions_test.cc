@@ -88,8 +88,7 @@ TEST_SUITE("checks: versions") {
     CHECK(finds(findings(checks::check_versions), "not-checked", "B"));
   }
 
-  TEST_CASE_FIXTURE(CheckFixture,
-                    "rules depend on the streams, and missing data is the worst case") {
+  TEST_CASE_FIXTURE(CheckFixture, "rules depend on the streams, and missing data matches none") {
     plan.release.version = "2.15.1";
     nats::Jsz jsz;
     enable_jetstream(*this, jsz);
@@ -99,11 +98,11 @@ TEST_SUITE("checks: versions") {
       jsz.account_details[0].stream_detail[0] =
           stream("COPY", R"({"num_replicas":3,"mirror":{"name":"ORDERS"}})");
     }
-    SUBCASE("no data") {
+    SUBCASE("no data is no risk") {
       jsz.disabled = true;
     }
     enable_jetstream(*this, jsz);
-    CHECK(finds(findings(checks::check_versions), "raft-delete-range"));
+    CHECK(finds(findings(checks::check_versions), "raft-delete-range") != jsz.disabled);
   }
 
   TEST_CASE_FIXTURE(

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "upgrade/broken_pods.h"
-
-#include "base/contains.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/fake_executor.h"
+#include "upgrade/operations/cure.h"
 
 #include <doctest/doctest.h>
 
@@ -20,21 +18,21 @@ TEST_SUITE("controller: broken Pods") {
       cluster.serve();
       const upgrade::Settings settings;
       upgrade::Session session(settings, cluster.plan());
+      session.source.playbook = session.plan.policy.playbook = "restart";
       session.plan.release.version = cluster.state_of("A").version;
       session.plan.nodes.front().executor.type = "kubernetes";
-      const auto calls = std::make_shared<std::vector<std::string>>();
-      auto pod = std::make_unique<support::FakeExecutor>("A", calls);
+      auto pod = std::make_unique<support::FakeExecutor>(
+          "A", std::make_shared<std::vector<std::string>>());
       pod->run_foreign({});
       pod->state.is_outdated = true;
       pod->state.is_ready = false;
-      pod->on_signal = [&](platform::Signal) {
-        cluster.change("A", [](support::FakeServer& server) { server.healthy = true; });
-      };
       session.executors["A"] = std::move(pod);
-      playbook::Playbook restart;
-      restart.name = "restart";
-      CHECK(upgrade::replace_broken_pods(session, restart, true) == run::kSuccess);
-      CHECK(base::contains(*calls, "A signal lame_duck") != is_recovering);
+
+      const auto review = upgrade::review_cure(session, *upgrade::load_playbook(session));
+      REQUIRE(review.has_value() != is_recovering);
+      if (!review) continue;
+      CHECK(playbook::has_effect(review->preview.steps, playbook::Effect::stages_release));
+      CHECK(playbook::has_effect(review->preview.steps, playbook::Effect::restarts_server));
     }
   }
 }

@@ -30,7 +30,7 @@ gates::ConditionResult with_expired_trial(const std::string& condition,
   const support::FakeClock clock;
   auto plan = cluster.plan();
   plan.policy.accept = {{gates::kAccountUnhealthy.id}};
-  gates::accept_streams_of_unhealthy_accounts(
+  gates::tolerate_unhealthy_streams(
       plan.policy.accept, {gates::kAccountUnhealthy.at("TRIAL", {})}, {});
   auto now = cluster.snapshot(clock.now());
   now.nodes.at("A").healthz = health;
@@ -81,7 +81,7 @@ TEST_SUITE("gates: unhealthy assets") {
     cluster::Snapshot now;
     now.nodes["A"].jetstream = std::make_shared<const cluster::JetStreamSample>(listed);
     findings::Acceptances accepted{{"account-unhealthy:TRIAL"}};
-    gates::accept_streams_of_unhealthy_accounts(
+    gates::tolerate_unhealthy_streams(
         accepted,
         {gates::kAccountUnhealthy.at("TRIAL", {}), gates::kAccountUnhealthy.at("APP", {})},
         now);

@@ -136,10 +136,13 @@ TEST_CASE(
   snapshot.nodes["C"].error = "connection refused";
   const auto text = joined(output::format_table(
       output::cluster_table({"A", "B", "C"}, snapshot, {}, {}), {.width = 100}));
-  CHECK(has(text, "A     1.0      healthy      12"));
+  CHECK(has(text, "A     1.0      healthy         12"));
   CHECK(has(text, "B\n"));
-  CHECK(has(text, "unreachable"));
-  CHECK(has(text, "connection refused"));
+  CHECK(has(text, "not responding"));
+  const auto causes = output::diagnoses_text({"A", "B", "C"}, snapshot, {}, 80);
+  CHECK(has(causes, "C is not responding: connection refused"));
+  for (const auto& line : base::split(causes, '\n'))
+    CHECK(line.size() <= 80);
   const output::Drains drains = {{"A", "12s in batches"}};
   const auto with_drains = joined(
       output::format_table(output::cluster_table({"A", "B", "C"}, snapshot, {}, {}, drains), {}));
@@ -158,7 +161,8 @@ TEST_CASE("the progress view shows the current step, its gate values and each no
     progress = {};
     for (const auto& event : fixture.events())
       progress.apply(event);
-    const cluster::ServerStatus status{.state = "healthy", .version = "2.0", .clients = 3};
+    const cluster::ServerStatus status{
+        .health = cluster::Health::healthy, .version = "2.0", .clients = 3};
     progress.apply({.data = run::ClusterSampled{{{"A", status}}}});
     seen = joined(output::render(progress, fixture.clock.wall(), {.verbose = true}));
   };
@@ -189,7 +193,7 @@ TEST_CASE("an event is formatted as one line of text") {
 TEST_CASE("an approval shows the upgraded server, and again when its health changes") {
   CapturedOutput out;
   output::RunView view(out.file(), output::Output::text, {});
-  cluster::ServerStatus status{.state = "healthy",
+  cluster::ServerStatus status{.health = cluster::Health::healthy,
                                .version = "2.0",
                                .clients = 4,
                                .leadership = cluster::Leadership{.groups = 2}};
@@ -200,7 +204,7 @@ TEST_CASE("an approval shows the upgraded server, and again when its health chan
   status.clients = 5;
   view.show({.data = run::ClusterSampled{{{"A", status}}}});
   CHECK_FALSE(has(out.text(), "5 clients"));
-  view.show({.data = run::ClusterSampled{{{"A", {.state = "unreachable"}}}}});
+  view.show({.data = run::ClusterSampled{{{"A", {.health = cluster::Health::not_responding}}}}});
   CHECK(has(out.text(), "A is not responding."));
 }
 

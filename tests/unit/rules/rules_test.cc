@@ -64,15 +64,12 @@ TEST_CASE("version ranges ignore suffixes, and omitted parts are 0") {
   CHECK_FALSE(rules::Range::parse(">=new"));
 }
 
-TEST_CASE("unknown streams are assumed to be mirrors and full") {
-  auto facts = cluster("2.10.27", "2.15.1");
-  facts.assets.reset();
-  CHECK(problems(facts) == Ids{"no-rollback",
-                               "raft-delete-range",
-                               "skip-releases",
-                               "stream-full",
-                               "thousand-consumers"});
-  CHECK(names(facts, "raft-delete-range", "unknown"));
+TEST_CASE("while a server is silent, only the streams that the others report count") {
+  auto facts = with(cluster("2.10.27", "2.15.1"), kMirror);
+  const auto assets = *std::exchange(facts.assets, std::nullopt);
+  CHECK(problems(facts) == problems(cluster("2.10.27", "2.15.1")));
+  facts.seen_assets = assets;
+  CHECK(names(facts, "raft-delete-range", assets.front().name));
 }
 
 TEST_CASE("a cluster that already runs both releases is not blocked") {

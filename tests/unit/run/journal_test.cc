@@ -223,7 +223,7 @@ TEST_CASE_FIXTURE(JournalFixture, "a sample of 100 servers is small, and is read
   run::ClusterSampled sample;
   for (int number = 0; number < 100; ++number) {
     sample.servers["nats-" + std::to_string(number)] = {
-        .state = "healthy",
+        .health = cluster::Health::healthy,
         .version = "2.10.27",
         .clients = 12'000,
         .routes = 99,

@@ -25,7 +25,7 @@ inline std::vector<run::Event> long_run(int count) {
   for (int number = 0; number < count; ++number) {
     const auto node = number == 0 ? kHostileName : fmt::format("nats-eu-west-{}", number);
     started.servers.push_back(node);
-    sample.servers[node] = {.state = "healthy",
+    sample.servers[node] = {.health = cluster::Health::healthy,
                             .version = "2.9.10",
                             .clients = 12'000,
                             .leadership = cluster::Leadership{.groups = 40}};

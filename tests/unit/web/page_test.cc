@@ -153,8 +153,9 @@ TEST_CASE("the buttons are those that the run would accept") {
 TEST_CASE("an approval shows the current state of the upgraded server") {
   auto events = until_b_drains();
   events.push_back({.node = "A", .text = "Continue?", .data = run::ApprovalRequested{}});
-  events.push_back({.data = run::ClusterSampled{
-                        {{"A", {.state = "unhealthy", .version = "2.0", .clients = 1}}}}});
+  events.push_back(
+      {.data = run::ClusterSampled{
+           {{"A", {.health = cluster::Health::unhealthy, .version = "2.0", .clients = 1}}}}});
   CHECK(has_part(data_of(events, true).dump(), "A runs 2.0 and is unhealthy. It has 1 client."));
 }
 

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/io/inspect_server.h"
+
+#include "net/dialer.h"
+#include "platform/platform.h"
+
+namespace cluster {
+
+Inspection inspect_process(const plan::Node& node,
+                           const Snapshot& now,
+                           platform::Executor& executor) {
+  const auto* sample = now.find(node.name);
+  if (sample != nullptr && sample->varz) return {};
+  const auto facts = executor.facts();
+  if (!facts) return {};
+  if (facts->running) return {.is_running = true};
+
+  // A process is looked up by its address, so a mistake in the plan can hide it.
+  const bool is_down = (sample != nullptr && sample->refused) ||
+                       platform::traits_of(node.executor).has_own_network ||
+                       !net::tunnel_status(std::vector{node}).failure.empty();
+  if (!is_down) return {};
+  Inspection inspection{.is_running = false};
+  if (const auto exit = executor.find_exit({}); exit && *exit != platform::ServerExit())
+    inspection.last_exit = *exit;
+  return inspection;
+}
+
+Inspection inspect_server(const plan::Node& node,
+                          const Snapshot& now,
+                          platform::Executor& executor) {
+  auto inspection = inspect_process(node, now, executor);
+  const auto* sample = now.find(node.name);
+  if (sample == nullptr || !sample->varz || !sample->varz->tls_required) return inspection;
+
+  // /varz does not show `handshake_first`. Such a server sends nothing before the handshake.
+  constexpr auto kTimeForInfo = std::chrono::seconds(1);
+  const auto address = net::client_address(node);
+  auto served = net::served_tls(address, net::Handshake::after_info, kTimeForInfo);
+  if (!served) served = net::served_tls(address, net::Handshake::first);
+  if (served) inspection.certificate = served->certificate;
+  return inspection;
+}
+
+}  // namespace cluster
