@@ -87,9 +87,9 @@ class CanaryStep {
                                    !analysis_.suspicions().empty();
       // Cap the /jsz age, or a very large cluster would yield too few samples for a comparison.
       const auto max_age = std::min(
-          cluster::Freshness::paced(context_.poller.latest()).max_jetstream_age, kMaxLastWait);
-      context_.poller.fetch(needs_jetstream ? cluster::Freshness{max_age}
-                                            : cluster::Freshness::health());
+          cluster::Freshness::paced(context_.poller.cached()).max_jetstream_age, kMaxLastWait);
+      context_.poller.refresh(needs_jetstream ? cluster::Freshness{max_age}
+                                              : cluster::Freshness::health());
     }
     const bool keeps_release =
         playbook::release_change_of(*context_.steps) == playbook::ReleaseChange::none;
@@ -99,7 +99,7 @@ class CanaryStep {
     if (const auto all = list_connections(context_.poller, cluster::Poller::Subjects::omit))
       analysis_.add_connections(*all);
     next_listing_ = context_.clock.now() + playbook::min_listing_interval(
-                                               cluster::total_clients(context_.poller.latest()));
+                                               cluster::total_clients(context_.poller.cached()));
   }
 
   Result<void> wait_while(const std::string& progress,
@@ -131,7 +131,7 @@ class CanaryStep {
   // move saves a later one. Before 2.11, a request cannot name the next leader, so a canary is
   // certain to win only when the last old server steps down.
   Result<void> lead_streams(bool is_last_chance) {
-    const auto now = context_.poller.latest();
+    const auto now = context_.poller.cached();
     const auto groups = cluster::raft_groups(now);
     cluster::LeaderMoves moves;
     for (const auto& key : analysis_.untested_streams()) {
@@ -150,7 +150,7 @@ class CanaryStep {
     if (!requested || *requested == 0) return base::check_canceled();
 
     const auto started = context_.clock.now();
-    context_.poller.fetch();
+    context_.poller.refresh();
     TRY(wait_while(
         "waiting for an updated server to lead the active streams", std::chrono::seconds(1), [&] {
           return std::ranges::any_of(analysis_.untested_streams(),
@@ -164,7 +164,7 @@ class CanaryStep {
   // the restart, when there is no old server left to fall back to.
   Result<void> reconnect_leaf_nodes() {
     const auto& node = context_.step.node;
-    const auto now = context_.poller.latest();
+    const auto now = context_.poller.cached();
     const auto* sample = now.find(node);
     if (!sample || !sample->leafz) return {};
     auto untested = analysis_.untested_clients();
@@ -181,7 +181,7 @@ class CanaryStep {
     if (!disconnect(context_, node, leafs)) return base::check_canceled();
     update();
     TRY(wait_while("waiting for leaf nodes to reconnect", kMaxLeafReconnect, [&] {
-      return count_leafs(context_.poller.latest()) < count_leafs(now);
+      return count_leafs(context_.poller.cached()) < count_leafs(now);
     }));
     observer_.time_waited += context_.clock.now() - started;
     return {};
@@ -223,7 +223,7 @@ class CanaryStep {
 
   // The last old server has asked its streams to step down, but the samples may not show that yet.
   bool is_election_pending() const {
-    const auto groups = cluster::shared_raft_groups(context_.poller.latest());
+    const auto groups = cluster::shared_raft_groups(context_.poller.cached());
     return restarts_servers() &&
            std::ranges::any_of(analysis_.untested_streams(), [&](const auto& key) {
              return groups->contains(key) && !find_replica(groups->at(key), true).empty();
@@ -261,7 +261,7 @@ class CanaryStep {
     const bool has_waited = context_.clock.now() - started >= canary::Observer::kCountInterval;
     if ((is_last_chance || has_waited) && analysis_.has_publishes_in_flight()) {
       TRY(context_.pause(canary::kMaxStoreDelay));
-      context_.poller.fetch();
+      context_.poller.refresh();
       update();
     }
 

@@ -67,7 +67,7 @@ base::Result<GroupKeys> find_queues(Context& context, Failures& failures) {
 
 base::Result<Failures> lead_queues(Context& context) {
   Failures failures;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   if (!context.step.is_undo() && std::ranges::all_of(now.nodes, [&](const auto& node) {
         return is_upgraded(now, node.first);
       }))

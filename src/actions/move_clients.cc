@@ -60,7 +60,7 @@ Result<cluster::Snapshot> wait_for_successors(const Context& context, const Grou
 Result<Failures> move_ordered_consumers(Context& context) {
   constexpr int kMaxRounds = 8;
   cluster::StreamAccess access(context.plan, context.poller);
-  auto now = context.poller.latest();
+  auto now = context.poller.cached();
   if (!ordered_consumers(cluster::raft_groups(now)).empty()) now = context.poller.fetch();
 
   GroupKeys tried;

@@ -66,7 +66,7 @@ class Rebalance {
 
  private:
   Result<void> check_can_move_clients() const {
-    const auto now = context_.poller.latest();
+    const auto now = context_.poller.cached();
     for (const auto* node : context_.plan.nodes_of_cluster(cluster_)) {
       const auto* sample = now.find(node->name);
       if (sample && sample->varz && !playbook::can_disconnect_clients(sample->varz->version))
@@ -83,7 +83,7 @@ class Rebalance {
     if (temp && context_.temp_node_expected &&
         context_.plan.cluster_of(temp->node.name) == cluster_) {
       const auto clients = clients_to_move(context_.poller, temp->node.name);
-      const auto now = context_.poller.latest();
+      const auto now = context_.poller.cached();
       const auto* sample = now.find(temp->node.name);
       if (clients && !clients->empty() && sample && !cluster::is_access_only(*sample)) {
         const auto drained = drain_server(context_, temp->node, IfNotMoved::retry);

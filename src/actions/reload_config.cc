@@ -280,7 +280,7 @@ Result<void> restore_previous_config(Context& context) {
     return {};  // the next steps reload or start it
 
   const auto config = TRY(config::read_server_config(*node));
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   if (const auto* sample = now.find(node->name); sample && sample->varz) {
     const config::ServerOnHost server{*node, *sample->varz, *context.executors.at(node->name)};
     if (!config::find_pending_edit(server, config) && !has_pending_tls_file(server, config))

@@ -39,7 +39,7 @@ std::vector<cluster::MetaPeer> named_peers(const Context& context, const cluster
 
 Result<void> remove_peer(Context& context, const cluster::MetaPeer& gone) {
   if (!gone.is_silent()) return Error(ErrorCode::refused, "the server is online again");
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const auto orphaned =
       cluster::find_orphaned_streams(context.plan, context.poller, now, gone.domain);
   TRY(remove_meta_peer(context, gone));
@@ -81,7 +81,7 @@ Result<void> wait_for_new_replicas(Context& context) {
       return std::ssize(consumer.replicas) > consumer.expected_replicas();
     }));
     GroupKeys streams;
-    const auto now = context.poller.latest();
+    const auto now = context.poller.cached();
     for (const auto& [key, group] : cluster::raft_groups(now))
       streams.insert(group.stream_key());
     return require_success(wait_for_replicas(context, streams, kTimeToCopyConsumers));

@@ -71,7 +71,7 @@ class StreamRebuilder {
   }
 
   Result<void> back_up() {
-    if (!cluster::supports_backup(stream_, context_.poller.latest())) return {};
+    if (!cluster::supports_backup(stream_, context_.poller.cached())) return {};
     const auto& configured = context_.plan.policy.jetstream.backup;
     const auto root =
         configured.empty() ? context_.run_directory / "backup" : configured / context_.run_id;

@@ -195,7 +195,7 @@ Result<void> take_out_of_meta_group(Context& context, const std::string& name) {
   TRY(retry(context, context.plan.policy.gates.timeout, [&]() -> Result<void> {
     TRY(step_down().apply(node_context));
     TRY(Evacuation(context, name).run());  // a new stream may have been placed on it
-    peer = cluster::find_follower(context.poller.latest(), name);
+    peer = cluster::find_follower(context.poller.cached(), name);
     return peer ? Result<void>() : Error(ErrorCode::timeout, "waiting for a new meta leader");
   }));
   return remove_meta_peer(context, *peer);

@@ -47,7 +47,7 @@ std::vector<std::string> later_members(const Context& context) {
 // Some old versions cannot vote for an upgraded server. Before the first replica of such a group is
 // upgraded, moves leadership to the replica that will be upgraded last.
 Result<Failures> move_old_voters(Context& context, const std::vector<std::string>& later) {
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   cluster::StreamAccess access(context.plan, context.poller);
   cluster::LeaderMoves moves;
   for (const auto& [key, group] : cluster::raft_groups(now)) {
@@ -65,7 +65,7 @@ Result<Failures> move_old_voters(Context& context, const std::vector<std::string
 Result<Failures> move_leaders(Context& context) {
   const auto later = later_members(context);
   auto failures = TRY(move_old_voters(context, later));
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const auto groups = cluster::raft_groups(now);
   TRY(request_step_downs(
       context, groups, cluster::moves_before_stop(now, groups, context.step.node, later)));
@@ -76,7 +76,7 @@ Result<Failures> move_leaders(Context& context) {
 // scaled them during the run.
 void note_unprotected_streams(const Context& context, const std::string& node) {
   findings::Findings notes;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     const auto* risk = group.replica_on(node) ? cluster::restart_risk(group) : nullptr;
     if (risk && !context.plan.policy.accept.covers(risk->id, group.path()))
@@ -87,7 +87,7 @@ void note_unprotected_streams(const Context& context, const std::string& node) {
 
 Result<void> transfer_node_leaders(Context& context) {
   const auto* node = TRY(require_step_node(context));
-  context.poller.fetch(
+  context.poller.refresh(
       cluster::Freshness::health());  // the steps since the gate may have taken long
   note_unprotected_streams(context, node->name);
   TRY(run_best_effort(context,

@@ -131,7 +131,7 @@ Result<void> write_files(platform::Executor& executor,
 Result<void> verify_access(Context& context) {
   constexpr auto kAccessTimeout = std::chrono::seconds(10);
   auto access = retry(context, kAccessTimeout, [&]() -> Result<void> {
-    context.poller.fetch(cluster::Freshness::health(context.step.node));
+    context.poller.refresh(cluster::Freshness::health(context.step.node));
     auto* system = context.poller.system();
     return system ? system->verify() : Error(ErrorCode::timeout, "no response");
   });
@@ -143,7 +143,7 @@ Result<void> verify_access(Context& context) {
       "Open the temporary node's client port, or add `system_auth` to the plan.")});
 
   findings::Findings found;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     if (cluster::needs_upgraded_leader(context.plan, group, now))
       found.push_back(cluster::kAcknowledgedMessages.at(
@@ -154,7 +154,7 @@ Result<void> verify_access(Context& context) {
 
 // A port that a firewall rejects looks unused, so it can be tested only once the server listens.
 Result<void> verify_ports(Context& context, const plan::Node& node) {
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   if (const auto* sample = now.find(node.name); sample && sample->varz) return {};
   const auto facts = TRY(TRY(executor_of(context, node.name))->facts());
   const auto address = node.monitor ? node.monitor : node.client;
@@ -207,7 +207,7 @@ Result<ActionStatus> probe_removed(Context& context) {
 
 // If true, the caller skips lame duck mode, which would only wait for natsctl's own connections.
 bool serves_only_natsctl(const Context& context, const plan::Node& node) {
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) return playbook::is_access_only(context.step);
   if (cluster::is_access_only(*sample)) return true;

@@ -81,7 +81,7 @@ base::Result<void> Observer::subscribe_to_account(const cluster::RaftGroupView& 
 }
 
 void Observer::subscribe(const std::string& busy_node) {
-  const auto now = poller_.latest();
+  const auto now = poller_.cached();
   const auto* temp = plan_.temp_node ? now.find(plan_.temp_node->node.name) : nullptr;
   const bool has_temp_node = temp && cluster::gives_access(*temp);
   const auto route = has_temp_node ? temp->varz->server_id : busy_node;
@@ -121,7 +121,7 @@ void Observer::update(const cluster::Baseline& before, const std::string& releas
   lock.unlock();
   for (auto& call : calls)
     analysis.add_call(std::move(call));
-  analysis.observe(poller_.latest(), before, release);
+  analysis.observe(poller_.cached(), before, release);
 }
 
 void Observer::count_arrivals() {

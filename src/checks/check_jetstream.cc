@@ -62,7 +62,8 @@ std::vector<std::string> unlisted_meta_peers(const plan::Plan& plan, const clust
 
 bool has_two_server_meta_group(const cluster::Snapshot& now) {
   return std::any_of(now.nodes.begin(), now.nodes.end(), [](const auto& node) {
-    return cluster::led_meta_group(node.second) && meta_group_of(node.second)->cluster_size == 2;
+    const auto* meta = cluster::led_meta_group(node.second);
+    return meta != nullptr && meta->cluster_size == 2 && meta->replicas.size() < 2;
   });
 }
 

@@ -39,7 +39,7 @@ constexpr auto kRoutesTimeout = std::chrono::seconds(5);
 constexpr auto kRecheckInterval = std::chrono::milliseconds(500);
 
 std::vector<cluster::UnlistedServer> unlisted_servers_of(const cluster::Poller& poller) {
-  return cluster::find_unlisted_servers(poller.latest(), poller.system());
+  return cluster::find_unlisted_servers(poller.cached(), poller.system());
 }
 
 // Returns the servers that the plan neither lists nor excludes.

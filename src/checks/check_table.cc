@@ -229,7 +229,7 @@ findings::Findings check_before_run(const plan::Plan& plan,
 findings::Findings check_release_on_path(plan::Plan plan,
                                          const LiveCluster& live,
                                          const release::DownloadOptions& download) {
-  const auto now = live.poller.latest();
+  const auto now = live.poller.cached();
   auto found = release::complete_releases(plan, now, live.executors, download);
   findings::append(
       found,
@@ -247,7 +247,8 @@ findings::Findings check_nodes(Occasion occasion,
   std::vector<const plan::Node*> members;
   for (const auto& name : nodes)
     members.push_back(plan.find(name));
-  return check_live_cluster({occasion, plan, steps, members, live.poller.latest(), before}, live);
+  const auto now = live.poller.fetch(cluster::Freshness::health());
+  return check_live_cluster({occasion, plan, steps, members, now, before}, live);
 }
 
 }  // namespace checks

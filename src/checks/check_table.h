@@ -51,7 +51,7 @@ findings::Findings check_release_on_path(plan::Plan plan,
                                          const LiveCluster& live,
                                          const release::DownloadOptions& download = {});
 
-// Runs the checks for the nodes that a run is about to change or to roll back.
+// Runs the checks for the nodes that a run is about to change or to roll back, on new samples.
 findings::Findings check_nodes(Occasion occasion,
                                const plan::Plan& plan,
                                const playbook::Steps& steps,

@@ -16,9 +16,8 @@ namespace cli {
 namespace {
 
 int write_snapshot(Session& session, const run::fs::path& file) {
-  session.poller->fetch();
   const auto cluster = rehearsal::read_cluster(
-      session.plan, *session.poller, session.poller->latest(), session.executors);
+      session.plan, *session.poller, session.poller->fetch(), session.executors);
   if (const int exit_code = output::fail_if_interrupted(session.settings.output)) return exit_code;
   if (!cluster) return fail(cluster.error(), run::kRefused);
   if (auto written = base::write_file(file, rehearsal::to_text(*cluster)); !written)

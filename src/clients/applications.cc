@@ -51,7 +51,7 @@ std::vector<nats::ConnInfo> without_nodes(const Connections& connections) {
 base::Result<Applications> list_applications(const cluster::Poller& poller,
                                              const plan::Plan& plan) {
   Connections all;
-  const auto snapshot = poller.latest();
+  const auto snapshot = poller.cached();
   for (const auto& [node, sample] : snapshot.nodes) {
     if (!plan.is_member(node) && !sample.varz) continue;
     auto clients = movable_clients(poller, node);

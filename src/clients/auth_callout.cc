@@ -23,7 +23,7 @@ const findings::Kind kAuthCallout(
 base::Result<AuthCallouts> find_auth_callouts(const cluster::Poller& poller) {
   constexpr std::size_t kMaxThreads = 16;
   std::vector<std::string> nodes;
-  const auto snapshot = poller.latest();
+  const auto snapshot = poller.cached();
   for (const auto& [node, sample] : snapshot.nodes) {
     if (sample.varz) nodes.push_back(node);
   }

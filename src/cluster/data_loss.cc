@@ -22,7 +22,8 @@ const findings::Kind kDataLost(
          "store may have been damaged or deleted earlier, which only becomes visible at the next "
          "startup.\n\nCheck the server's log, and restore the lost data from a backup. Inspect the "
          "stores on the other servers before you continue. This finding can also appear if an "
-         "application deletes data just before the server stops."});
+         "application deletes data just before the server stops.",
+     .turns_off_check = true});
 
 namespace {
 

@@ -125,12 +125,11 @@ Diagnosis diagnose_responding(const Sample& sample,
             node + " cannot reach any other server, although those reach each other",
             "Check its network, and its route credentials and certificates."};
   if (auto full = diagnose_storage(sample)) return *std::move(full);
-  if (const auto& certificate = inspection.certificate; certificate && !certificate->is_current)
+  if (const auto& expiry = inspection.invalid_certificate)
     return {node,
             Health::certificate_expired,
-            fmt::format("{} serves a certificate that is not valid now (it expires {})",
-                        node,
-                        certificate->expires_at),
+            fmt::format(
+                "{} serves a certificate that is not valid now (valid until {})", node, *expiry),
             "Renew the certificate, and run `natsctl reload`."};
 
   const auto& health = *sample.healthz;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "cluster/sample.h"
-#include "net/certificate.h"
 #include "platform/server_exit.h"
 
 #include <map>
@@ -44,7 +43,8 @@ std::optional<Health> parse_health(const std::string& name);
 struct Inspection {
   std::optional<bool> is_running = {};  // according to its platform
   std::optional<platform::ServerExit> last_exit = {};
-  std::optional<net::Certificate> certificate = {};  // that it serves to clients
+  // The end of the validity period of the certificate that it serves, if that is not valid now.
+  std::optional<std::string> invalid_certificate = {};
 };
 
 using Inspections = std::map<std::string, Inspection>;  // by node

@@ -80,7 +80,8 @@ const findings::Kind kStreamUnhealthy(
                     "server's /healthz check to fail. The problem may clear within a minute, so "
                     "check again first. If you accept this risk, the health gates no longer wait "
                     "for its replicas or protect its quorum, and natsctl does not back it up or "
-                    "keep it online. The run still stops if the replicas differ or data is lost."});
+                    "keep it online. The run still stops if the replicas differ or data is lost.",
+     .turns_off_check = true});
 
 const findings::Kind kDeletedMessages(
     {.id = "deleted-messages",
@@ -102,7 +103,8 @@ const findings::Kind kStreamDamaged(
          "simply scale the stream down to R1 and then up again: that keeps the leader's replica, "
          "which may be the damaged one.\n\nIf you accept this risk, natsctl no longer compares the "
          "content of this stream or consumer, but still tries to keep damaged replicas from "
-         "becoming the leader."});
+         "becoming the leader.",
+     .turns_off_check = true});
 
 const findings::Kind kAcknowledgedMessages(
     {.id = "acknowledged-messages",

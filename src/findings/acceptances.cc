@@ -73,6 +73,9 @@ std::string value_that_accepts(const std::vector<std::string>& entries, std::siz
   std::map<std::string, std::size_t> counts;
   for (const auto& entry : entries)
     ++counts[id_of(entry)];
+  for (const auto& kind : all_kinds()) {
+    if (kind.turns_off_check) counts.erase(kind.id);
+  }
   Acceptances needed;
   for (const auto& entry : entries)
     needed.add(counts[id_of(entry)] > max_subjects ? id_of(entry) : entry);

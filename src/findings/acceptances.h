@@ -42,7 +42,8 @@ struct Acceptances {
 std::string entry_for(const Finding& finding);
 
 // Formats `entries` as an argument for --accept. If a risk ID has more than `max_subjects` entries,
-// they are replaced by the bare ID, which covers every subject.
+// they are replaced by the bare ID, which covers every subject. See Description::turns_off_check
+// for the exception.
 std::string value_that_accepts(const std::vector<std::string>& entries, std::size_t max_subjects);
 
 // Returns the risk ID from an entry of the form "ID" or "ID:SUBJECT".

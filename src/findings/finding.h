@@ -53,6 +53,9 @@ struct Description {
   std::string why;          // one sentence
   std::string explanation;  // one or more paragraphs
   std::string source = {};  // documentation, issue or source file of nats-server
+  // Accepting this risk turns off a check of its subject. A suggested --accept therefore names
+  // every subject, however many there are.
+  bool turns_off_check = false;
 };
 
 // A kind of finding. Define each kind as a constant at namespace scope; the constructor registers

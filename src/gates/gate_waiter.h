@@ -80,7 +80,7 @@ class GateWaiter {
       std::function<cluster::Snapshot(const cluster::Freshness&)>;  // cluster::Poller::fetch()
 
   // A function that returns the monitoring data as it was at a given past time
-  // (cluster::Poller::latest_at()).
+  // (cluster::Poller::cached_at()).
   using Recall = std::function<cluster::Snapshot(base::Time)>;
 
   GateWaiter(base::Clock& clock, Poll poll, Recall recall = nullptr)

@@ -84,7 +84,7 @@ bool is_current_meta_peer(const cluster::Sample& sample, const nats::MetaCluster
 // majority is affected, there is no leader to identify them, so each `attempt` returns a different
 // member.
 const plan::Node* find_isolated_node(const LocalCluster& cluster, std::size_t attempt) {
-  const auto now = cluster.poller.latest();
+  const auto now = cluster.poller.cached();
   std::vector<std::pair<const plan::Node*, const cluster::Sample*>> members;
   std::map<std::string, const nats::MetaCluster*> leading;  // by domain, as reported by the leader
   for (const auto& node : cluster.plan.nodes) {

@@ -297,7 +297,7 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
   if (input.failed != run::kSuccess) return input;
 
   auto cluster =
-      read_cluster(review.plan, *session.poller, session.poller->latest(), session.executors);
+      read_cluster(review.plan, *session.poller, session.poller->cached(), session.executors);
   if (cluster)
     input.cluster = *std::move(cluster);
   else

@@ -41,7 +41,7 @@ void ConsumerRecovery::work(const std::stop_token& stop) {
   auto due = clock_.now();
   do {
     const bool is_urgent = watch_.is_unsettled(clock_.now());
-    auto now = poller_.latest();
+    auto now = poller_.cached();
     const auto paced = cluster::Freshness::paced(now);
     if (is_urgent && cluster::jetstream_time(now) <= clock_.now() - paced.max_jetstream_age)
       now = poller_.fetch(paced);
@@ -132,7 +132,7 @@ void ConsumerRecovery::begin_step() {
 
 bool ConsumerRecovery::is_settled() {
   if (!watch_.has_active_pulls(clock_.now())) return true;
-  const auto now = poller_.fetch(cluster::Freshness::paced(poller_.latest()));
+  const auto now = poller_.fetch(cluster::Freshness::paced(poller_.cached()));
   watch_.observe(now, clock_.now());
   return !watch_.is_unsettled(clock_.now());
 }

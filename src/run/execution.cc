@@ -150,7 +150,7 @@ Result<void> Execution::guard_effect(const Step& step) {
 
 // A restart that may have begun is completed, so that no server is left down (I7).
 Result<void> Execution::check_no_crash(const Step& step) {
-  TRY(exits.update(context.poller.latest()));
+  TRY(exits.update(context.poller.cached()));
   const auto effect = step.type().effect;
   const bool completes_restart =
       state().phase_of(step.node) >= NodePhase::restarting &&
@@ -175,7 +175,7 @@ const Step* Execution::find_lost_temp_node(const Step& step) {
       !(state().done.contains(add->id) || step.is_undo()) || step.type().maintains_host ||
       state().phase_of(step.node) == NodePhase::recovering)
     return nullptr;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   if (const auto* sample = now.find(add->node); sample != nullptr && sample->varz) return nullptr;
   const base::ProgressScope silent([](const std::string&) {});
   platform::invalidate_cached_facts();
@@ -193,7 +193,7 @@ bool Execution::may_move_leaders(const Step& step) const {
 
 actions::GroupKeys Execution::find_copies_to_resume(const Step& step) const {
   if (!has_restarted_ || !may_move_leaders(step)) return {};
-  auto streams = actions::find_stalled_sourcing_streams(state().before, context.poller.latest());
+  auto streams = actions::find_stalled_sourcing_streams(state().before, context.poller.cached());
   std::erase_if(streams, [&](const auto& key) { return resumed_copies_.contains(key); });
   return streams;
 }
@@ -274,7 +274,7 @@ void Execution::watch(const Step& step) {
   const std::unique_lock lock(watch_mutex_, std::try_to_lock);
   if (!lock || !disturbance_.stop_possible() || context.clock.now() - watched_at_ < kWatchInterval)
     return;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const bool are_all_silent =
       std::ranges::none_of(now.nodes, [](const auto& at) { return at.second.varz.has_value(); });
   // A command or a reload that has begun is not interrupted.
@@ -308,7 +308,7 @@ Result<bool> Execution::wait_for_connection(const Step& step, int interruptions)
   if (!tunnels.is_used) return was_offline;
   base::Wait wait{.timeout = net::TunnelStatus::kPatience};
   TRY(base::wait_until(wait, [&] {
-    context.poller.fetch(cluster::Freshness::health());
+    context.poller.refresh(cluster::Freshness::health());
     tunnels = net::tunnel_status(context.plan.nodes);
     wait.progress = "waiting for the tunnel: " + tunnels.failure;
     return tunnels.failure.empty() || (tunnels.is_lost() && !was_offline);
@@ -409,7 +409,7 @@ bool Execution::is_stop_requested() const {
 
 bool Execution::is_rollback_blocked() const {
   if (keeps_release(state().steps)) return false;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   return !findings::with_id(state().findings, "no-rollback").empty() ||
          std::ranges::any_of(nodes_to_roll_back(state(), now), [&](const auto& node) {
            return state().before.contains(node) &&
@@ -451,7 +451,7 @@ Result<cluster::Snapshot> Execution::wait_for_complete_snapshot(const playbook::
   cluster::Snapshot snapshot;
   Result<void> complete;
   const auto is_complete = [&] {
-    snapshot = context.poller.fetch(cluster::Freshness::paced(context.poller.latest()));
+    snapshot = context.poller.fetch(cluster::Freshness::paced(context.poller.cached()));
     complete = check_complete(snapshot);
     if (!complete) steps.report_progress(step, complete.error().what);
     return static_cast<bool>(complete);

@@ -71,7 +71,7 @@ bool is_waiting_for_pod(const Execution& run) {
   const auto& plan = run.context.plan;
   if (!platform::traits_of(plan.nodes.front().executor).starts_from_template) return false;
   if (plan.temp_node && run.state().has_temp_node() &&
-      is_silent(plan.temp_node->node.name, run.context.poller.latest()))
+      is_silent(plan.temp_node->node.name, run.context.poller.cached()))
     return true;
   return std::ranges::any_of(plan.nodes, [&](const plan::Node& node) {
     const auto facts = run.context.executors.at(node.name)->facts();
@@ -215,7 +215,7 @@ std::string find_external_change(const Execution& run) {
 Reason reason_to_pause(const Execution& run, const base::Error& failure) {
   const bool is_slow =
       failure.code == base::ErrorCode::timeout || failure.code == base::ErrorCode::inconclusive;
-  const auto now = run.context.poller.latest();
+  const auto now = run.context.poller.cached();
   const bool is_starting = is_silent(find_starting_server(run.state()), now) ||
                            find_store_state(run.state(), now) == StoreState::recovering;
   return is_slow && (is_starting || is_waiting_for_pod(run)) ? Reason::no_progress

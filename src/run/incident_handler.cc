@@ -303,14 +303,16 @@ Result<EarlyOutcome> IncidentHandler::roll_back_nodes(const std::string& cause) 
   const auto& state = run_.state();
   auto nodes = nodes_to_roll_back(state, run_.context.poller.fetch());
   for (bool has_redone_effects = false; !nodes.empty();) {
-    sort_for_rollback(nodes, state, run_.context.poller.fetch());
+    const auto now = run_.context.poller.fetch();
+    sort_for_rollback(nodes, state, now);
     const auto node = nodes.front();
     std::erase(nodes, node);
     if (state.request) {
       if (auto early = TRY(pause_if_requested())) return early;
     }
     // The temporary node could not join while the server is down.
-    if (is_changed(state.phase_of(node)) && !base::contains(run_.unresponsive_members(), node) &&
+    const auto* sample = now.find(node);
+    if (is_changed(state.phase_of(node)) && (sample == nullptr || sample->varz) &&
         !std::exchange(has_redone_effects, true)) {
       if (auto early = TRY(redo_effects(cause))) return early;
     }

@@ -60,7 +60,7 @@ findings::Findings check_rollback(const plan::Plan& plan,
                                   const checks::LiveCluster& live) {
   findings::Findings found;
   std::map<std::string, std::vector<std::string>> changed_by_release;
-  const auto now = live.poller.latest();
+  const auto now = live.poller.fetch();
   for (const auto& node : nodes_to_roll_back(state, now)) {
     const auto version = state.version_before(node);
     if (version.empty()) continue;

@@ -158,8 +158,9 @@ Result<Outcome> Runner::execute_steps() {
     const auto step = *left.front();
     const bool is_pending =
         step.is_of_member() && state().phase_of(step.node) == NodePhase::pending;
-    if (is_pending) run_.context.poller.fetch(cluster::Freshness::health());
-    if (TRY(update_node_order(step))) continue;
+    auto& poller = run_.context.poller;
+    const auto now = is_pending ? poller.fetch(cluster::Freshness::health()) : poller.cached();
+    if (TRY(update_node_order(step, now))) continue;
 
     if (auto early = TRY(stop_if_requested())) return *std::move(early);
     const auto go_ahead = TRY(wait_for_go_ahead(run_, step));
@@ -167,7 +168,6 @@ Result<Outcome> Runner::execute_steps() {
     if (go_ahead == GoAhead::after_waiting) continue;
 
     if (is_pending) {
-      const auto now = run_.context.poller.latest();
       if (auto early = incidents_.stop_on_drift(now)) return *std::move(early);
       if (is_ahead(state(), step.node, now) || has_current_template(step.node, now)) {
         if (auto early = TRY(settle_node(run_,
@@ -210,7 +210,7 @@ bool Runner::has_current_template(const std::string& node, const cluster::Snapsh
 }
 
 // Returns true if the order of the remaining nodes has changed.
-Result<bool> Runner::update_node_order(const Step& next) {
+Result<bool> Runner::update_node_order(const Step& next, const cluster::Snapshot& now) {
   if (!run_.context.plan.is_member(next.node) || !state().steps.recovery.contains(next.node))
     return false;
   std::set<std::string> started;
@@ -220,7 +220,7 @@ Result<bool> Runner::update_node_order(const Step& next) {
   }
   // Also reorder just before a restart, so that its gate can serve as the next node's first gate.
   if (started.contains(next.node) && !next.type().restarts_member()) return false;
-  const auto view = cluster::observe(run_.context.plan, run_.context.poller.latest());
+  const auto view = cluster::observe(run_.context.plan, now);
   const auto order = playbook::reorder_remaining(state().steps, started, view);
   if (!order) return false;
   TRY(run_.recorder.record({.text = order->reason, .data = OrderChanged{order->nodes}}));
@@ -255,12 +255,7 @@ Result<void> Runner::execute(const Step& step) {
         step, run_.options.graceful, [&](const auto& stop) { return prepare_change(step, stop); }));
   } else if (step.type().restarts_member() && phase < NodePhase::restarting &&
              playbook::has_effect(state().steps, playbook::Effect::runs_command)) {
-    // A command may have edited the config (I5). If the check fails, retry with a fresh sample,
-    // because the command may also have stopped the server.
-    if (!check_config(step.node)) {
-      run_.context.poller.fetch(cluster::Freshness::health(step.node));
-      TRY(check_config(step.node));
-    }
+    TRY(check_config(step.node));  // a command may have edited the config (I5)
     if (step.action == playbook::kRebootHost) TRY(renew_baseline(step));
   }
 
@@ -318,7 +313,7 @@ Result<void> Runner::renew_baseline(const Step& step) {
 // continuing could start it twice.
 Result<void> Runner::check_accepts_clients(const std::string& node) const {
   const auto& context = run_.context;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const auto* sample = now.find(node);
   const auto executor = context.executors.find(node);
   if (sample == nullptr || !sample->varz || executor == context.executors.end()) return {};
@@ -387,7 +382,7 @@ std::optional<std::string> Runner::find_lost_messages() const {
 
 // Returns the manual follow-up tasks for the restarted members, without duplicates (I26).
 std::vector<std::string> Runner::collect_follow_ups() const {
-  const auto now = run_.context.poller.latest();
+  const auto now = run_.context.poller.cached();
   std::vector<const plan::Node*> nodes;
   const auto is_restarted = [&](const std::string& node) {
     return (state().predecessor && state().predecessor->server_ids.contains(node)) ||
@@ -509,7 +504,7 @@ Result<Outcome> Runner::final_outcome() {
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
-  const auto now = run_.context.poller.latest();
+  const auto now = run_.context.poller.cached();
   // Another run may have stopped a server, and a lost connection says nothing about any.
   const bool can_diagnose =
       outcome.is_recorded && !run_.leases.conflict() && outcome.reason != Reason::locked &&
@@ -564,7 +559,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
     auto& poller = run_.context.poller;
     auto& last = ending.jetstream[cluster::kWholeCluster].jetstream;
     last = cluster::make_later_baseline(
-        poller.latest(), *before->second.jetstream, state().at_last_stop);
+        poller.cached(), *before->second.jetstream, state().at_last_stop);
     const auto is_in_doubt = [&](const std::string& key) {
       return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
     };

@@ -55,7 +55,7 @@ class Runner {
   base::Result<Outcome> execute_steps();
   base::Result<EarlyOutcome> stop_if_requested();
   bool has_current_template(const std::string& node, const cluster::Snapshot& now) const;
-  base::Result<bool> update_node_order(const playbook::Step& next);
+  base::Result<bool> update_node_order(const playbook::Step& next, const cluster::Snapshot& now);
   base::Result<EarlyOutcome> execute_or_handle_failure(const playbook::Step& step);
   base::Result<void> execute(const playbook::Step& step);
   base::Result<void> prepare_change(const playbook::Step& step, const std::stop_token& stop);

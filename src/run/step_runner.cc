@@ -210,7 +210,7 @@ Result<void> StepRunner::check_started_server(const playbook::Step& step, Error&
 }
 
 Result<void> StepRunner::check_no_crash(const playbook::Step& step) {
-  TRY(exits_.update(context_.poller.latest()));
+  TRY(exits_.update(context_.poller.cached()));
   return step.is_undo() ? Result<void>() : exits_.check_no_crash();
 }
 
@@ -478,7 +478,7 @@ Result<void> StepRunner::record_data_at_stop(const std::string& node) {
     return {};
   cluster::Baseline baseline;
   baseline[node].at_stop = cluster::make_later_baseline(
-      context_.poller.latest(), *first->second.jetstream, recorder_.state().at_last_stop);
+      context_.poller.cached(), *first->second.jetstream, recorder_.state().at_last_stop);
   return recorder_.record({.data = BaselineRecorded{std::move(baseline)}});
 }
 

@@ -107,13 +107,12 @@ std::optional<int> review_rollback(Session& session,
   const bool is_text = settings.output == output::Output::text;
   findings::Findings found;
   if (!is_live || options.dry_run) {
-    session.poller->fetch();
     found = run::check_rollback(session.plan, state, {session.executors, *session.poller});
     if (const int exit_code = output::fail_if_interrupted(settings.output)) return exit_code;
   }
 
   const auto overview =
-      output::overview_of_rollback(state, session.poller->latest(), settings.terminal());
+      output::overview_of_rollback(state, session.poller->cached(), settings.terminal());
   if (options.dry_run) {
     if (is_text) output::print(overview + "\n");
     return print_verdict(settings, found, session.plan.policy.accept);

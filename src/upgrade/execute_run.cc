@@ -362,7 +362,7 @@ RunSummary run_steps(Session& session,
   gates::GateWaiter waiter(
       *session.clock,
       [&](const auto& freshness) { return session.poller->fetch(freshness); },
-      [&](base::Time time) { return session.poller->latest_at(time); });
+      [&](base::Time time) { return session.poller->cached_at(time); });
   const auto actions = actions_for(options);
   auto lease_executors = make_lease_executors(session);
   run::RunnerContext context{.plan = session.plan,
@@ -394,7 +394,7 @@ RunSummary run_steps(Session& session,
         journal,
         *session.clock,
         *context.flows,
-        [&] { return session.poller->latest(); },
+        [&] { return session.poller->cached(); },
         [&] { return traffic.take_gaps(); });
     run::ConsumerRecovery readers(
         session.plan, *session.poller, *session.clock, [&] { return runner.holds_lease(); });

@@ -71,7 +71,7 @@ int rebalance_clients(const Settings& settings, const MoveOptions& options) {
   const int code = run_step(*session, step, "rebalance finished");
   if (code != run::kSuccess) return code;
 
-  session->poller->fetch(cluster::Freshness::health());
+  session->poller->refresh(cluster::Freshness::health());
   for (const auto& cluster : session->plan.clusters()) {
     const auto load = clients::clients_by_node(*session->poller, session->plan, cluster);
     if (!load) return output::fail(load.error(), run::kFailed);

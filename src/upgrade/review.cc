@@ -523,7 +523,7 @@ int confirm(Session& session, const Confirmation& confirmation) {
 
   for (const auto& risk : open)
     accepted.add(findings::entry_for(risk));
-  gates::tolerate_unhealthy_streams(accepted, found, session.poller->latest());
+  gates::tolerate_unhealthy_streams(accepted, found, session.poller->cached());
   return run::kSuccess;
 }
 

@@ -77,7 +77,7 @@ plan::ClusterView Session::view() {
 
 bool Session::complete_releases() {
   const auto found =
-      release::complete_releases(plan, poller->latest(), executors, download_options());
+      release::complete_releases(plan, poller->cached(), executors, download_options());
   for (const auto& finding : found)
     output::print_error(findings::to_line(finding));
   return found.empty();

@@ -266,7 +266,7 @@ int watch_status(Session& session, LiveRun& live_run, base::nanoseconds interval
       snapshot = {};  // avoids holding two snapshots in memory
       // The poller already polls once per second, so fetch only for shorter intervals.
       snapshot =
-          interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->latest();
+          interval < std::chrono::seconds(1) ? session.poller->fetch() : session.poller->cached();
     }
 
     snapshot = with_down_members(session, std::move(snapshot));

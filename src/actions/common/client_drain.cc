@@ -358,7 +358,7 @@ class ClientDrain {
 
   // Notifies all clients, including natsctl's own, which move immediately. Returns them.
   Result<std::vector<nats::ConnInfo>> notify_all() {
-    const auto id = TRY(find_server_id(context_.poller.latest(), node_));
+    const auto id = TRY(find_server_id(context_.poller.cached(), node_));
     auto all = TRY(context_.poller.clients(node_));
     TRY(expect_new_clients(context_, node_, all, newest_client_));
     std::erase_if(all, [&](const auto& client) { return !is_selected(client); });
@@ -402,7 +402,7 @@ class ClientDrain {
   std::uint64_t newest_client_ = 0;  // the highest connection ID recorded so far
   std::set<std::uint64_t> spared_;   // auth callout services that do not move
   std::optional<std::set<std::uint64_t>> selected_;  // by ID; unset if all clients are moved
-  const int total_clients_ = cluster::total_clients(context_.poller.latest());
+  const int total_clients_ = cluster::total_clients(context_.poller.cached());
   BatchMover mover_{context_, mode_};
   DrainResult result_;
 };
@@ -437,7 +437,7 @@ Result<clients::Connections> list_connections(const cluster::Poller& poller,
                                               cluster::Poller::Subjects subjects,
                                               const std::string& skipped_node) {
   clients::Connections connections;
-  const auto snapshot = poller.latest();
+  const auto snapshot = poller.cached();
   const auto servers = responsive_servers(snapshot, skipped_node);
   auto lists = query_servers(servers, [&](const std::string& node) {
     const bool is_large = snapshot.find(node)->varz->subscriptions > cluster::kMaxSubscriptions;
@@ -457,7 +457,7 @@ Result<void> disconnect(const Context& context,
                         ServerMode mode) {
   auto* system = context.poller.system();
   if (!system) return Error(ErrorCode::refused, "natsctl has no access to the system account");
-  const auto id = TRY(find_server_id(context.poller.latest(), node));
+  const auto id = TRY(find_server_id(context.poller.cached(), node));
   const auto fetch_connz = [&](const base::Json& options) {
     return mode == ServerMode::normal
                ? system->request_server(id, "CONNZ", options)
@@ -483,7 +483,7 @@ Result<void> disconnect(const Context& context,
 BatchMover::BatchMover(const Context& context, ServerMode mode)
     : context_(context),
       mode_(mode),
-      total_clients_(cluster::total_clients(context.poller.latest())),
+      total_clients_(cluster::total_clients(context.poller.cached())),
       deadline_(context.clock.now() +
                 playbook::move_budget(context.plan.policy.drain.duration, total_clients_)),
       size_(mode == ServerMode::lame_duck ? kFirstBatchInLameDuckMode : 1) {
@@ -525,12 +525,12 @@ Result<clients::Arrivals> BatchMover::move(const std::string& node,
     return arrivals;
   }
 
-  const auto before = context_.poller.latest();
+  const auto before = context_.poller.cached();
   TRY(kick(batch));
   TRY(context_.pause(kHiddenLoginTime * std::ranges::count_if(batch, has_unobservable_auth)));
   auto arrivals = TRY(wait_for_each(node, batch, all, is_slow));
   const bool must_slow_down = is_slow || !arrivals.missing.empty() ||
-                              clients::are_others_busy(node, before, context_.poller.latest());
+                              clients::are_others_busy(node, before, context_.poller.cached());
   size_ = must_slow_down ? std::max(1, sent / 2) : std::max(size_, sent * 2);
   return arrivals;
 }
@@ -568,7 +568,7 @@ Result<clients::Arrivals> BatchMover::wait_for_each(const std::string& node,
 DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMoved if_not_moved) {
   auto* system = context.poller.system();
   if (!system) return {.incomplete_reason = "natsctl has no access to the system account"};
-  if (!has_other_healthy_server(context.poller.latest(), node.name) &&
+  if (!has_other_healthy_server(context.poller.cached(), node.name) &&
       !has_other_healthy_server(context.poller.fetch(cluster::Freshness::health()), node.name))
     return {.incomplete_reason = "no other healthy server found"};
   system->avoid(net::client_url(node));
@@ -578,7 +578,7 @@ DrainResult drain_server(const Context& context, const plan::Node& node, IfNotMo
 }
 
 bool is_behind_service(const Context& context, const plan::Node& node) {
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const auto* sample = now.find(node.name);
   return platform::traits_of(node.executor).has_ephemeral_address && sample && sample->varz &&
          sample->varz->connect_urls.empty() &&
@@ -588,7 +588,7 @@ bool is_behind_service(const Context& context, const plan::Node& node) {
 Result<bool> drain_before_lame_duck(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
   if (!system) return false;
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   const auto* sample = snapshot.find(node.name);
   const bool advertises = sample && sample->varz && !sample->varz->connect_urls.empty();
   const bool can_drain =

@@ -116,7 +116,7 @@ base::Result<void> notify_and_stop(Context& context,
 
 // Returns whether the server has no routes to other servers.
 bool has_no_routes(const Context& context, const std::string& node) {
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   const auto* sample = snapshot.find(node);
   return sample && sample->routez && cluster::route_peers(*sample).empty();
 }
@@ -127,7 +127,7 @@ class GracePeriod {
  public:
   // Must be constructed before the server enters lame duck mode.
   GracePeriod(const Context& context, const std::string& node) : context_(context), node_(node) {
-    const auto now = context_.poller.latest();
+    const auto now = context_.poller.cached();
     for (const auto* peer : context.plan.nodes_of_cluster(context.plan.cluster_of(node))) {
       const auto* sample = now.find(peer->name);
       if (peer->name == node || !sample || !sample->varz) continue;

@@ -73,7 +73,7 @@ base::Result<std::optional<RaftContact>> find_lost_contact(Context& context,
 }  // namespace
 
 base::Result<void> restart_if_raft_responses_lost(Context& context, const plan::Node& node) {
-  const auto first = context.poller.latest();
+  const auto first = context.poller.cached();
   if (const auto* own = first.find(node.name); own && own->varz && !cluster::has_jetstream(*own))
     return {};
   for (int restarts = 0; restarts < kMaxRestarts; ++restarts) {

@@ -23,7 +23,7 @@ constexpr base::nanoseconds kMetaElectionTimeout =
 // Fetches the current meta leader from the members; the poller's JetStream samples may be seconds
 // old.
 Result<std::string> fetch_meta_leader(const Context& context) {
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   std::vector<cluster::ServerResponse> responses;
   Error no_response(ErrorCode::not_found, "no server is responding");
   auto members = responsive_servers(snapshot);
@@ -67,7 +67,7 @@ Result<bool> wait_for_new_leader(const Context& context, const std::string& node
 }
 
 bool was_leader_in_last_sample(const Context& context, const std::string& node) {
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   const auto* sample = snapshot.find(node);
   return sample && cluster::led_meta_group(*sample);
 }
@@ -127,7 +127,7 @@ Result<void> move_meta_leader_to(const Context& context, const std::set<std::str
   for (int election = 0; election < kMaxElections; ++election) {
     const auto leader = TRY(fetch_meta_leader(context));
     if (nodes.contains(leader)) return {};
-    const auto now = context.poller.latest();
+    const auto now = context.poller.cached();
     if (const auto* sample = now.find(leader); sample && sample->varz)
       static_cast<void>(system->request(
           kStepDown, cluster::supports_placement(now, leader) ? preferred : base::Json()));

@@ -20,7 +20,7 @@ namespace {
 
 clients::DisconnectRate initial_rate(const Context& context, bool is_authentication_costly) {
   int most_clients = 0;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   for (const auto& [node, sample] : now.nodes)
     most_clients = std::max(most_clients, cluster::client_count(sample));
   const auto max = playbook::max_disconnect_rate(context.plan.policy.drain, most_clients);
@@ -31,7 +31,7 @@ clients::DisconnectRate initial_rate(const Context& context, bool is_authenticat
 
 RateMover::RateMover(const Context& context)
     : context_(context),
-      servers_(responsive_servers(context.poller.latest())),
+      servers_(responsive_servers(context.poller.cached())),
       is_authentication_costly_(config::has_costly_authentication(context.plan)),
       rate_(initial_rate(context, is_authentication_costly_)) {}
 

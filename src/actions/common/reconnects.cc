@@ -86,7 +86,7 @@ Result<void> add_clients_of(const Context& context,
                             std::uint64_t newer_than,
                             clients::ExpectedClients& expected) {
   const auto time = context.clock.wall();
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   auto servers = responsive_servers(snapshot, node);
   servers.push_back(node);
   const auto lists = query_servers(servers, [&](const auto& server) {
@@ -149,7 +149,7 @@ struct Update {
 Update update_record(const cluster::Poller& poller,
                      clients::ExpectedClients& expected,
                      const std::string& stopped_node = {}) {
-  const auto snapshot = poller.latest();
+  const auto snapshot = poller.cached();
   const auto servers = responsive_servers(snapshot, stopped_node);
   const auto closed =
       query_servers(servers, [&](const auto& server) { return poller.closed_clients(server); });
@@ -195,7 +195,7 @@ base::Error rejected_logins_error(const Connections& rejected,
 
 // Returns whether every server is monitored and responding, so no connected client is overlooked.
 bool sees_all_servers(const Context& context) {
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const auto responds = [&](const plan::Node& node) {
     const auto* sample = now.find(node.name);
     return sample != nullptr && sample->varz;
@@ -237,7 +237,7 @@ Result<void> confirm_reconnects(const Context& context, const Connections& clien
 
 Connections list_closed_clients(const cluster::Poller& poller) {
   return concat_connections(
-      query_servers(responsive_servers(poller.latest()),
+      query_servers(responsive_servers(poller.cached()),
                     [&](const auto& server) { return poller.closed_clients(server); }));
 }
 
@@ -271,7 +271,7 @@ Result<void> DrainRecorder::wait_for_exit(const base::ProcessId& id,
 }
 
 bool DrainRecorder::needs_client_list() {
-  const auto now = context_.poller.latest();
+  const auto now = context_.poller.cached();
   const auto* sample = now.find(node_.name);
   if (!sample || !sample->varz || !playbook::has_many_clients(cluster::total_clients(now)))
     return true;
@@ -309,7 +309,7 @@ Result<void> wait_for_reconnects(const Context& context) {
 
   const auto& policy = context.plan.policy;
   const auto interval =
-      playbook::min_listing_interval(cluster::total_clients(context.poller.latest()));
+      playbook::min_listing_interval(cluster::total_clients(context.poller.cached()));
   base::Wait wait{.timeout = kReconnectTimeout, .interval = std::max(kPollInterval, interval)};
   Update update;
   std::string names;

@@ -401,7 +401,7 @@ Result<Failures> wait_for_replicas(Context& context,
 Result<Failures> replicate_acknowledgments(Context& context, const GroupKeys& keys) {
   constexpr auto kPatience = std::chrono::seconds(5);
   GroupKeys consumers;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     const auto& any = group.replicas.front();
     if ((keys.contains(key) || keys.contains(group.stream_key())) && any.consumer &&
@@ -418,7 +418,7 @@ Result<std::size_t> request_step_downs(const Context& context,
   if (moves.empty()) return 0;
   Groups active;
   Groups idle;
-  const auto now = context.poller.latest();
+  const auto now = context.poller.cached();
   const auto latest = cluster::raft_groups(now);
   for (const auto& [key, node] : moves) {
     // Skip damaged groups, because a damaged replica could win the election.

@@ -170,7 +170,7 @@ Result<void> wait_for_exit(Context& context,
   const auto is_over = [&]() -> Result<bool> {
     runs = TRY(executor->runs(id));
     if (!runs) return true;
-    const auto snapshot = context.poller.latest();
+    const auto snapshot = context.poller.cached();
     const auto* sample = snapshot.find(node.name);
     connected = sample && sample->varz ? cluster::describe_clients(*sample)
                                        : std::string("monitoring is not responding");
@@ -285,7 +285,7 @@ Result<void> adopt(Context& context, const plan::Node& node) {
   const auto facts = TRY(facts_of(context, node));
   if (!facts.running || !facts.running->release.empty()) return {};
   TRY(verified_server(context, node));
-  const auto snapshot = context.poller.latest();
+  const auto snapshot = context.poller.cached();
   const auto* sample = snapshot.find(node.name);
   if (!sample || !sample->varz) {
     return Error(ErrorCode::refused, node.name + ": the version of the running server is unknown");

@@ -50,7 +50,7 @@ Comparison compare_streams(Poller& poller,
   // A busy server may be slow to apply its log.
   constexpr base::nanoseconds kPatienceWithStopped = std::chrono::seconds(5);
   constexpr base::nanoseconds kPatienceWithUnknown = base::milliseconds(900);
-  const auto latest = poller.latest();
+  const auto latest = poller.cached();
   auto comparison = compare_streams(has_two_samples(latest) ? latest : poller.fetch(), run);
   const auto is_not_meant = [&](const auto& one) { return is_selected && !is_selected(one.first); };
   std::erase_if(comparison.damages, is_not_meant);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/io/inspect_server.h"
 
+#include "net/certificate.h"
 #include "net/dialer.h"
 #include "platform/platform.h"
 
@@ -38,7 +39,8 @@ Inspection inspect_server(const plan::Node& node,
   const auto address = net::client_address(node);
   auto served = net::served_tls(address, net::Handshake::after_info, kTimeForInfo);
   if (!served) served = net::served_tls(address, net::Handshake::first);
-  if (served) inspection.certificate = served->certificate;
+  if (served && !served->certificate.is_current)
+    inspection.invalid_certificate = served->certificate.expires_at;
   return inspection;
 }
 

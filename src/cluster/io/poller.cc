@@ -287,7 +287,7 @@ void Poller::remove(const std::string& node) {
       state_->polled, lock, {}, Instant::max(), [&] { return !removed->is_polling; });
 }
 
-Snapshot Poller::latest() const {
+Snapshot Poller::cached() const {
   const std::lock_guard lock(state_->mutex);
   Snapshot snapshot{.nodes = {}, .cache = state_->cache};
   for (const auto& [node, poller] : state_->pollers) {
@@ -296,7 +296,7 @@ Snapshot Poller::latest() const {
   return snapshot;
 }
 
-Snapshot Poller::latest_at(base::Time time) const {
+Snapshot Poller::cached_at(base::Time time) const {
   const std::lock_guard lock(state_->mutex);
   Snapshot snapshot{.nodes = {}, .cache = state_->cache};
   for (const auto& [node, poller] : state_->pollers) {

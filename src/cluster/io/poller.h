@@ -43,17 +43,20 @@ class Poller {
 
   // Returns the latest samples, whatever their age. Use it for display and for facts that rarely
   // change, such as versions and server IDs. Use fetch() for decisions about health.
-  Snapshot latest() const;
+  [[nodiscard]] Snapshot cached() const;
 
-  // Returns what latest() would have returned at `time`. Omits nodes whose samples from that time
+  // Returns what cached() would have returned at `time`. Omits nodes whose samples from that time
   // have been discarded.
-  Snapshot latest_at(base::Time time) const;
-  void keep_samples_for(base::nanoseconds duration);  // for latest_at(); the default is zero
+  Snapshot cached_at(base::Time time) const;
+  void keep_samples_for(base::nanoseconds duration);  // for cached_at(); the default is zero
 
   // Polls the nodes now, and blocks until each has responded or failed. Never returns older data
   // than `freshness` allows: a part that could not be renewed is left empty, and Sample::error says
   // why. That includes a canceled WaitContext, which ends the call immediately.
-  Snapshot fetch(const Freshness& freshness = {});
+  [[nodiscard]] Snapshot fetch(const Freshness& freshness = {});
+
+  // Like fetch(), for a caller that needs only the effect on cached() and system().
+  void refresh(const Freshness& freshness = {}) { static_cast<void>(fetch(freshness)); }
 
   // Sets whether to ignore JetStream. While it is ignored, polls report every server as running
   // without JetStream. See playbook::Steps::toggles_jetstream.

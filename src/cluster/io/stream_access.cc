@@ -26,7 +26,7 @@ base::Json settings_in(const base::Json& info) {
 base::Result<JetStreamApi*> StreamAccess::api(const RaftGroupView& group) {
   const std::lock_guard lock(mutex_);
   if (!apis_.contains(group.domain))
-    apis_.emplace(group.domain, open_api(plan_, poller_, poller_.latest(), group.domain));
+    apis_.emplace(group.domain, open_api(plan_, poller_, poller_.cached(), group.domain));
   auto& opened = apis_.at(group.domain);
   if (!opened) return opened.error();
   return &*opened;

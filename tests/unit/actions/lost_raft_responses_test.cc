@@ -104,7 +104,7 @@ TEST_SUITE("actions: lost Raft responses") {
     SUBCASE("the leader has contact, and so many consumers that /jsz is seldom polled") {
       site.leader_contacted_d(40s);
       site.cluster.change("A", [](auto& a) { a.jsz->consumers = 20'000; });
-      site.poller.fetch();
+      site.poller.refresh();
       site.leader_contacted_d(0s);
     }
     SUBCASE("it knows no leader: its routes may be missing") {

@@ -37,7 +37,7 @@ struct DisconnectedWorkers {
     cluster.serve();
     for (const auto& node : plan.nodes)
       poller.add(node);
-    poller.fetch();
+    poller.refresh();
     REQUIRE(actions::expect_reconnects(context, "A"));
     connect("A", {});
   }

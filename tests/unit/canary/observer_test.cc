@@ -45,7 +45,7 @@ TEST_CASE("the observer subscribes once to each account that it can access, and 
   CHECK(observer.unobserved_accounts() == std::set<std::string>{"OTHER"});
   support::eventually("the analysis has seen the requests", [&] {
     request("app", "INFO.ONE", "");
-    poller.fetch();
+    poller.refresh();
     observer.update({{"A", {}}}, "next");
     return observer.analysis.describe_coverage().find("STREAM.INFO by shop") != std::string::npos;
   });
@@ -100,7 +100,7 @@ TEST_CASE("the observer distinguishes rejected publishes from an idle stream on 
     support::eventually("the rejections are noticed", [&] {
       request("small.a.b", "too large");
       REQUIRE((*client)->publish("unrelated", ""));
-      poller.fetch();
+      poller.refresh();
       observer.update({{"A", {}}}, "");
       observer.count_arrivals();
       return !observer.analysis.suspicions().empty();

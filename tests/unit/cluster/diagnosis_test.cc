@@ -119,8 +119,8 @@ TEST_SUITE("cluster: diagnosis") {
   }
 
   TEST_CASE_FIXTURE(DiagnosisFixture, "a served certificate must be current") {
-    CHECK(diagnosis({.certificate = net::Certificate{"", "", true}}).is_healthy());
-    CHECK(diagnosis({.certificate = net::Certificate{"", "", false}}).health ==
+    CHECK(diagnosis({}).is_healthy());
+    CHECK(diagnosis({.invalid_certificate = "Jan 1 00:00:00 2020 GMT"}).health ==
           Health::certificate_expired);
   }
 

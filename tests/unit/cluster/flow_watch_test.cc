@@ -109,6 +109,13 @@ TEST_SUITE("cluster: flow watch") {
     CHECK(watch.stalls()[0].cause == Cause::no_leader);
   }
 
+  TEST_CASE_FIXTURE(Flowing, "a leader whose monitoring is silent is not reported as missing") {
+    step("B/restart-node");
+    servers.change("A", [](support::FakeServer& server) { server.hangs = true; });
+    pass(20);
+    CHECK(watch.stalls().empty());
+  }
+
   TEST_CASE_FIXTURE(Flowing, "a stopped publisher does not hide a stalled consumer") {
     step("A/step-down");
     publishes = delivers = false;

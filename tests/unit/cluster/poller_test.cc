@@ -56,7 +56,7 @@ TEST_SUITE("cluster: poller") {
       return a.jetstream->jsz.consumers;
     };
     CHECK(count_consumers(cluster::Freshness::health()) == 30'000);
-    CHECK(count_consumers(cluster::Freshness::paced(fixture.poller.latest())) == 30'000);
+    CHECK(count_consumers(cluster::Freshness::paced(fixture.poller.cached())) == 30'000);
     CHECK(count_consumers({}) == 30'001);
   }
 
@@ -94,15 +94,15 @@ TEST_SUITE("cluster: poller") {
     });
     fixture.cluster.change("A", [](auto& a) { a.up = false; });
     support::eventually("A has ended", [&] { return fixture.poller.fetch().nodes["A"].refused; });
-    CHECK(fixture.poller.latest().nodes["A"].error == "connection refused");
-    CHECK_FALSE(fixture.poller.latest().nodes["A"].varz);
+    CHECK(fixture.poller.cached().nodes["A"].error == "connection refused");
+    CHECK_FALSE(fixture.poller.cached().nodes["A"].varz);
 
     fixture.cluster.change("B", [](auto& b) { b.hangs = true; });
     const auto started = fixture.clock->now();
     support::eventually("B is silent", [&] { return !fixture.poller.fetch().nodes["B"].varz; });
     CHECK(fixture.clock->now() - started < 5s);
-    CHECK_FALSE(fixture.poller.latest().nodes["B"].refused);
-    CHECK(fixture.poller.latest().nodes["B"].error.find("no response") != std::string::npos);
+    CHECK_FALSE(fixture.poller.cached().nodes["B"].refused);
+    CHECK(fixture.poller.cached().nodes["B"].error.find("no response") != std::string::npos);
   }
 
   TEST_CASE("the error text of an unhealthy server is kept on every release") {
@@ -114,7 +114,7 @@ TEST_SUITE("cluster: poller") {
       });
       support::eventually("A answers",
                           [&] { return fixture.poller.fetch().nodes["A"].healthz.has_value(); });
-      const auto seen = fixture.poller.latest().nodes["A"];
+      const auto seen = fixture.poller.cached().nodes["A"];
       CHECK_FALSE(seen.healthz->ok());
       CHECK(seen.healthz->error.find("failed to be ready") != std::string::npos);
       CHECK(seen.error.empty());
@@ -131,7 +131,7 @@ TEST_SUITE("cluster: poller") {
     fixture.cluster.change("A", [&](auto& a) { a.jsz = jsz; });
     support::eventually("two samples of A",
                         [&] { return fixture.poller.fetch().nodes["A"].jetstream_before; });
-    const auto seen = fixture.poller.latest();
+    const auto seen = fixture.poller.cached();
     const auto& a = seen.nodes.at("A");
     REQUIRE(a.jetstream->jsz.account_details.size() == kAccounts);
     CHECK(std::ranges::count(a.jetstream->jsz.account_details,
@@ -161,7 +161,7 @@ TEST_SUITE("cluster: poller") {
 
   TEST_CASE("a node that is no longer polled has no sample") {
     PollerFixture fixture;
-    fixture.poller.fetch();
+    fixture.poller.refresh();
     fixture.poller.remove("A");
     CHECK(fixture.poller.fetch().find("A") == nullptr);
   }

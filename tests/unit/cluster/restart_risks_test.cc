@@ -21,3 +21,11 @@ TEST_CASE("votes of servers before 2.10.10 are ignored only by 2.10.12 and later
   CHECK_FALSE(are_ignored("2.10.9", "2.10.11"));
   CHECK_FALSE(are_ignored("2.10.10", "2.10.12"));
 }
+
+TEST_CASE("a suggested --accept names every unhealthy stream, so that the others stay verified") {
+  const auto suggestion = [](const findings::Kind& risk) {
+    return findings::value_that_accepts({risk.id + ":APP/A", risk.id + ":APP/B"}, 1);
+  };
+  CHECK(suggestion(cluster::kStreamUnhealthy) == "stream-unhealthy:APP/A,stream-unhealthy:APP/B");
+  CHECK(suggestion(cluster::kStreamOffline) == "stream-offline");
+}

@@ -116,9 +116,9 @@ TEST_SUITE("cluster: system monitoring client") {
     never.name = "Z";
     poller.add(never);
     support::eventually("B answers", [&] { return poller.fetch().nodes["B"].varz.has_value(); });
-    const auto before = poller.latest().nodes["B"].varz->server_id;
-    CHECK_FALSE(poller.latest().nodes["Z"].varz);
-    CHECK_FALSE(poller.latest().nodes["Z"].refused);
+    const auto before = poller.cached().nodes["B"].varz->server_id;
+    CHECK_FALSE(poller.cached().nodes["Z"].varz);
+    CHECK_FALSE(poller.cached().nodes["Z"].refused);
 
     servers.servers[1]->stop();
     support::eventually("B has ended", [&] { return poller.fetch().nodes["B"].refused; });
@@ -154,8 +154,8 @@ TEST_SUITE("cluster: system monitoring client") {
       support::eventually("both see JetStream", [&] {
         return over_http.fetch().nodes["A"].jetstream && by_system.fetch().nodes["A"].jetstream;
       });
-      CHECK(over_http.latest().nodes["A"].jetstream->jsz.server_id ==
-            by_system.latest().nodes["A"].jetstream->jsz.server_id);
+      CHECK(over_http.cached().nodes["A"].jetstream->jsz.server_id ==
+            by_system.cached().nodes["A"].jetstream->jsz.server_id);
     }
   }
 }

@@ -205,6 +205,15 @@ TEST_SUITE("gates: jetstream") {
     CHECK(has(fixture.unmet("meta-peers-current"), "D: not listed as a peer by meta leader A"));
   }
 
+  TEST_CASE("a wrong meta group size matters only if it changes the quorum") {
+    JetStreamFixture fixture;
+    fixture.show_twice([](const auto&, auto& jsz) { jsz.meta_cluster->cluster_size = 2; });
+    CHECK(fixture.is_met({"meta-peers-match"}));
+    fixture.show_twice([](const auto&, auto& jsz) { jsz.meta_cluster->cluster_size = 4; });
+    CHECK(
+        has(gates::main_cause(fixture.evaluate({"meta-peers-match"})).hint, "check the log of A"));
+  }
+
   TEST_CASE("a reused server name is reported as an extra meta peer that is not current") {
     JetStreamFixture fixture;
     fixture.jetstream.peers = {"A", "B", "D", "D"};

@@ -82,6 +82,13 @@ TEST_SUITE("run: failure policy") {
     CHECK(run::response_to({.step = StepState::all_or_nothing}) == Response::abort);
   }
 
+  TEST_CASE("an error that an action has not classified does not revert the new server") {
+    runner_fixture::RunnerFixture fixture;
+    fixture.steps_failing_after_effect = {"A/restart-node"};
+    CHECK(fixture.upgrade().reason == run::Reason::step_failed);
+    CHECK(fixture.servers["A"].starts == std::map<std::string, int>{{"2.0", 1}});
+  }
+
   TEST_CASE("a timeout leaves the new server running, and resume does not restart it") {
     runner_fixture::RunnerFixture fixture;
     fixture.unhealthy_release = "2.0";

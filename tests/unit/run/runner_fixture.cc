@@ -90,6 +90,8 @@ void RunnerFixture::add_action(const std::string& name, const Test& is_done, con
       TRY(context.wait_until_safe_to_stop());
     if (effect) effect(servers[context.step.node]);
     if (++effects_ == killed_after_effect) throw Killed{};
+    if (steps_failing_after_effect.contains(context.step.id))
+      return base::Error(base::ErrorCode::refused, "unauthorized");
     return {};
   };
   actions_.push_back(std::move(action));

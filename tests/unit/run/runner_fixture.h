@@ -174,7 +174,8 @@ class RunnerFixture {
   support::FakeClock clock{support::FakeClock::Waits::jump};
 
   // Simulated failures.
-  std::set<std::string> failing_steps;  // steps whose action fails
+  std::set<std::string> failing_steps;               // steps whose action fails
+  std::set<std::string> steps_failing_after_effect;  // as if the platform's credentials had expired
   // Steps whose gate never passes; "A/restart-node/safe-to-stop": the check directly before A stops.
   std::set<std::string> failing_gates;
   std::map<std::string, std::string> risky_gates;  // they pass only if this risk is accepted

@@ -163,7 +163,7 @@ class SeedRun {
     upgrade::Session session(kNoOptions, sandbox.plan);
     const auto preview = playbook::make_preview(session.plan, original_.playbook, session.view());
     faults_ = draw_faults(seed_, session.plan, preview.steps);
-    const auto now = session.poller->latest();
+    const auto now = session.poller->cached();
     sandbox.streams = replicated_streams(now);
     sandbox.only_in_memory = data_only_in_memory(now);
   }
