@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
+#include "actions/common/meta_snapshot.h"
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
 #include "cluster/damage.h"
@@ -121,6 +122,19 @@ Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& strea
   return failures;
 }
 
+// A server that takes no snapshot may not take one at shutdown either, so even natsctl's restart
+// could lose messages. Memory streams stay scaled, because a restart would lose all of theirs.
+Result<Failures> persist_scale_up(Context& context, const GroupKeys& keys) {
+  auto failures = TRY(persist_replica_counts(context, keys, kPeriodicSnapshotTimeout));
+  Failures in_memory;
+  const auto now = context.poller.latest();
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    if (failures.contains(key) && group.is_in_memory()) in_memory.insert(failures.extract(key));
+  }
+  note_failures(context, kNotCrashSafe, in_memory);
+  return failures;
+}
+
 Result<Failures> scale_up(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty()) {
@@ -139,6 +153,8 @@ Result<Failures> scale_up(Context& context) {
   failures.merge(TRY(scale_groups(context, streams, timeout)));
   failures.merge(TRY(restart_stalled_sources(context, without_failed(context, streams, failures))));
   failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
+  failures.merge(
+      TRY(persist_scale_up(context, without_failed(context, keys_of(context.scaled), failures))));
   failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
 
   const auto kept = without_failed(context, keys_of(context.scaled), failures);

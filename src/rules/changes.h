@@ -94,14 +94,23 @@ inline constexpr Change kLeaderDecidesEveryWrite{2, 12, 0};
 // In some versions, a server that crashes within two minutes of a stream being scaled reapplies the
 // old replica count during recovery. 2.10.8 prevented this by taking a meta group snapshot after
 // every stream update. 2.11.10 and 2.12.1 removed that snapshot, which reintroduced the bug.
-// 2.11.11 and 2.12.2 fixed it by applying only the final replica count.
+// 2.11.11 and 2.12.2 fixed it in part, by applying the recovered changes together.
 // Source: server/jetstream_cluster.go, applyMetaEntries and applyMetaSnapshot; seen with 2.9.10 and
 // 2.10.27.
 inline constexpr Change kSnapshotAfterUpdate{2, 10, 8};
 inline constexpr Change kNoSnapshotAfterUpdate211{2, 11, 10};
 inline constexpr Change kRecoversFinalCount211{2, 11, 11};
+inline constexpr Change kSnapshotAfterUpdate212{2, 12, 0};
 inline constexpr Change kNoSnapshotAfterUpdate212{2, 12, 1};
 inline constexpr Change kRecoversFinalCount212{2, 12, 2};
+// These versions still take no snapshot after an update, and can start with the previous replica
+// count until they hear from the meta leader. A former R1 replica then acks publishes on its own.
+// Unlike 2.11.10 and 2.12.1, they report their snapshots, so natsctl can confirm one.
+// Source: server/jetstream_cluster.go, monitorCluster; server/monitor.go, MetaSnapshotStats; seen
+// with 2.11.17, 2.12.15 and 2.14.5. The upper bound is only measured: 2.15.1 did not show it.
+inline constexpr Change kReplaysOldCount211{2, 11, 11};
+inline constexpr Change kReplaysOldCount212{2, 12, 2};
+inline constexpr Change kStartsWithCurrentCount{2, 15, 0};
 // From 2.12.5, meta group snapshots are written in the background. A bug in that version omits the
 // consumers of updated streams from the snapshots; 2.12.6 fixes it. Source: PR 7939.
 inline constexpr Change kAsyncMetaSnapshots{2, 12, 5};

@@ -20,37 +20,6 @@ constexpr base::nanoseconds kLeaderPollInterval = std::chrono::milliseconds(250)
 constexpr base::nanoseconds kMetaElectionTimeout =
     std::chrono::seconds(5);  // elections start within 4 to 9 s
 
-// Fetches the current meta leader from the members; the poller's JetStream samples may be seconds
-// old.
-Result<std::string> fetch_meta_leader(const Context& context) {
-  const auto snapshot = context.poller.latest();
-  std::vector<cluster::ServerResponse> responses;
-  Error no_response(ErrorCode::not_found, "no server is responding");
-  auto members = responsive_servers(snapshot);
-  // A server that is being replaced is no longer a member, but may still be the leader.
-  const auto& temp = context.plan.temp_node;
-  std::erase_if(members, [&](const auto& name) {
-    return !context.plan.is_member(name) &&
-           (!context.executors.contains(name) || (temp && temp->node.name == name));
-  });
-
-  auto answers = query_servers(members, [&](const auto& name) {
-    return context.poller.system()->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
-  });
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    const auto& varz = *snapshot.find(members[i])->varz;
-    auto& response = answers[i];
-    if (!response) {
-      no_response = std::move(response).error();
-      continue;
-    }
-    responses.push_back({{varz.server_id, varz.server_name, varz.cluster.name, varz.version},
-                         *std::move(response)});
-  }
-  if (responses.empty()) return no_response;
-  return meta_leader_of(responses);
-}
-
 // Waits until another member is the leader, or until the request should be repeated. Returns
 // whether another member is the leader.
 Result<bool> wait_for_new_leader(const Context& context, const std::string& node) {
@@ -85,12 +54,40 @@ std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses
   return leader;
 }
 
+Result<std::string> fetch_meta_leader(const Context& context) {
+  if (!context.poller.system())
+    return Error(ErrorCode::not_found, "natsctl has no access to the system account");
+  const auto snapshot = context.poller.latest();
+  std::vector<cluster::ServerResponse> responses;
+  Error no_response(ErrorCode::not_found, "no server is responding");
+  auto members = responsive_servers(snapshot);
+  // A server that is being replaced is no longer a member, but may still be the leader.
+  const auto& temp = context.plan.temp_node;
+  std::erase_if(members, [&](const auto& name) {
+    return !context.plan.is_member(name) &&
+           (!context.executors.contains(name) || (temp && temp->node.name == name));
+  });
+
+  auto answers = query_servers(members, [&](const auto& name) {
+    return context.poller.system()->request_server(snapshot.find(name)->varz->server_id, "JSZ", {});
+  });
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    const auto& varz = *snapshot.find(members[i])->varz;
+    auto& response = answers[i];
+    if (!response) {
+      no_response = std::move(response).error();
+      continue;
+    }
+    responses.push_back({{varz.server_id, varz.server_name, varz.cluster.name, varz.version},
+                         *std::move(response)});
+  }
+  if (responses.empty()) return no_response;
+  return meta_leader_of(responses);
+}
+
 Result<void> transfer_meta_leadership(const Context& context, const plan::Node& node) {
   auto* system = context.poller.system();
-  const auto leader =
-      system ? fetch_meta_leader(context)
-             : Result<std::string>(
-                   Error(ErrorCode::not_found, "natsctl has no access to the system account"));
+  const auto leader = fetch_meta_leader(context);
   if (!leader) {
     if (was_leader_in_last_sample(context, node.name)) {
       context.add_note(

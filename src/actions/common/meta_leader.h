@@ -15,6 +15,10 @@ namespace actions {
 // string unless exactly one server does.
 std::string meta_leader_of(const std::vector<cluster::ServerResponse>& responses);
 
+// Asks the members for the current meta leader; the poller's JetStream samples may be seconds old.
+// Returns an empty string if no member leads, and an error without access to the system account.
+base::Result<std::string> fetch_meta_leader(const Context& context);
+
 // If the node is the meta leader, requests step-downs until another cluster member takes over. If
 // the system account is unavailable, adds a note and leaves the transfer to lame duck mode. Returns
 // ErrorCode::timeout if the node is still the leader after three requests.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/scaling.h"
 
+#include "actions/common/meta_snapshot.h"
 #include "actions/common/replica_readings.h"
 #include "actions/common/replicas.h"
 #include "cluster/replication.h"
@@ -20,7 +21,7 @@
 // 3. Move leaders back to their original servers, so that the data ends up where it started.
 // 4. Check that mirrors and sources still receive messages. The fix for a stall is an election,
 //    which needs more than one replica.
-// 5. Wait until the replicas are current, and restore the counts.
+// 5. Wait until the replicas are current, restore the counts, and persist them.
 //
 // A group whose count was not restored stays in Context::scaled, so a resumed run can retry it.
 namespace actions {
@@ -200,6 +201,30 @@ Result<Failures> scale_groups(Context& context, const GroupKeys& keys, base::nan
   return failures;
 }
 
+// With two or more replicas in both states, no server can lead without a vote.
+Result<Failures> persist_replica_counts(Context& context,
+                                        const GroupKeys& keys,
+                                        base::nanoseconds timeout) {
+  const auto now = context.poller.latest();
+  const auto groups = cluster::raft_groups(now);
+  std::map<std::string, std::string> node_by_key;
+  std::set<std::string> nodes;
+  for (const auto& key : keys) {
+    const auto& original = context.scaled.at(key);
+    if (std::min(original.replicas, original.scaled_to) > 1 || !groups.contains(key)) continue;
+    const auto& replicas = groups.at(key).replicas;
+    node_by_key[key] = replicas.size() == 1 ? replicas.front().node : original.leader;
+    nodes.insert(node_by_key[key]);
+  }
+
+  const auto unconfirmed = TRY(take_meta_snapshots(context, std::move(nodes), timeout));
+  Failures failures;
+  for (const auto& [key, node] : node_by_key) {
+    if (unconfirmed.contains(node)) failures[key] = node + " has taken no meta group snapshot";
+  }
+  return failures;
+}
+
 // Without this step, most groups would end up on the server that was restarted first. Consumers
 // follow their stream. If the stream was not scaled, an active consumer moves only if
 // rebalance_leaders is set, because another election would interrupt its clients again.
@@ -237,6 +262,11 @@ Result<Failures> restore_replica_counts(Context& context,
 
   const auto restored = without_failed(context, keys, failures);
   if (!restored.empty()) context.add_note("replica count restored: " + name_groups(restored));
+  // No restart follows, so waiting for a periodic snapshot would gain nothing.
+  auto unsafe = TRY(persist_replica_counts(context, restored, {}));
+  // Only a crash after scaling up, as in a repair, is known to lose messages.
+  std::erase_if(unsafe, [&](const auto& one) { return context.scaled.at(one.first).has_grown(); });
+  note_failures(context, kNotCrashSafe, unsafe);
   std::erase_if(context.scaled, [&](const auto& one) { return restored.contains(one.first); });
   TRY(context.record_scaled(context.scaled));
   return failures;

@@ -10,6 +10,9 @@
 // only the replica count is changed, which preserves changes made by others.
 namespace actions {
 
+// The note for groups that keep a replica count which persist_replica_counts() has not confirmed.
+inline constexpr const char* kNotCrashSafe = "replica count not crash-safe yet";
+
 // Captures the current replica count and leader of a stream or consumer, so that both can be
 // restored after scaling.
 ScaledGroup original_state_of(const cluster::RaftGroupView& group);
@@ -26,6 +29,12 @@ base::nanoseconds copy_timeout(const Context& context, const plan::Replication& 
 base::Result<Failures> scale_groups(Context& context,
                                     const GroupKeys& keys,
                                     base::nanoseconds timeout);
+
+// Keeps a crash from undoing the scaling of the groups in `keys` that had a single replica, or have
+// one now (meta_snapshot.h). Returns the groups for which that is not confirmed after `timeout`.
+base::Result<Failures> persist_replica_counts(Context& context,
+                                              const GroupKeys& keys,
+                                              base::nanoseconds timeout);
 
 // Waits ten seconds, long enough for most publishers to retry. Call it after scaling a stream down
 // and before scaling it back up.

@@ -194,6 +194,8 @@ void Scenario::affect_server(Host& host, const Words& words) {
   } else if (event == "leaves-plan") {
     host.is_in_plan = false;
     change_file({"edit", "plan.yaml", "  - { name: " + host.name, "#"});
+  } else if (event == "defers-snapshots") {
+    host.defers_snapshots = true;
   } else if (event == "rejects") {
     host.rejects_requests = true;
   } else if (event == "is-unreachable") {
@@ -269,6 +271,7 @@ bool Scenario::holds(const Words& words) {
       const auto count = std::ranges::count(world().clients, name, &Client::host);
       return count >= std::stoi(words.at(2)) && count <= std::stoi(words.back());
     }
+    if (words[1] == "snapshotted") return !world().needs_meta_snapshot(host);
     if (words[1] == "unlocked") return host.record.text.empty();
     if (words[1] == "loaded")
       return host.is_up() && host.server->config.text().find(words.at(2)) != std::string::npos;

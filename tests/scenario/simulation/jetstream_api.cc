@@ -81,6 +81,9 @@ Json call_stream(World& world, FakeStream& stream, const std::string& verb, cons
     return change(world, stream.leader, [&world, &stream, request] {
       stream.replicas = static_cast<int>(request["num_replicas"].integer());
       place(world, stream);
+      for (auto& [name, host] : world.hosts) {
+        if (!world.needs_meta_snapshot(host)) host.updated_at = world.clock.now();
+      }
     });
   }
   if (verb == "ACCOUNT.STREAM.MOVE.$G") {

@@ -220,6 +220,16 @@ nats::Jsz split_accounts(const World& world, nats::Jsz jsz, const Json& options)
   return jsz;
 }
 
+Json with_meta_snapshot(const World& world, const Host& host, const nats::Jsz& jsz) {
+  auto json = jsz.to_json();
+  if (!jsz.meta_cluster) return json;
+  auto meta = json["meta_cluster"];
+  meta.set("snapshot",
+           Json::object({{"pending_entries", world.needs_meta_snapshot(host) ? 1 : 0}}));
+  json.set("meta_cluster", std::move(meta));
+  return json;
+}
+
 // Each account imports system services and the JetStream API.
 void add_built_in_imports(Json& subscriptions, const Host& host, const Json& options) {
   if (options.find("test") != nullptr) return;
@@ -295,7 +305,8 @@ Json monitor(const World& world,
   if (endpoint == "routez") return routez_of(world, host);
   if (endpoint == "connz") return connz_of(world, host, options);
   if (endpoint == "healthz") return healthz_of(world, host);
-  if (endpoint == "jsz") return split_accounts(world, jsz_of(world, host), options).to_json();
+  if (endpoint == "jsz")
+    return with_meta_snapshot(world, host, split_accounts(world, jsz_of(world, host), options));
   auto response = Json::object({{"server_id", host.server->id}});
   if (endpoint == "accountz") {
     auto accounts = host.server->config.accounts();

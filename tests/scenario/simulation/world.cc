@@ -117,6 +117,7 @@ Result<void> World::start(Host& host) {
     return Error(ErrorCode::io, "the server exited: " + config.error().what);
   }
   host.has_crashed = false;
+  host.updated_at.reset();
   auto& server = host.server.emplace();
   server.process = {{++last_pid_, 1},
                     host.next_binary,
@@ -330,10 +331,16 @@ void World::elect_leaders() {
         if (clock.now() < end) return leader.clear();
         leader = can_lead(winner) ? winner : next;
         elections_.erase(group);
+        if (group.empty() && !hosts.at(leader).defers_snapshots)
+          hosts.at(leader).updated_at.reset();
       };
   elect({}, jetstream.peers, jetstream.meta_leader);
   for (auto& stream : jetstream.streams)
     elect(stream.name, stream.copies, stream.leader);
+}
+
+bool World::needs_meta_snapshot(const Host& host) const {
+  return host.updated_at && (host.defers_snapshots || clock.now() < *host.updated_at + 1min);
 }
 
 bool World::is_recovering_store(const Host& host) const {

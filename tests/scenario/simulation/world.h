@@ -81,6 +81,10 @@ struct Host {
   std::uint64_t max_open_files = 1'000'000;
   platform::StoredRecord record = {};
 
+  // The first stream update that is in no meta group snapshot. Servers take one a minute later.
+  std::optional<base::Time> updated_at = {};
+  bool defers_snapshots = false;  // as with meta_compact
+
   // Faults.
   base::nanoseconds delay{};      // of its next start, reload or JetStream request
   base::Time stalled_until{};     // its server accepts connections, and does not respond
@@ -178,6 +182,7 @@ class World {
   // Starts an election that `winner` wins if it can. `group` is a stream, or empty for the meta group.
   void start_election(const std::string& group, const std::string& winner);
 
+  bool needs_meta_snapshot(const Host& host) const;
   bool is_recovering_store(const Host& host) const;
   bool is_lagging(const Host& host) const;
   std::uint64_t last_sequence(const support::FakeStream& stream, const Host& host) const;
