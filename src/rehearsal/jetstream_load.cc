@@ -603,6 +603,8 @@ struct JetStreamLoad::State {
 
     if (!stream.wrongly_stored.empty())
       wrong["duplicates or conflicting writes were stored"] = stream.wrongly_stored;
+    if (const auto& reused = stream.ledger.reused_sequences(); !reused.empty())
+      wrong["sequences were confirmed for two different messages"] = reused;
     std::vector<std::string> violations;
     for (const auto& [what, sequences] : wrong)
       violations.push_back(

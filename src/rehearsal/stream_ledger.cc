@@ -76,6 +76,9 @@ std::uint64_t StreamLedger::Consumer::floor() const {
 void StreamLedger::stored(std::uint64_t sequence,
                           std::uint64_t number,
                           const std::string& subject) {
+  if (const auto at = messages_.find(sequence);
+      at != messages_.end() && at->second.number != number)
+    reused_.push_back(sequence);
   messages_[sequence] = {.number = number, .subject = subject};
 }
 

@@ -37,6 +37,9 @@ class StreamLedger {
   // Records that the stream acked test message `number` and stored it at `sequence`.
   void stored(std::uint64_t sequence, std::uint64_t number, const std::string& subject);
 
+  // Returns the sequences that the stream acked for two different messages, so one of them is lost.
+  const std::vector<std::uint64_t>& reused_sequences() const { return reused_; }
+
   // Replaces this ledger's messages with those of `origin`. Used for a mirror, which must hold the
   // same messages at the same sequence numbers as its origin stream.
   void copy_messages(const StreamLedger& origin) { messages_ = origin.messages_; }
@@ -99,6 +102,7 @@ class StreamLedger {
   base::Json config_;
   std::vector<std::string> copied_;
   std::map<std::uint64_t, Message> messages_;  // by sequence
+  std::vector<std::uint64_t> reused_;
   std::map<std::string, Consumer> consumers_;
 };
 

@@ -253,13 +253,40 @@ TEST_CASE("the journal or a log contains a secret: I21, and the message does not
     CHECK(findings::to_line(violation).find("sesame") == std::string::npos);
 }
 
+TEST_CASE("a run continues after a crash of the new release: I37, unless it paused first") {
+  auto scenario = two_upgraded();
+  scenario.disturb(Disturbance::Effect::server_down, "A", 117, 119);
+  scenario.start("A", 118, "2.0");
+  auto paused = scenario;
+  paused.event(run::RunPaused{{.reason = run::Reason::step_failed}}, 121);
+  paused.event(run::RunResumed{}, 122);
+  for (auto* one : {&scenario, &paused}) {
+    one->upgrade("C", 130);
+    one->finish(150);
+  }
+  CHECK(scenario.violated() == Numbers{37});
+  CHECK(paused.violated() == Numbers{});
+}
+
+TEST_CASE("a server is reverted: I38, unless the fault was its own") {
+  for (const std::string victim : {"A", "B"}) {
+    auto scenario = two_upgraded();
+    scenario.disturb(Disturbance::Effect::server_impaired, victim, 117, 118);
+    scenario.event(run::RecoveryStarted{}, 120, "B/restart-node");
+    scenario.step("B/restart-node", 121, 127);
+    scenario.drain("B", 122);
+    CHECK(scenario.violated().contains(38) == (victim == "A"));
+  }
+}
+
 TEST_CASE("every invariant has either a check or a reason why it is not verified") {
   int number = 0;
   for (const auto& invariant : verify::invariants()) {
-    CHECK(invariant.number == ++number);
+    number = number == 22 ? 37 : number + 1;
+    CHECK(invariant.number == number);
     CHECK(invariant.scope.starts_with("not verified: ") == !invariant.check);
   }
-  CHECK(number == 22);
+  CHECK(number == 38);
 }
 
 TEST_SUITE_END();

@@ -82,6 +82,16 @@ TEST_CASE("work queue load includes far-future schedules and messages for a filt
   CHECK(ledger.expected(json("{}"), {}) == std::map<std::uint64_t, std::uint64_t>{{1, 0}});
 }
 
+TEST_CASE("the ledger notices a sequence that was acked for two different messages") {
+  rehearsal::StreamLedger ledger(json(R"({"subjects":["a"]})"));
+  ledger.stored(1, 10, "a");
+  ledger.stored(2, 11, "a");
+  ledger.stored(2, 11, "a");
+  CHECK(ledger.reused_sequences().empty());
+  ledger.stored(2, 12, "a");
+  CHECK(ledger.reused_sequences() == std::vector<std::uint64_t>{2});
+}
+
 TEST_CASE("the load expects a rejection only from a stream that still has the first message") {
   const auto rejects = [](const std::string& config) {
     const rehearsal::LoadWrites writes(json(config));

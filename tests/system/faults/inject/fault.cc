@@ -65,7 +65,8 @@ class Draw {
     if (find_kind(fault.kind).begins_at_any_record)
       fault.later_records = number_below(kMaxLaterRecords + 1);
     if (group == Group::natsctl && !find_kind(fault.kind).effect) return fault;
-    fault.node = another_node(group == Group::server ? step.node : "");
+    // The victim may be the step's own server, unless natsctl is replacing its process.
+    fault.node = another_node(group == Group::server && is_down_during(step) ? step.node : "");
     if (fault.node.empty()) return std::nullopt;
     if (group == Group::release) {
       fault.event = run::RunStarted::kName;

@@ -27,6 +27,7 @@ using BeginResult = Result<std::unique_ptr<ActiveFault>>;
 // Longer than a gate's stable_for in a rehearsal, shorter than its timeout.
 constexpr auto kDuration = 6s;
 constexpr auto kStartTimeout = 20s;
+constexpr auto kSupervisorDelay = 1s;
 
 void send_signal(const std::optional<ProcessRecord>& server, int signal) {
   if (server && base::is_alive(server->id)) ::kill(server->id.pid, signal);
@@ -102,21 +103,24 @@ class Slow final : public NodeFault {
   bool runs_ = true;
 };
 
-// Closes the routes to the next member as soon as they are established.
+// Closes the routes to the next `peers` members as soon as they are established.
 class RouteCut final : public NodeFault {
  public:
-  RouteCut(Sandbox& sandbox, const Fault& fault) : NodeFault(sandbox, fault) {
-    const auto members = sandbox.plan.nodes_of_cluster(sandbox.plan.cluster_of(fault.node));
-    const auto at = std::find_if(
-        members.begin(), members.end(), [&](const auto* node) { return node->name == fault.node; });
-    other_ = at + 1 == members.end() ? members.front() : *(at + 1);
+  RouteCut(Sandbox& sandbox, const Fault& fault, std::size_t peers)
+      : NodeFault(sandbox, fault),
+        others_(sandbox.plan.nodes_of_cluster(sandbox.plan.cluster_of(fault.node))) {
+    std::rotate(others_.begin(), std::ranges::find(others_, &node_) + 1, others_.end());
+    others_.resize(std::min(peers, others_.size() - 1));
   }
 
   void tick() override { static_cast<void>(cut()); }
 
   Result<void> cut() const {
-    TRY(close(node_, *other_));
-    return close(*other_, node_);
+    for (const auto* other : others_) {
+      TRY(close(node_, *other));
+      TRY(close(*other, node_));
+    }
+    return {};
   }
 
  private:
@@ -126,14 +130,54 @@ class RouteCut final : public NodeFault {
     return {};
   }
 
-  const plan::Node* other_ = nullptr;
+  std::vector<const plan::Node*> others_;
 };
 
-BeginResult cut_routes(Sandbox& sandbox, const Fault& fault) {
-  auto cut = std::make_unique<RouteCut>(sandbox, fault);
-  TRY(cut->cut());
-  return std::unique_ptr<ActiveFault>(std::move(cut));
+auto cut_routes(std::size_t peers) {
+  return [peers](Sandbox& sandbox, const Fault& fault) -> BeginResult {
+    auto cut = std::make_unique<RouteCut>(sandbox, fault, peers);
+    TRY(cut->cut());
+    return std::unique_ptr<ActiveFault>(std::move(cut));
+  };
 }
+
+// Kills the new release some seconds after each start, and starts it again like a supervisor.
+class CrashLoop final : public NodeFault {
+ public:
+  CrashLoop(Sandbox& sandbox, const Fault& fault) : NodeFault(sandbox, fault), fault_(fault) {}
+
+  ~CrashLoop() override { restart(); }
+
+  void tick() override {
+    constexpr auto kTimeToCrash = 5s;  // usually enough to pass the server's own gate
+    if (killed_) {
+      if (Clock::now() - since_ >= kSupervisorDelay) restart();
+      return;
+    }
+    const auto now = server();
+    if (!now || now->release != sandbox_.plan.release.version) {
+      since_ = Clock::now();
+    } else if (Clock::now() - since_ >= kTimeToCrash) {
+      since_ = Clock::now();
+      killed_at_ = base::wall_now();
+      killed_.emplace(sandbox_, fault_);
+    }
+  }
+
+ private:
+  void restart() {
+    if (!killed_) return;
+    killed_.reset();
+    since_ = Clock::now();
+    sandbox_.crashes.push_back(
+        {Disturbance::Effect::server_down, node_.name, killed_at_, base::wall_now()});
+  }
+
+  Fault fault_;
+  std::optional<Killed> killed_;
+  base::WallTime killed_at_;
+  Clock::time_point since_ = Clock::now();
+};
 
 // Sends a signal to each server that starts with the new release, and SIGCONT after a while.
 class DefectiveRelease final : public NodeFault {
@@ -280,6 +324,13 @@ const std::vector<FaultKind>& fault_kinds() {
        .effect = Effect::server_down,
        .prepare = check_data_survives,
        .begin = begin<Killed>},
+      {.name = "server-crashes",
+       .meaning = "a server is killed, and its supervisor starts it again",
+       .group = Group::server,
+       .effect = Effect::server_down,
+       .duration = kSupervisorDelay,
+       .prepare = check_data_survives,
+       .begin = begin<Killed>},
       {.name = "server-frozen",
        .meaning = "a server does not run for a while",
        .group = Group::server,
@@ -297,7 +348,13 @@ const std::vector<FaultKind>& fault_kinds() {
        .group = Group::server,
        .effect = Effect::server_impaired,
        .duration = kDuration,
-       .begin = cut_routes},
+       .begin = cut_routes(1)},
+      {.name = "server-isolated",
+       .meaning = "a server loses its routes to all other members",
+       .group = Group::server,
+       .effect = Effect::server_impaired,
+       .duration = kDuration,
+       .begin = cut_routes(SIZE_MAX)},
       {.name = "monitoring-empty",
        .meaning = "the monitoring of a server sends responses without content",
        .group = Group::server,
@@ -324,6 +381,11 @@ const std::vector<FaultKind>& fault_kinds() {
        .group = Group::release,
        .effect = Effect::start_fails,
        .begin = defective_release(SIGKILL, 0s)},
+      {.name = "release-crash-loops",
+       .meaning = "the new release crashes some seconds after each start, under a supervisor",
+       .group = Group::release,
+       .prepare = check_data_survives,
+       .begin = begin<CrashLoop>},
       {.name = "release-starts-slowly",
        .meaning = "the new release needs three more seconds to start",
        .group = Group::release,

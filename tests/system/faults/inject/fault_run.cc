@@ -158,6 +158,7 @@ class FaultRun {
     active_faults_.clear();
     end_disturbances();
     if (stop_.stop_requested()) return base::Error(base::ErrorCode::canceled, "interrupted");
+    std::ranges::copy(sandbox_.crashes, std::back_inserter(result_.disturbances));
     verify(succeeded);
     return std::move(result_);
   }

@@ -37,6 +37,8 @@ struct Sandbox {
   std::map<std::string, std::unique_ptr<MonitoringProxy>> proxies = {};  // by node
   std::unique_ptr<SmallDisk> disk = {};  // of natsctl's state directory; usually none
 
+  std::vector<verify::Disturbance> crashes = {};  // that a fault has caused after its beginning
+
   // Requests of faults that concern natsctl itself.
   bool kill_natsctl = false;  // at the current event
   bool start_second = false;  // another natsctl upgrades the same cluster from now on

@@ -89,6 +89,7 @@ void verify_data(rehearsal::RunningSandbox& running,
       *session.poller, stop, periods_of_unreliable_acks(running.sandbox, result.disturbances));
   for (const auto& lost : data ? data->violations : std::vector{data.error().what})
     result.violations.push_back(verify::violation_of(11, lost, "JetStream clients of the sandbox"));
+  if (data) result.notes.push_back(fmt::format("read back {} acked messages", data->messages));
   if (data && data->excused_repeats > 0) {
     result.notes.push_back(fmt::format("the fault of a server undid {} of a release before 2.10.16",
                                        base::count_of(data->excused_repeats, "acknowledgment")));

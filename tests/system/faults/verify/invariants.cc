@@ -598,6 +598,69 @@ findings::Findings no_secrets(const Timeline& timeline) {
   return result;
 }
 
+bool runs_new_release(const Timeline& timeline, const ServerProcess& process) {
+  return process.version == timeline.plan().release.version &&
+         process.version != timeline.processes_of(process.node).front()->version;
+}
+
+// Returns when natsctl first paused or ended after `time`; nullptr if it never did.
+const run::Event* next_end(const Timeline& timeline, WallTime time) {
+  const run::Event* next = nullptr;
+  for (const auto& events : timeline.evidence().runs) {
+    for (const auto& event : events) {
+      if (is_end(event) && event.ending()->reason != run::Reason::locked && event.time > time &&
+          (next == nullptr || event.time < next->time))
+        next = &event;
+    }
+  }
+  return next;
+}
+
+findings::Findings crash_stops_the_run(const Timeline& timeline) {
+  findings::Findings result;
+  for (const auto& crash : timeline.evidence().disturbances) {
+    const auto* process = timeline.running(crash.node, crash.from - std::chrono::milliseconds(1));
+    if (crash.effect != Effect::server_down || process == nullptr ||
+        !runs_new_release(timeline, *process))
+      continue;
+    const auto* end = next_end(timeline, crash.from);
+    const auto known = crash.from + timeline.notice_time();
+    if (end == nullptr || end->time < known) continue;
+    const auto evidence = fmt::format("{} {} is killed", clock_time(crash.from), crash.node);
+    // Nothing watches the servers after the last step.
+    if (succeeded(*end) && std::ranges::any_of(timeline.steps(), [&](const StepSpan& step) {
+          return step.ended > known && step.ended <= end->time;
+        }))
+      result.push_back(found("the run succeeded after a crash of the new release", evidence));
+    for (const auto& stop : stops_of_members(timeline)) {
+      if (stop.process->node != crash.node && stop.time > known && stop.time < end->time &&
+          stop.step != nullptr && !stop.step->recovery)
+        result.push_back(
+            found(stop.process->node + " was stopped after a crash of the new release", evidence));
+    }
+  }
+  return result;
+}
+
+findings::Findings only_faulty_servers_are_reverted(const Timeline& timeline) {
+  findings::Findings result;
+  const auto is_requested = [](const auto& events) {
+    return std::ranges::any_of(events, &run::Event::is<run::RequestReceived>);
+  };
+  if (std::ranges::any_of(timeline.evidence().runs, is_requested)) return result;
+  for (const auto& stop : stops_of_members(timeline)) {
+    const auto& node = stop.process->node;
+    const auto is_cause = [&](const Disturbance& one) {
+      // A defective release justifies a rollback of all servers.
+      return one.from < stop.time && (one.node == node || one.effect == Effect::start_fails);
+    };
+    if (stop.step != nullptr && stop.step->recovery && runs_new_release(timeline, *stop.process) &&
+        std::ranges::none_of(timeline.evidence().disturbances, is_cause))
+      result.push_back(found(node + " was reverted, although it had no fault", describe(stop)));
+  }
+  return result;
+}
+
 }  // namespace
 
 std::string id_of(int invariant) {
@@ -693,6 +756,14 @@ const std::vector<Invariant>& invariants() {
       {22,
        "a successful rehearsal ran the plan's releases",
        "not verified: decided by what a rehearsal starts, before any run"},
+      {37,
+       "a crash of the new release stops the run",
+       "stops and the result after each kill of an upgraded server; not how exits are reported",
+       crash_stops_the_run},
+      {38,
+       "no server is reverted because of a peer's fault",
+       "each stop of the new release during a recovery, against the injected faults",
+       only_faulty_servers_are_reverted},
   };
   return table;
 }
