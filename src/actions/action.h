@@ -68,6 +68,9 @@ struct Context {
   std::function<base::Result<void>(const std::string& node)> expect_exit = [](const std::string&) {
     return base::Result<void>();
   };
+  // Returns whether a member has exited unexpectedly, as of the latest poll, or may have done so while
+  // no natsctl was watching it.
+  std::function<bool()> may_have_unexpected_restart = [] { return false; };
   std::function<void()> on_evidence = [] {};  // see blame_change()
   // Whether and how the tested application reconnected. Set by the test-reconnect action, and
   // written to the journal when the step finishes.

@@ -2,6 +2,7 @@
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
 #include "actions/common/meta_snapshot.h"
+#include "actions/common/replica_conflicts.h"
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
 #include "cluster/damage.h"
@@ -164,7 +165,8 @@ Result<Failures> scale_up(Context& context) {
 }
 
 // Scales failed groups back down without waiting for the new replicas, which may never become
-// current. This is safe as long as the original server leads the stream and its consumers.
+// current. This is safe as long as the original server leads the stream and its consumers, and
+// has not crashed.
 Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
   GroupKeys keys;
   for (const auto& [key, original] : context.scaled) {
@@ -172,10 +174,10 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
   }
   if (keys.empty()) return {};
 
+  auto failures = TRY(find_conflicting_streams(context, keys));
   const auto now = TRY(poll_all_streams(context));
-  TRY(return_leaders(context, keys, now));
+  TRY(return_leaders(context, without_failed(context, keys, failures), now));
 
-  Failures failures;
   const auto later = TRY(poll_all_streams(context));
   for (const auto& [key, group] : cluster::raft_groups(later)) {
     const auto scaled = keys.contains(key) ? key : group.stream_key();

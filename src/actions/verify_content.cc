@@ -13,21 +13,17 @@
 
 #include <algorithm>
 #include <atomic>
-#include <mutex>
 #include <sstream>
 
 #include <fmt/core.h>
 
-// verify-content: reads every message from every replica. Only a leader answers such requests, so
-// each replica leads in turn. A consumer would be faster, but is not possible on a work queue and
-// changes what an interest stream keeps.
+// verify-content: compares every message on every replica.
 namespace actions {
 
 namespace {
 
 using base::Error;
 using base::ErrorCode;
-using base::Json;
 using base::Result;
 
 std::string format_content(const ReplicaContent& content) {
@@ -69,7 +65,9 @@ struct Comparison {
 class ContentVerifier {
  public:
   explicit ContentVerifier(Context& context)
-      : context_(context), access_(context.plan, context.poller) {}
+      : context_(context),
+        access_(context.plan, context.poller),
+        reader_(context, access_, context.plan.policy.gates.timeout) {}
 
   // Each round reads one replica of every stream. The leaders move together between the rounds,
   // because a move polls the state of all groups.
@@ -135,14 +133,16 @@ class ContentVerifier {
     for (const auto& replica : stream.replicas) {
       if (replica.node != leader) comparison.nodes.push_back(replica.node);
     }
-    comparison.content = TRY(read(stream, leader, info["state"]["last_seq"].unsigned_integer()));
+    comparison.content =
+        TRY(reader_.read(stream, leader, 1, info["state"]["last_seq"].unsigned_integer()));
     return compare_with_record(stream, comparison.content);
   }
 
   Result<void> read_next(const cluster::RaftGroupView& stream,
                          Comparison& comparison,
                          std::size_t round) {
-    auto next = TRY(read(stream, comparison.nodes[round], comparison.content.last_sequence));
+    auto next =
+        TRY(reader_.read(stream, comparison.nodes[round], 1, comparison.content.last_sequence));
     const auto removed = TRY(compare_content(comparison.content, next));
     comparison.content = std::move(next);
     // Messages missing from the other replicas must have been removed from the first one too.
@@ -186,81 +186,10 @@ class ContentVerifier {
     return {};
   }
 
-  Result<void> check_leader(const cluster::RaftGroupView& stream, const std::string& node) {
-    if (stream.expected_replicas() == 1 ||
-        TRY(access_.info(stream))["cluster"]["leader"].text() == node)
-      return {};
-    return Error(ErrorCode::timeout, node + " lost leadership while its replica was being read");
-  }
-
-  Result<ReplicaContent> read(const cluster::RaftGroupView& stream,
-                              const std::string& node,
-                              std::uint64_t last) {
-    const auto timeout = context_.plan.policy.gates.timeout;
-    ReplicaContent content;
-    const auto attempt = [&]() -> Result<void> {
-      content = {"on " + node, last};
-      if (!check_leader(stream, node)) {
-        TRY(require_success(transfer_leaders(context_, {{stream.key(), node}}, timeout)));
-        TRY(check_leader(stream, node));
-      }
-      TRY(read_from_leader(stream, content));
-      return check_leader(stream, node);
-    };
-
-    // A deleted stream must not be retried until the timeout.
-    if (auto first = attempt(); !first) {
-      if (is_deleted(context_, stream)) return std::move(first).error();
-      TRY(retry(context_, timeout, attempt));
-    }
-    return content;
-  }
-
-  Result<void> read_from_leader(const cluster::RaftGroupView& stream, ReplicaContent& content) {
-    auto* api = TRY(access_.api(stream));
-    for (std::uint64_t sequence = 1; sequence <= content.last_sequence; ++sequence) {
-      const auto requested = context_.clock.now();
-      const auto response =
-          api->request(stream, "MSG.GET", Json::object({{"seq", sequence}, {"next_by_subj", ">"}}));
-      if (!response && response.error().what.ends_with("no message found")) break;
-      if (!response) return response.error();
-
-      const auto& message = (*response)["message"];
-      if (message["seq"].unsigned_integer() < sequence)
-        return Error(ErrorCode::protocol, "the server returned a different message than requested");
-      sequence = message["seq"].unsigned_integer();
-      if (sequence > content.last_sequence) break;
-
-      std::string text;
-      for (const auto* field : {"subject", "time", "hdrs", "data"})
-        text += message[field].text() + "\n";
-      content.messages.push_back(
-          {sequence, std::stoull(base::sha256(text).substr(0, 16), nullptr, 16)});
-
-      base::report_progress(fmt::format("{} {}: sequence {} of {}",
-                                        stream.name(),
-                                        content.where,
-                                        sequence,
-                                        content.last_sequence));
-      TRY(context_.pause(reserve_rate(text.size(), requested) - context_.clock.now()));
-    }
-    return {};
-  }
-
-  // Returns when the next message may be requested. All threads share the rate.
-  base::Time reserve_rate(std::size_t bytes, base::Time requested) {
-    const base::nanoseconds share(bytes * std::nano::den /
-                                  context_.plan.policy.jetstream.verify_rate);
-    const std::lock_guard lock(mutex_);
-    reserved_until_ = std::max(reserved_until_, requested) + share;
-    return reserved_until_;
-  }
-
   Context& context_;
   cluster::StreamAccess access_;
+  ContentReader reader_;
   std::map<const cluster::RaftGroupView*, Comparison> comparisons_;
-  std::mutex mutex_;
-  base::Time reserved_until_{};  // protected by mutex_
   std::atomic<std::size_t> streams_ = 0;
   std::atomic<std::size_t> messages_ = 0;
   std::atomic<std::size_t> unchanged_ = 0;  // of the recorded messages

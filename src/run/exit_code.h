@@ -57,6 +57,7 @@ enum class Reason {
   outdated_servers,
   drill_failed,
   messages_lost,
+  replicas_kept,
   clients_missing,
   application_errors,
   not_rehearsed,
@@ -157,6 +158,12 @@ inline constexpr auto kReasons = std::to_array<ReasonDescription>({
      "messages-lost",
      kImpactOrUnverified,
      "Messages were lost, arrived late, or were never confirmed."},
+    {Reason::replicas_kept,
+     "replicas-kept",
+     kImpactOrUnverified,
+     "After an unexpected restart, the replicas of a scaled stream differ or could not be "
+     "compared. "
+     "All of them were kept."},
     {Reason::clients_missing,
      "clients-missing",
      kImpactOrUnverified,

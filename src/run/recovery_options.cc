@@ -65,6 +65,7 @@ bool is_worth_repeating(const RunState& state) {
   const bool are_steps_done = state.remaining_steps().empty();
   if (state.reason == Reason::clients_missing || state.reason == Reason::drill_failed)
     return are_steps_done;
+  if (state.reason == Reason::replicas_kept) return true;
   return !are_steps_done && state.reason != Reason::rolled_back &&
          state.reason != Reason::superseded;
 }

@@ -53,6 +53,7 @@ struct Transition {
 
     if (!state.predecessor) return;
     state.scaled = state.predecessor->scaled;
+    state.may_have_missed_exit = !state.scaled.empty();
     // Inherit only those undo actions of the predecessor for which this run has a step.
     for (const auto& type : playbook::action_types()) {
       if (base::contains(state.predecessor->undo, type.undo) &&
@@ -220,6 +221,9 @@ struct Transition {
   void operator()(const RunResumed& resumed) const {
     end_waiting();
     state.oversight = resumed.oversight;
+    for (const auto& [node, phase] : state.nodes) {
+      if (!state.servers.contains(node)) state.may_have_missed_exit = true;
+    }
     if (!state.failed) state.lost_messages += state.newly_lost_messages;
     state.newly_lost_messages = 0;
     // If natsctl was killed, the failure is not handled yet. After a pause, the operator has handled

@@ -82,6 +82,8 @@ struct RunState {
 
   std::map<std::string, ServerProcess> servers;             // the watched ones, by node
   std::vector<std::pair<std::string, ServerExited>> exits;  // with their nodes, oldest first
+  // Whether streams were scaled by another run, or a server was unwatched while natsctl was not running.
+  bool may_have_missed_exit = false;
   // The changed servers that have crashed since the operator last decided to continue (I37).
   std::set<std::string> crashed;
   // Those that the last pause reported. Resuming is the decision to continue despite their crashes,

@@ -3,6 +3,7 @@
 
 #include "actions/common/best_effort.h"
 #include "actions/common/reconnects.h"
+#include "actions/common/replica_conflicts.h"
 #include "actions/common/server.h"
 #include "base/contains.h"
 #include "base/log.h"
@@ -57,6 +58,24 @@ ConsumerReport report_consumers(const RunnerContext& context) {
     report.paused_consumer = delays.longest_of;
   }
   return report;
+}
+
+// A run that has kept conflicting replicas does not exit with 0, even if it was aborted (I31).
+Outcome unless_replicas_conflict(const Execution& run, Outcome outcome) {
+  if (!outcome.is_recorded || exit_code_of(outcome.reason) != kSuccess) return outcome;
+  std::map<std::string, findings::Finding> latest;
+  for (const auto& found :
+       findings::with_id(run.state().findings, actions::kConflictingReplicas.id))
+    latest[found.subject] = found;
+  findings::Findings open;
+  for (const auto& [key, original] : run.state().scaled) {
+    if (const auto at = latest.find(cluster::path_of(key)); at != latest.end())
+      open.push_back(at->second);
+  }
+  const auto passed = findings::refusal(open, run.context.plan.policy.accept);
+  if (passed) return outcome;
+  return Outcome::finished(Reason::replicas_kept, passed.error().what)
+      .unless_accepted(passed.error().risks);
 }
 
 // The summary must not suggest a rollback that would be refused. The full checks are slow, so they
@@ -418,6 +437,9 @@ std::vector<std::string> Runner::tidy_up(const Outcome& outcome) {
         "Replicas are missing for {}. The next run will add them, or you can add them with: {}",
         actions::name_groups(actions::keys_of(state().scaled)),
         actions::restore_commands(state().scaled, run_.recorder.directory())));
+  } else if (outcome.reason == Reason::replicas_kept) {
+    left.push_back(fmt::format("Additional replicas remain for {}. Do not remove them by hand.",
+                               actions::name_groups(actions::keys_of(state().scaled))));
   } else if (!state().scaled.empty()) {
     left.push_back(
         fmt::format("Additional replicas remain for {}. The next run will remove them. To do it "
@@ -503,6 +525,7 @@ Result<Outcome> Runner::final_outcome() {
 
 // Records the outcome, with the traffic ledger and the final state of JetStream.
 Result<Outcome> Runner::end(Outcome outcome) {
+  outcome = unless_replicas_conflict(run_, std::move(outcome));
   Ending ending{.reason = outcome.reason, .risks = outcome.risks};
   base::log::info("the run {}: {}", outcome.is_final ? "ends" : "pauses", id_of(outcome.reason));
   const auto now = run_.context.poller.latest();

@@ -135,6 +135,12 @@ actions::Context StepRunner::action_context(const playbook::Step& step,
           .wait_until_safe_to_stop =
               [this, &step, stop] { return wait_until_safe_to_stop(step, stop); },
           .expect_exit = [this](const std::string& node) { return exits_.expect_exit(node); },
+          .may_have_unexpected_restart =
+              [this] {
+                const auto& state = recorder_.state();
+                return !exits_.update(context_.poller.latest()) || !state.exits.empty() ||
+                       state.may_have_missed_exit;
+              },
           .on_evidence =
               [this, &step] {
                 if (applies_change(step)) attempt_.evidence = Evidence::change_rejected;

@@ -2,7 +2,7 @@
 #include "actions/common/replica_readings.h"
 
 #include "actions/common/replicas.h"
-#include "base/first_few.h"
+#include "actions/common/sequence_set.h"
 #include "base/text.h"
 #include "cluster/damage.h"
 #include "cluster/dead_letters.h"
@@ -33,38 +33,6 @@ using base::Json;
 using base::Result;
 
 // ---- comparing readings
-
-// Sequences stored as ascending ranges, since a replica may be missing millions.
-class SequenceSet {
- public:
-  void add(std::uint64_t sequence) {
-    if (ranges_.empty() || ranges_.back().second + 1 != sequence)
-      ranges_.emplace_back(sequence, sequence);
-    ranges_.back().second = sequence;
-    ++count_;
-  }
-
-  bool empty() const { return count_ == 0; }
-
-  std::uint64_t size() const { return count_; }
-
-  // Returns e.g. "131 messages (sequence 7, 131 to 260)".
-  std::string describe() const {
-    constexpr std::size_t kMaxRanges = 5;
-    std::vector<std::string> texts;
-    for (std::size_t i = 0; i < std::min(kMaxRanges, ranges_.size()); ++i) {
-      const auto [first, last] = ranges_[i];
-      texts.push_back(first == last ? std::to_string(first) : fmt::format("{} to {}", first, last));
-    }
-    return fmt::format("{} (sequence {})",
-                       base::count_of(count_, "message"),
-                       base::first_few(texts, kMaxRanges, ranges_.size()));
-  }
-
- private:
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> ranges_;
-  std::size_t count_ = 0;
-};
 
 // Returns whether a message that `later` has was missing in `earlier`. Each server removes expired
 // messages by its own clock.

@@ -29,7 +29,8 @@ base::Json scaled_groups_to_json(const ScaledGroups& scaled) {
                                 base::format_time(original.recorded),
                                 original.replicas,
                                 original.leader,
-                                original.scaled_to});
+                                original.scaled_to,
+                                original.last_sequence});
   }
   return json;
 }
@@ -38,14 +39,15 @@ ScaledGroups scaled_groups_from_json(const base::Json& json) {
   ScaledGroups scaled;
   for (const auto& entry : json.items()) {
     auto items = entry.items();
-    items.resize(8);
+    items.resize(9);
     const auto time = base::parse_time(items[4].text());
     const ScaledGroup original{
         .group = {items[0].text(), items[1].text(), items[2].text(), items[3].text(), {}},
         .recorded = time ? *time : base::WallTime(),
         .replicas = static_cast<int>(items[5].integer()),
         .leader = items[6].text(),
-        .scaled_to = static_cast<int>(items[7].integer())};
+        .scaled_to = static_cast<int>(items[7].integer()),
+        .last_sequence = items[8].unsigned_integer()};
     scaled[original.group.key()] = original;
   }
   return scaled;

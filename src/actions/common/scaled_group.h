@@ -20,7 +20,8 @@ struct ScaledGroup {
   base::WallTime recorded{};
   int replicas = 1;
   std::string leader;
-  int scaled_to = 3;  // an upgrade adds replicas, and a repair removes them
+  int scaled_to = 3;                // an upgrade adds replicas, and a repair removes them
+  std::uint64_t last_sequence = 0;  // of a stream before it was scaled; 0 if unknown
 
   bool has_grown() const { return scaled_to > replicas; }
 };
@@ -31,7 +32,7 @@ using ScaledGroups = std::map<std::string, ScaledGroup>;  // keyed like cluster:
 bool has_shrunk(const ScaledGroups& scaled);
 
 // Serializes each group as a compact array, since there may be thousands:
-// [domain, account, stream, consumer, recorded, replicas, leader, scaled_to]
+// [domain, account, stream, consumer, recorded, replicas, leader, scaled_to, last_sequence]
 base::Json scaled_groups_to_json(const ScaledGroups& scaled);
 ScaledGroups scaled_groups_from_json(const base::Json& json);
 

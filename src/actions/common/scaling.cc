@@ -2,6 +2,7 @@
 #include "actions/common/scaling.h"
 
 #include "actions/common/meta_snapshot.h"
+#include "actions/common/replica_conflicts.h"
 #include "actions/common/replica_readings.h"
 #include "actions/common/replicas.h"
 #include "cluster/replication.h"
@@ -17,7 +18,7 @@
 // replica and deletes others, which determines the order in restore_groups():
 //
 // 1. Forget groups that someone else has deleted, recreated or scaled, to preserve their change.
-// 2. Compare the replicas, while the extra copies still exist.
+// 2. Compare the replicas, while the extra copies still exist. After a crash, compare their messages.
 // 3. Move leaders back to their original servers, so that the data ends up where it started.
 // 4. Check that mirrors and sources still receive messages. The fix for a stall is an election,
 //    which needs more than one replica.
@@ -152,7 +153,10 @@ Result<Failures> compare_grown_streams(Context& context) {
   for (const auto& [key, original] : context.scaled) {
     if (original.has_grown() && original.group.consumer.empty()) survivors[key] = original.leader;
   }
-  return find_differing_streams(context, survivors, gates::kPatience);
+  auto damaged = TRY(find_differing_streams(context, survivors, gates::kPatience));
+  auto failures = TRY(find_conflicting_streams(context, keys_of(survivors), damaged));
+  failures.merge(damaged);
+  return failures;
 }
 
 }  // namespace
@@ -175,7 +179,8 @@ ScaledGroup original_state_of(const cluster::RaftGroupView& group) {
   return {.group = {group.domain, group.account, group.stream, group.consumer, {}},
           .recorded = std::max(replica.sample->jsz.now, group.created()),
           .replicas = replica.expected_replicas(),
-          .leader = replica.node};
+          .leader = replica.node,
+          .last_sequence = group.consumer.empty() ? replica.stream->state.last_seq : 0};
 }
 
 GroupKeys without_failed(const Context& context, GroupKeys keys, const Failures& failures) {

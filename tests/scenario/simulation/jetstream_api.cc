@@ -72,9 +72,13 @@ Json call_stream(World& world, FakeStream& stream, const std::string& verb, cons
       if (info["name"].text() == stream.name) return info;
     }
   }
-  if (verb == "STREAM.MSG.GET")
-    return Json::object(
-        {{"message", Json::object({{"seq", request["seq"]}, {"time", stream.created}})}});
+  if (verb == "STREAM.MSG.GET") {
+    const bool differs =
+        world.conflicts[{stream.name, stream.leader}].contains(request["seq"].unsigned_integer());
+    const auto message = Json::object(
+        {{"seq", request["seq"]}, {"time", stream.created}, {"data", differs ? "Qg==" : "QQ=="}});
+    return Json::object({{"message", message}});
+  }
   if (verb == "STREAM.LEADER.STEPDOWN")
     return step_down(world, stream.name, stream.copies, stream.leader, request);
   if (verb == "STREAM.UPDATE") {

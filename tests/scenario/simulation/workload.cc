@@ -210,6 +210,9 @@ bool Scenario::change_workload(const Words& words) {
                                  .created = stream->created});
   } else if (words[0] == "publish") {
     publish(world(), *stream);
+  } else if (words[0] == "diverge") {
+    publish(world(), *stream);
+    world().conflicts[{stream->name, option(words, "on")}].insert(stream->last);
   } else if (words[0] == "truncate") {
     stream->ends_at[option(words, "on")] = stream->last / 2;
   } else if (words[0] == "scale") {

@@ -129,6 +129,8 @@ class World {
   std::deque<Client> clients;
   // natsctl's subscriptions to the API advisories, by connection.
   std::map<const void*, std::function<void(const net::Message&)>> advisory_handlers;
+  // By stream and host: the sequences under which that replica has different messages.
+  std::map<std::pair<std::string, std::string>, std::set<std::uint64_t>> conflicts;
   std::map<std::string, int> direct_gets;   // by stream
   std::map<std::string, int> arrivals;      // publishes, by stream
   std::set<std::string> broken_publishers;  // streams whose publishes every version rejects

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "actions/common/replica_conflicts.h"
 #include "actions/verify_content.h"
 #include "cluster/replication.h"
 #include "tests/support/jetstream_fixture.h"
@@ -231,5 +232,21 @@ TEST_SUITE("streams") {
     CHECK(compare({{1, 11}, {3, 34}}) == "message 3 on B differs from the one on A");
     CHECK(compare({{1, 11}, {2, 22}}) == "message 2 exists on B, but not on A");
     CHECK(compare({{4, 44}}) == "message 4 exists on B, but not on A");
+  }
+
+  TEST_CASE("a missing message is a conflict unless each replica removes messages by itself") {
+    const actions::ReplicaContent kept{"on A", 5, {{2, 22}, {4, 44}, {5, 55}}};
+    const actions::ReplicaContent more{"on B", 5, {{1, 11}, {2, 22}, {3, 33}, {4, 44}}};
+    const nats::StreamSettings limits{.retention = "limits"};
+    const nats::StreamSettings expiring{.retention = "limits", .max_age = std::chrono::hours(1)};
+    const nats::StreamSettings queue{.retention = "workqueue"};
+    CHECK(actions::describe_conflict(limits, kept, {"on B", 5, {{4, 44}}}).empty());
+    CHECK(actions::describe_conflict(limits, kept, more) ==
+          "the replica on A is missing 2 messages (sequence 1, 3) of that on B");
+    CHECK(actions::describe_conflict(expiring, kept, more) ==
+          "the replica on A is missing 1 message (sequence 3) of that on B");
+    CHECK(actions::describe_conflict(queue, kept, more).empty());
+    CHECK(actions::describe_conflict(queue, kept, {"on B", 5, {{4, 45}, {5, 56}}}) ==
+          "the replicas on A and on B differ in 2 messages (sequence 4 to 5)");
   }
 }
