@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/action_factories.h"
 #include "actions/common/manual_commands.h"
+#include "actions/common/meta_snapshot.h"
+#include "actions/common/replica_conflicts.h"
 #include "actions/common/replicas.h"
 #include "actions/common/scaling.h"
 #include "cluster/damage.h"
@@ -121,6 +123,19 @@ Result<Failures> find_incomplete_copies(Context& context, const GroupKeys& strea
   return failures;
 }
 
+// A server that takes no snapshot may not take one at shutdown either, so even natsctl's restart
+// could lose messages. Memory streams stay scaled, because a restart would lose all of theirs.
+Result<Failures> persist_scale_up(Context& context, const GroupKeys& keys) {
+  auto failures = TRY(persist_replica_counts(context, keys, kPeriodicSnapshotTimeout));
+  Failures in_memory;
+  const auto now = context.poller.cached();
+  for (const auto& [key, group] : cluster::raft_groups(now)) {
+    if (failures.contains(key) && group.is_in_memory()) in_memory.insert(failures.extract(key));
+  }
+  note_failures(context, kNotCrashSafe, in_memory);
+  return failures;
+}
+
 Result<Failures> scale_up(Context& context) {
   const auto now = TRY(poll_all_streams(context));
   if (auto obstacle = cluster::scaling_obstacle(now); !obstacle.empty()) {
@@ -139,6 +154,8 @@ Result<Failures> scale_up(Context& context) {
   failures.merge(TRY(scale_groups(context, streams, timeout)));
   failures.merge(TRY(restart_stalled_sources(context, without_failed(context, streams, failures))));
   failures.merge(TRY(scale_groups(context, without_failed(context, consumers, failures), timeout)));
+  failures.merge(
+      TRY(persist_scale_up(context, without_failed(context, keys_of(context.scaled), failures))));
   failures.merge(TRY(find_incomplete_copies(context, without_failed(context, streams, failures))));
 
   const auto kept = without_failed(context, keys_of(context.scaled), failures);
@@ -148,7 +165,8 @@ Result<Failures> scale_up(Context& context) {
 }
 
 // Scales failed groups back down without waiting for the new replicas, which may never become
-// current. This is safe as long as the original server leads the stream and its consumers.
+// current. This is safe as long as the original server leads the stream and its consumers, and
+// has not crashed.
 Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
   GroupKeys keys;
   for (const auto& [key, original] : context.scaled) {
@@ -156,10 +174,10 @@ Result<void> undo_scale_up(Context& context, const GroupKeys& failed) {
   }
   if (keys.empty()) return {};
 
+  auto failures = TRY(find_conflicting_streams(context, keys));
   const auto now = TRY(poll_all_streams(context));
-  TRY(return_leaders(context, keys, now));
+  TRY(return_leaders(context, without_failed(context, keys, failures), now));
 
-  Failures failures;
   const auto later = TRY(poll_all_streams(context));
   for (const auto& [key, group] : cluster::raft_groups(later)) {
     const auto scaled = keys.contains(key) ? key : group.stream_key();

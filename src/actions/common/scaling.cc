@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "actions/common/scaling.h"
 
+#include "actions/common/meta_snapshot.h"
+#include "actions/common/replica_conflicts.h"
 #include "actions/common/replica_readings.h"
 #include "actions/common/replicas.h"
 #include "cluster/replication.h"
@@ -16,11 +18,11 @@
 // replica and deletes others, which determines the order in restore_groups():
 //
 // 1. Forget groups that someone else has deleted, recreated or scaled, to preserve their change.
-// 2. Compare the replicas, while the extra copies still exist.
+// 2. Compare the replicas, while the extra copies still exist. After a crash, compare their messages.
 // 3. Move leaders back to their original servers, so that the data ends up where it started.
 // 4. Check that mirrors and sources still receive messages. The fix for a stall is an election,
 //    which needs more than one replica.
-// 5. Wait until the replicas are current, and restore the counts.
+// 5. Wait until the replicas are current, restore the counts, and persist them.
 //
 // A group whose count was not restored stays in Context::scaled, so a resumed run can retry it.
 namespace actions {
@@ -151,7 +153,10 @@ Result<Failures> compare_grown_streams(Context& context) {
   for (const auto& [key, original] : context.scaled) {
     if (original.has_grown() && original.group.consumer.empty()) survivors[key] = original.leader;
   }
-  return find_differing_streams(context, survivors, gates::kPatience);
+  auto damaged = TRY(find_differing_streams(context, survivors, gates::kPatience));
+  auto failures = TRY(find_conflicting_streams(context, keys_of(survivors), damaged));
+  failures.merge(damaged);
+  return failures;
 }
 
 }  // namespace
@@ -174,7 +179,8 @@ ScaledGroup original_state_of(const cluster::RaftGroupView& group) {
   return {.group = {group.domain, group.account, group.stream, group.consumer, {}},
           .recorded = std::max(replica.sample->jsz.now, group.created()),
           .replicas = replica.expected_replicas(),
-          .leader = replica.node};
+          .leader = replica.node,
+          .last_sequence = group.consumer.empty() ? replica.stream->state.last_seq : 0};
 }
 
 GroupKeys without_failed(const Context& context, GroupKeys keys, const Failures& failures) {
@@ -197,6 +203,30 @@ Result<Failures> scale_groups(Context& context, const GroupKeys& keys, base::nan
   for (const auto& some : split_into_phases(context, keys, now, count))
     failures.merge(
         TRY(set_replica_counts(context, without_failed(context, some, failures), count, timeout)));
+  return failures;
+}
+
+// With two or more replicas in both states, no server can lead without a vote.
+Result<Failures> persist_replica_counts(Context& context,
+                                        const GroupKeys& keys,
+                                        base::nanoseconds timeout) {
+  const auto now = context.poller.cached();
+  const auto groups = cluster::raft_groups(now);
+  std::map<std::string, std::string> node_by_key;
+  std::set<std::string> nodes;
+  for (const auto& key : keys) {
+    const auto& original = context.scaled.at(key);
+    if (std::min(original.replicas, original.scaled_to) > 1 || !groups.contains(key)) continue;
+    const auto& replicas = groups.at(key).replicas;
+    node_by_key[key] = replicas.size() == 1 ? replicas.front().node : original.leader;
+    nodes.insert(node_by_key[key]);
+  }
+
+  const auto unconfirmed = TRY(take_meta_snapshots(context, std::move(nodes), timeout));
+  Failures failures;
+  for (const auto& [key, node] : node_by_key) {
+    if (unconfirmed.contains(node)) failures[key] = node + " has taken no meta group snapshot";
+  }
   return failures;
 }
 
@@ -237,6 +267,11 @@ Result<Failures> restore_replica_counts(Context& context,
 
   const auto restored = without_failed(context, keys, failures);
   if (!restored.empty()) context.add_note("replica count restored: " + name_groups(restored));
+  // No restart follows, so waiting for a periodic snapshot would gain nothing.
+  auto unsafe = TRY(persist_replica_counts(context, restored, {}));
+  // Only a crash after scaling up, as in a repair, is known to lose messages.
+  std::erase_if(unsafe, [&](const auto& one) { return context.scaled.at(one.first).has_grown(); });
+  note_failures(context, kNotCrashSafe, unsafe);
   std::erase_if(context.scaled, [&](const auto& one) { return restored.contains(one.first); });
   TRY(context.record_scaled(context.scaled));
   return failures;

@@ -72,15 +72,22 @@ Json call_stream(World& world, FakeStream& stream, const std::string& verb, cons
       if (info["name"].text() == stream.name) return info;
     }
   }
-  if (verb == "STREAM.MSG.GET")
-    return Json::object(
-        {{"message", Json::object({{"seq", request["seq"]}, {"time", stream.created}})}});
+  if (verb == "STREAM.MSG.GET") {
+    const bool differs =
+        world.conflicts[{stream.name, stream.leader}].contains(request["seq"].unsigned_integer());
+    const auto message = Json::object(
+        {{"seq", request["seq"]}, {"time", stream.created}, {"data", differs ? "Qg==" : "QQ=="}});
+    return Json::object({{"message", message}});
+  }
   if (verb == "STREAM.LEADER.STEPDOWN")
     return step_down(world, stream.name, stream.copies, stream.leader, request);
   if (verb == "STREAM.UPDATE") {
     return change(world, stream.leader, [&world, &stream, request] {
       stream.replicas = static_cast<int>(request["num_replicas"].integer());
       place(world, stream);
+      for (auto& [name, host] : world.hosts) {
+        if (!world.needs_meta_snapshot(host)) host.updated_at = world.clock.now();
+      }
     });
   }
   if (verb == "ACCOUNT.STREAM.MOVE.$G") {
