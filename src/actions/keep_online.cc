@@ -143,7 +143,9 @@ Result<Failures> scale_up(Context& context) {
     return Failures();
   }
 
-  const auto candidates = cluster::replication_candidates(context.plan, now, context.before);
+  cluster::ReplicationContext known;
+  if (context.steps != nullptr) known.short_outages = context.steps->short_outages;
+  const auto candidates = cluster::replication_candidates(context.plan, now, context.before, known);
   auto failures = TRY(record_candidates(context, candidates));
   GroupKeys streams;
   GroupKeys consumers;

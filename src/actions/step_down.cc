@@ -76,9 +76,11 @@ Result<Failures> move_leaders(Context& context) {
 // scaled them during the run.
 void note_unprotected_streams(const Context& context, const std::string& node) {
   findings::Findings notes;
+  const bool is_short = context.steps != nullptr && context.steps->short_outages.contains(node);
   const auto now = context.poller.cached();
   for (const auto& [key, group] : cluster::raft_groups(now)) {
     const auto* risk = group.replica_on(node) ? cluster::restart_risk(group) : nullptr;
+    if (is_short && risk == &cluster::kStreamOffline) continue;
     if (risk && !context.plan.policy.accept.covers(risk->id, group.path()))
       notes.push_back(kNotKeptOnline.at(group.path(), "Offline while " + node + " restarts."));
   }

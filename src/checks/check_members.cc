@@ -131,7 +131,7 @@ findings::Findings check_members(const Input& input) {
 std::string describe_outdated_servers(const plan::Plan& plan, cluster::Poller& poller) {
   std::vector<cluster::UnlistedServer> servers;
   const auto are_gone = [&] {
-    if (!servers.empty()) poller.fetch();
+    if (!servers.empty()) poller.refresh();
     servers = servers_missing_from_plan(plan, unlisted_servers_of(poller));
     std::erase_if(servers,
                   [&](const auto& server) { return server.version == plan.release.version; });

@@ -25,44 +25,47 @@ bool is_inside(const std::string& directory, const std::string& volume) {
   return volume == "/" || (directory + "/").starts_with(volume + "/");
 }
 
-// Returns the store directories that are not on a persistent volume, by node.
-std::map<std::string, std::string> stores_without_volume(const Input& input) {
-  std::map<std::string, std::string> stores;
-  for (const auto* node : input.nodes) {
-    const auto* host = input.host(node->name);
-    const auto& config = input.configs.at(node->name);
-    if (!host || !host->persistent_directories || !config) continue;
-    const auto jetstream = config->jetstream();
-    const bool is_on_volume = std::ranges::any_of(
-        *host->persistent_directories,
-        [&](const std::string& volume) { return is_inside(jetstream.store_dir, volume); });
-    if (jetstream.enabled && !is_on_volume) stores[node->name] = jetstream.store_dir;
-  }
-  return stores;
+bool lacks_volume(const config::ServerConfig& config, const platform::Facts& host) {
+  const auto jetstream = config.jetstream();
+  const auto has_store = [&](const auto& volume) { return is_inside(jetstream.store_dir, volume); };
+  return jetstream.enabled && host.persistent_directories &&
+         std::ranges::none_of(*host.persistent_directories, has_store);
 }
 
-bool changes_store_dir(const Input& input, const plan::Node& node) {
-  const auto& config = input.configs.at(node.name);
-  const auto* sample = input.now.find(node.name);
-  return config && sample != nullptr &&
-         std::ranges::count(config::changed_settings(node, *sample, {}, *config),
+bool changes_store_dir(const plan::Node& node,
+                       const cluster::Snapshot& now,
+                       const config::ServerConfig& config) {
+  const auto* sample = now.find(node.name);
+  return sample != nullptr &&
+         std::ranges::count(config::changed_settings(node, *sample, {}, config),
                             "jetstream.store_dir",
                             &config::ChangedSetting::key) > 0;
 }
 
 }  // namespace
 
+bool restarts_without_store(const plan::Node& node,
+                            const cluster::Snapshot& now,
+                            const config::ServerConfig& config,
+                            const platform::Facts& host) {
+  return lacks_volume(config, host) || changes_store_dir(node, now, config);
+}
+
 findings::Findings check_store(const Input& input) {
   findings::Findings found;
   std::map<std::string, std::string> causes;  // by node
-  for (const auto& [node, store] : stores_without_volume(input)) {
-    found.push_back(kStoreNotOnVolume.at(
-        node, "The JetStream store " + store + " is not on a volume.", "Mount a volume there."));
-    causes[node] = fmt::format("{} on {}, which is not on a volume", store, node);
-  }
   for (const auto* node : input.nodes) {
-    if (changes_store_dir(input, *node))
-      causes.try_emplace(node->name, "the store that " + node->name + " will no longer use");
+    const auto& name = node->name;
+    const auto& config = input.configs.at(name);
+    if (!config) continue;
+    if (const auto* host = input.host(name); host && lacks_volume(*config, *host)) {
+      const auto store = config->jetstream().store_dir;
+      found.push_back(kStoreNotOnVolume.at(
+          name, "The JetStream store " + store + " is not on a volume.", "Mount a volume there."));
+      causes[name] = fmt::format("{} on {}, which is not on a volume", store, name);
+    } else if (changes_store_dir(*node, input.now, *config)) {
+      causes[name] = "the store that " + name + " will no longer use";
+    }
   }
   if (causes.empty()) return found;
 

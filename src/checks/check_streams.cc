@@ -15,11 +15,24 @@ const findings::Kind kStreamCopied(
      .severity = findings::Severity::note,
      .why = "Copying the data takes time and uses bandwidth and storage on other servers.",
      .explanation =
-         "An upgrade scales R1 and R2 streams and consumers to three replicas to keep them online, "
+         "If a restart would erase an R1 or R2 stream or consumer, or take it offline for more "
+         "than about five seconds, natsctl scales it to three replicas, "
          "and restores the original replica count at the end. On a large cluster, it scales only "
          "as many as the servers can afford. --keep-online or policy.jetstream.keep_online selects "
          "which ones.\n\nA replacement moves streams off the old server. A repair rebuilds a "
          "stream's other replicas from a good one."});
+
+const findings::Kind kShortOutage(
+    {.id = "short-outage",
+     .severity = findings::Severity::note,
+     .why = "Publishers may have to retry while the server restarts.",
+     .explanation =
+         "This stream or consumer has fewer than three replicas, so it is offline while one of its "
+         "servers restarts. No stored messages are lost. natsctl expects the outage to last at "
+         "most "
+         "five seconds, and adding replicas would be no less disruptive.\n\nIf the server fails to "
+         "start, the outage lasts until it has been reverted. Use --keep-online for streams that "
+         "cannot afford that."});
 
 namespace {
 
@@ -76,6 +89,24 @@ bool has_restarted_replica(const Input& input, const cluster::RaftGroupView& gro
   });
 }
 
+// `obstacle` is set if the group should be scaled, but cannot be.
+findings::Finding report_unprotected(const Input& input,
+                                     const cluster::RaftGroupView& group,
+                                     const std::optional<std::string>& obstacle) {
+  const auto* risk = cluster::restart_risk(group);
+  const auto has_short_outage = [&](const cluster::GroupReplica& replica) {
+    return !input.plan.is_selected(replica.node) ||
+           input.steps.short_outages.contains(replica.node);
+  };
+  if (risk == &cluster::kStreamOffline && !obstacle &&
+      std::ranges::all_of(group.replicas, has_short_outage))
+    return kShortOutage.at(group.path(), describe_replicas(group));
+  return risk->at(cluster::restart_risk_subject(group),
+                  describe_replicas(group) +
+                      (obstacle ? " natsctl cannot add more replicas: " + *obstacle + "." : ""),
+                  remedy_for_obstacle(obstacle.value_or("")));
+}
+
 }  // namespace
 
 findings::Findings check_streams(const Input& input) {
@@ -109,7 +140,6 @@ findings::Findings check_streams(const Input& input) {
           "A restart clears the IDs of acked messages from the stream's duplicate window.",
           "Make sure the stream's consumers tolerate duplicates."));
 
-    const auto* risk = cluster::restart_risk(group);
     const auto obstacle = planned.obstacle_of(key, group);
     if (obstacle && obstacle->empty()) {
       if (cluster::may_get_stale_reads(group))
@@ -119,12 +149,8 @@ findings::Findings check_streams(const Input& input) {
       if (planned.obstacles.contains(key))
         found.push_back(
             kStreamCopied.at(group.path(), playbook::describe_replication(planned.total) + "."));
-    } else if (risk && has_restarted_replica(input, group)) {
-      found.push_back(
-          risk->at(cluster::restart_risk_subject(group),
-                   describe_replicas(group) +
-                       (obstacle ? " natsctl cannot add more replicas: " + *obstacle + "." : ""),
-                   remedy_for_obstacle(obstacle.value_or(""))));
+    } else if (cluster::restart_risk(group) && has_restarted_replica(input, group)) {
+      found.push_back(report_unprotected(input, group, obstacle));
     }
   }
   return found;

@@ -11,6 +11,9 @@ namespace checks {
 // to avoid downtime or as part of a move or repair.
 extern const findings::Kind kStreamCopied;
 
+// The note reported for each stream or consumer that is briefly offline instead of being scaled.
+extern const findings::Kind kShortOutage;
+
 // The risk of losing data that is stored only on a JetStream peer that is about to be removed.
 // check_repair() reports it once per such peer.
 extern const findings::Kind kPeerDataLost;
@@ -31,8 +34,8 @@ findings::Findings check_damage(const Input& input);
 findings::Findings check_repair(const Input& input);
 
 // Reports each stream and consumer with too few replicas to stay available during a restart. The
-// finding is a note if natsctl will add replicas, and a risk otherwise. Also reports work queue
-// streams that need a leader transfer that natsctl cannot perform.
+// finding is a note if natsctl will add replicas or the outage is short, and a risk otherwise. Also
+// reports work queue streams that need a leader transfer that natsctl cannot perform.
 findings::Findings check_streams(const Input& input);
 
 // Reports streams in which a restart would delete messages that have reached a consumer's
@@ -41,6 +44,12 @@ findings::Findings check_dead_letters(const Input& input);
 
 // Checks that the JetStream data of each node is stored outside its container or Pod.
 findings::Findings check_store(const Input& input);
+
+// Returns whether the node's server would restart with an empty JetStream store.
+bool restarts_without_store(const plan::Node& node,
+                            const cluster::Snapshot& now,
+                            const config::ServerConfig& config,
+                            const platform::Facts& host);
 
 // Checks that the run can make the backup that the plan asks for.
 findings::Findings check_backup(const Input& input);

@@ -63,7 +63,10 @@ PlannedReplicas planned_replicas(const Input& input) {
     return adds ? access.obstacle(group) : "the playbook has no add-replicas step";
   };
   const auto candidates = cluster::replication_candidates(
-      input.plan, input.now, input.before, {.find_obstacle = find_obstacle});
+      input.plan,
+      input.now,
+      input.before,
+      {.short_outages = input.steps.short_outages, .find_obstacle = find_obstacle});
   for (const auto& [key, group, obstacle] : candidates)
     planned.obstacles[key] = obstacle;
   planned.total = cluster::total_of(candidates);

@@ -52,6 +52,13 @@ bool shuffles_servers(const nats::ConnInfo& client) {
   return client.lang == "python3";
 }
 
+// The JavaScript clients try the same server once before the next one.
+plan::Failover failover_of(const nats::ConnInfo& client) {
+  using enum plan::Failover;
+  if (!follows_gossip(client)) return unknown;
+  return shuffles_servers(client) || client.lang.starts_with("nats.") ? after_retry : immediate;
+}
+
 bool is_handover_client(const nats::ConnInfo& client) {
   return client.name == kSystemClientName ||
          (client.name.starts_with(kProbeName) && client.name != kPlainProbeName);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nats/monitoring.h"
+#include "plan/cluster_view.h"
 
 #include <string>
 #include <string_view>
@@ -32,6 +33,9 @@ bool pulls_after_reconnect(const nats::ConnInfo& client);
 // Returns whether the client library shuffles its server list before each reconnect, in which case
 // it may reconnect to the same server.
 bool shuffles_servers(const nats::ConnInfo& client);
+
+// Predicts the client's failover from the defaults of its library.
+plan::Failover failover_of(const nats::ConnInfo& client);
 
 // Returns whether this is a natsctl connection that switches servers on its own before its current
 // server shuts down. The system account client and the clients that send and receive test traffic

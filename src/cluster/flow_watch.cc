@@ -2,6 +2,7 @@
 #include "cluster/flow_watch.h"
 
 #include "base/units.h"
+#include "cluster/restart_risks.h"
 
 #include <algorithm>
 #include <utility>
@@ -63,6 +64,17 @@ bool has_client_exited(const Snapshot& now, base::WallTime time) {
   return std::ranges::any_of(now.nodes, [&](const auto& node) {
     return node.second.logins && std::ranges::any_of(node.second.logins->exits, is_near);
   });
+}
+
+// Returns the nodes without which a stream or durable consumer is offline.
+std::set<std::string> find_indispensable_nodes(const RaftGroups& groups) {
+  std::set<std::string> nodes;
+  for (const auto& [key, group] : groups) {
+    if (group.is_ephemeral() || restart_risk(group) == nullptr) continue;
+    for (const auto& replica : group.replicas)
+      nodes.insert(replica.node);
+  }
+  return nodes;
 }
 
 struct Evidence {
@@ -127,6 +139,21 @@ ConsumerDelays FlowWatch::consumer_delays() const {
     if (stall.may_skip_messages) delays.stalled.push_back(path_of(stall.key));
   }
   return delays;
+}
+
+void FlowWatch::update_outages(const Snapshot& now) {
+  for (const auto& [node, sample] : now.nodes) {
+    if (!sample.varz || !sample.healthz || !sample.healthz->ok()) continue;
+    auto& last = last_healthy_[node];
+    if (last.server_id != sample.varz->server_id && last.is_indispensable)
+      longest_outage_ = std::max(longest_outage_, sample.taken - last.taken);
+    last = {sample.varz->server_id, sample.taken, indispensable_.contains(node)};
+  }
+}
+
+base::nanoseconds FlowWatch::longest_outage() const {
+  const std::lock_guard lock(mutex_);
+  return longest_outage_;
 }
 
 void FlowWatch::begin_step(const std::string& id) {
@@ -219,6 +246,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
   const std::lock_guard lock(mutex_);
   const auto groups = shared_raft_groups(now);
   if (std::exchange(groups_, groups) != groups) {
+    indispensable_ = find_indispensable_nodes(*groups);
     for (auto& [key, flow] : flows_)
       flow.is_reported = false;
     for (const auto& [key, group] : *groups) {
@@ -241,6 +269,7 @@ std::vector<std::string> FlowWatch::observe(const Snapshot& now, base::Time time
     at = is_deleted ? flows_.erase(at) : std::next(at);
   }
   update_delays(now);
+  update_outages(now);
 
   std::set<std::string> known;
   for (const auto& stall : std::exchange(stalls_, {})) {

@@ -80,6 +80,10 @@ class FlowWatch {
 
   ConsumerDelays consumer_delays() const;
 
+  // Returns the longest time for which a restart has taken R1 or R2 streams or consumers offline.
+  // This is an upper bound: from the last passed health check of their server to the next one.
+  base::nanoseconds longest_outage() const;
+
   // Returns the paths of the consumers that may have skipped messages during a stall, because their
   // server lacked messages that another replica of the interest stream held.
   std::set<std::string> consumers_in_doubt() const;
@@ -111,6 +115,14 @@ class FlowWatch {
     base::nanoseconds delay() const;  // age of the backlog; zero if within the usual range
   };
 
+  // The latest sample in which a server passed its health check.
+  struct HealthySample {
+    std::string server_id;
+    base::Time taken{};
+    bool is_indispensable = false;  // a group has no quorum without the server
+  };
+
+  void update_outages(const Snapshot& now);
   void update(Flow& flow, const RaftGroupView& group) const;
   void note_silence(Flow& flow, base::Time time) const;
   void update_delays(const Snapshot& now);
@@ -124,6 +136,9 @@ class FlowWatch {
   std::vector<Stall> stalls_;
   std::set<std::string> in_doubt_;
   ConsumerDelays delays_;
+  std::set<std::string> indispensable_;                // nodes, according to groups_
+  std::map<std::string, HealthySample> last_healthy_;  // by node
+  base::nanoseconds longest_outage_{};
 };
 
 }  // namespace cluster

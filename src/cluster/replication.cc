@@ -35,15 +35,33 @@ bool has_too_few_replicas(const RaftGroupView& group) {
                         consumer->config.num_replicas > 0));
 }
 
-bool is_selected(const plan::Plan& plan, const ReplicationCandidate& candidate) {
-  const auto& group = candidate.group;
-  const auto& selected = plan.policy.jetstream.keep_online;
+// A consumer cannot have more replicas than its stream, so a stream is scaled for its sake too.
+bool would_lose_data(const RaftGroupView& group, const RaftGroups& groups) {
+  if (restart_risk(group) == &kStreamLost) return true;
+  if (!group.consumer.empty()) return false;
+  const auto prefix = group.key() + "/";
+  for (auto at = groups.lower_bound(prefix); at != groups.end() && at->first.starts_with(prefix);
+       ++at) {
+    if (!at->second.is_ephemeral() && restart_risk(at->second) == &kStreamLost) return true;
+  }
+  return false;
+}
+
+bool is_selected(const plan::Plan& plan,
+                 const RaftGroupView& group,
+                 const RaftGroups& groups,
+                 const plan::ShortOutages& outages) {
   const bool is_on_member =
       std::any_of(group.replicas.begin(), group.replicas.end(), [&](const GroupReplica& replica) {
         return plan.is_selected(replica.node);
       });
   if (!is_on_member || is_known_unhealthy(plan, group)) return false;
-  return !selected || plan::matches_asset(*selected, group.account, group.stream, group.consumer);
+  if (const auto& selected = plan.policy.jetstream.keep_online)
+    return plan::matches_asset(*selected, group.account, group.stream, group.consumer);
+  const auto has_long_outage = [&](const GroupReplica& replica) {
+    return plan.is_selected(replica.node) && !outages.contains(replica.node);
+  };
+  return std::ranges::any_of(group.replicas, has_long_outage) || would_lose_data(group, groups);
 }
 
 // Returns a reason not to scale the stream up, or an empty string if there is none.
@@ -184,7 +202,7 @@ std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
     for (const auto* group : order) {
       ReplicationCandidate candidate{group->key(), *group};
       if (is_scaled_with_stream(*group) ? !kept_online.contains(group->stream_key())
-                                        : !is_selected(plan, candidate))
+                                        : !is_selected(plan, *group, groups, context.short_outages))
         continue;
       candidate.obstacle = find_obstacle(*group, placement, budget);
       if (candidate.obstacle.empty()) kept_online.insert(candidate.key);
@@ -214,6 +232,15 @@ plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates) 
     (candidate.group.is_in_memory() ? total.memory : total.disk) += candidate.bytes_to_copy();
   }
   return total;
+}
+
+void allow_short_outages(plan::ClusterView& view,
+                         plan::ShortOutages outages,
+                         const plan::Plan& plan,
+                         const Snapshot& now) {
+  view.short_outages = std::move(outages);
+  view.replication =
+      total_of(replication_candidates(plan, now, {}, {.short_outages = view.short_outages}));
 }
 
 }  // namespace cluster

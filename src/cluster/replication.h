@@ -49,6 +49,7 @@ struct ReplicationCandidate {
 // Facts that affect the selection, but are not in the monitoring data.
 struct ReplicationContext {
   std::set<std::string> scaled = {};  // keys of the groups that an unfinished run has selected
+  plan::ShortOutages short_outages = {};
   // Returns why the run cannot change the group, or an empty string if it can. Optional.
   std::function<std::string(const RaftGroupView&)> find_obstacle = nullptr;
 };
@@ -57,8 +58,9 @@ struct ReplicationContext {
 // policy. Each stream precedes its consumers. `before` supplies the versions that a rollback would
 // restore.
 //
-// Unless the plan sets keep_online, the total is limited by a ScalingBudget. The budget goes first
-// to data that a restart would erase, then to groups whose risk is not accepted, then to the busiest.
+// Unless the plan sets keep_online, a group that would only have a short outage is omitted, and the
+// total is limited by a ScalingBudget. The budget goes first to data that a restart would erase, then
+// to groups whose risk is not accepted, then to the busiest.
 std::vector<ReplicationCandidate> replication_candidates(const plan::Plan& plan,
                                                          const Snapshot& now,
                                                          const Baseline& before = {},
@@ -70,5 +72,11 @@ bool exceeds_budget(const std::vector<ReplicationCandidate>& candidates);
 // Returns how many of the candidate streams and consumers can be kept online by adding replicas,
 // and the total number of bytes to copy.
 plan::Replication total_of(const std::vector<ReplicationCandidate>& candidates);
+
+// Sets the view's short outages, and updates the replicas that are still needed.
+void allow_short_outages(plan::ClusterView& view,
+                         plan::ShortOutages outages,
+                         const plan::Plan& plan,
+                         const Snapshot& now);
 
 }  // namespace cluster

@@ -45,9 +45,11 @@ const findings::Kind kStreamOffline(
      .severity = findings::Severity::risk,
      .why = "Publishing and delivery stop while a server that hosts a replica restarts.",
      .explanation =
-         "A stream or consumer needs three replicas to keep quorum while one server is down. Where "
-         "possible, natsctl adds replicas for the duration of the run, even if you accept this "
-         "risk, and reports only the streams and consumers that it cannot keep online. If adding "
+         "A stream or consumer needs three replicas to keep quorum while one server is down. If "
+         "the "
+         "outage may last more than about five seconds, natsctl adds replicas for the duration of "
+         "the run, even if you accept this risk, and reports only the streams and consumers that "
+         "it cannot keep online. If adding "
          "replicas fails, natsctl reverts the change and pauses with this risk. No stored messages "
          "are lost, but publishers get errors and have to retry."});
 

@@ -6,6 +6,7 @@
 #include "nats/jetstream.h"
 #include "nats/links.h"
 #include "nats/monitoring.h"
+#include "plan/cluster_view.h"
 
 #include <map>
 #include <memory>
@@ -42,6 +43,7 @@ struct Clients {
   std::int64_t probe_clients = 0;        // listed connections that belong to natsctl's probe
   std::vector<nats::ConnInfo> first{};   // the first few non-probe connections
   std::set<std::string> applications{};  // application_name() of each listed connection
+  plan::Failover failover = plan::Failover::immediate;  // the worst among the listed connections
 };
 
 // Authentication outcomes of a server's most recently closed connections. See client_library.h for

@@ -35,6 +35,8 @@ plan::NodeView make_node_view(const Sample* sample) {
   view.server_name = varz.server_name;
   view.cluster = varz.cluster.name;
   view.clients = client_count(*sample);
+  if (view.clients > 0)
+    view.failover = sample->clients ? sample->clients->failover : plan::Failover::unknown;
   view.remotes = static_cast<int>(route_peers(*sample).size());
   // A standalone server has no other servers to advertise; its connect_urls are empty too.
   view.advertises = !varz.connect_urls.empty() || view.remotes == 0;
@@ -60,6 +62,14 @@ base::nanoseconds restart_time(const plan::Node& node) {
   if (traits.has_ephemeral_address) return 10s;
   return (traits.uses_images ? 3s : 0s) + (traits.is_supervised ? 1s : 0s) +
          (traits.is_behind_ssh ? 1s : 0s);
+}
+
+// A Pod waits for the scheduler, its image and its volume, and an operator's command can do anything.
+std::optional<base::nanoseconds> downtime(const plan::Node& node) {
+  using namespace std::chrono_literals;
+  const auto traits = platform::traits_of(node.executor);
+  if (traits.has_ephemeral_address || !node.executor.start.empty()) return std::nullopt;
+  return traits.uses_images ? 2s : 0s;
 }
 
 void add_stream_sizes(plan::ClusterView& view, const plan::Plan& plan, const Snapshot& snapshot) {
@@ -120,6 +130,7 @@ plan::ClusterView observe(const plan::Plan& plan, const Snapshot& snapshot) {
   for (const auto& node : plan.nodes) {
     auto& seen = view.nodes[node.name] = make_node_view(snapshot.find(node.name));
     seen.restart_time = restart_time(node);
+    seen.downtime = downtime(node);
     seen.has_template = platform::traits_of(node.executor).starts_from_template;
   }
   for (const auto& node : plan.excluded_nodes)
@@ -207,12 +218,16 @@ std::string mismatch(const plan::Plan& plan, const plan::Node& node, const nats:
 
 Clients summarize_clients(nats::Connz connz) {
   Clients clients{.total = connz.total};
+  if (connz.total > 0 && connz.connections.empty()) clients.failover = plan::Failover::unknown;
   for (auto& client : connz.connections) {
     if (is_natsctl_client(client)) {
       ++clients.probe_clients;
       continue;
     }
-    if (has_attempted_auth(client)) clients.applications.insert(application_name(client));
+    if (has_attempted_auth(client)) {
+      clients.applications.insert(application_name(client));
+      clients.failover = std::max(clients.failover, failover_of(client));
+    }
     if (clients.first.size() < kMaxListedClients) clients.first.push_back(std::move(client));
   }
   return clients;

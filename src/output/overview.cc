@@ -86,6 +86,17 @@ std::string temporary_changes(const plan::Plan& plan,
   return base::join(changes, "; ");
 }
 
+std::string describe_expected_outage(const playbook::Steps& steps, const Texts& names) {
+  if (names.empty()) return {};
+  std::chrono::seconds longest{};
+  for (const auto& [node, outage] : steps.short_outages)
+    longest = std::max(longest, outage);
+  return fmt::format("{} for about {}, while {} server restarts",
+                     base::first_few(names, 2),
+                     base::format_duration(longest),
+                     names.size() == 1 ? "its" : "their");
+}
+
 // In a small cluster, moving the clients takes seconds and needs no explanation.
 std::string describe_drains(const playbook::Forecast& forecast) {
   if (!forecast.has_many_clients || forecast.moved == 0) return {};
@@ -226,6 +237,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("clients", describe_drains(preview.chosen), terminal) +
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
+         row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          rows("hosts", details.host_changes, kMaxHostChanges, terminal);
 }
 
@@ -375,6 +387,7 @@ std::string overview_of_reload(const plan::Plan& plan,
              followed(base::first_few(unchanged, kMaxOrderedNodes), " unchanged"),
              terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
+         row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
          row("undo",
              source.empty() ? "none; use --edit or --config to have natsctl back up the old files"
              : source.path.empty() ? ""

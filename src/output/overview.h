@@ -27,6 +27,7 @@ struct RunDetails {
   std::string omitted_hops;              // describes skipped intermediate versions
   base::nanoseconds pauses{};            // total wait between hops
   std::vector<std::string> kept_online;  // streams and consumers that are scaled up
+  std::vector<std::string> offline;      // those with a short outage instead
   std::vector<std::string> host_changes;
   std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
 };
@@ -75,6 +76,7 @@ struct ReloadDetails {
   std::vector<std::string> caveats;
   std::vector<std::string> replaced;  // files to replace
   std::vector<std::string> kept_online;
+  std::vector<std::string> offline;
   std::optional<run::RunRecord> predecessor = {};
 };
 

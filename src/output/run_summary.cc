@@ -159,6 +159,12 @@ std::string describe_consumer_impact(const run::ConsumerReport& readers) {
   return base::join(parts, "; ");
 }
 
+std::string describe_outage(base::milliseconds longest) {
+  if (longest == base::milliseconds()) return {};
+  return "R1 and R2 streams were offline for up to " +
+         format_whole_seconds(std::chrono::ceil<std::chrono::seconds>(longest));
+}
+
 std::string summary_text(const ProgressState& progress,
                          const run::Ending& ending,
                          const Terminal& terminal) {
@@ -176,6 +182,7 @@ std::string summary_text(const ProgressState& progress,
     add(terminal.paint(Color::green, state.message) + ", " +
         format_whole_seconds(state.ended - state.started));
     add(describe_verification(state, ending));
+    add(describe_outage(ending.longest_outage));
     add(describe_consumer_impact(ending.readers));
     add(state.balance);
   } else {
@@ -185,6 +192,7 @@ std::string summary_text(const ProgressState& progress,
       add(run::describe_servers(state));
     if (run::is_rolled_back(ending.reason)) {
       add(describe_verification(state, ending));
+      add(describe_outage(ending.longest_outage));
       add(state.balance);
     }
     if (ending.impact.empty() || !ending.readers.stalled.empty())

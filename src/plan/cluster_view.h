@@ -17,6 +17,17 @@ namespace plan {
 // Whether a server needs a reload or a restart to apply its new config.
 enum class ConfigLoad { reload, restart, none };
 
+// How a client reaches another server when it is disconnected from one that keeps running. Ordered
+// from best to worst.
+enum class Failover {
+  immediate,
+  after_retry,  // it may first reconnect to the same server
+  unknown,      // it may know no other server
+};
+
+// The expected downtime of R1 and R2 streams, by node. See playbook/outage.h.
+using ShortOutages = std::map<std::string, std::chrono::seconds>;
+
 struct NodeView {
   bool reachable = false;
   std::string unreachable_reason = {};  // reason if not reachable, as a sentence
@@ -38,8 +49,11 @@ struct NodeView {
   std::uint64_t stored = 0;    // total size of those streams, in bytes
   // The platform's overhead for a restart, on top of the server's own shutdown and startup time.
   base::nanoseconds restart_time{};
+  // The part of it during which no server runs; nullopt if that has no bound.
+  std::optional<base::nanoseconds> downtime = {};
   std::string machine = {};  // the Pod's Kubernetes node; set only when needed
   ConfigLoad config_load = ConfigLoad::reload;
+  Failover failover = Failover::immediate;  // the worst among its clients
 
   bool operator==(const NodeView&) const = default;
 };
@@ -70,6 +84,7 @@ struct LeftOver {
 struct ClusterView {
   // The state of every node in the plan, keyed by node name.
   std::map<std::string, NodeView> nodes;
+  ShortOutages short_outages = {};  // empty unless estimated; `replication` must agree with it
   Replication replication = {};
   std::uint64_t excluded_bytes = 0;  // stream data on excluded nodes, such as a departing server
   std::uint64_t stream_bytes = 0;    // total stream data, counting one replica each

@@ -239,8 +239,8 @@ struct Policy {
   // (in any account), "APP/ORDERS", "APP/*" or "*". The patterns "APP/ORDERS/DUR" and "ORDERS/DUR"
   // select a single consumer.
   struct JetStream {
-    // The streams and consumers to scale to R3 during the run. If unset, every stream and consumer
-    // with fewer than three replicas is selected.
+    // The streams and consumers to scale to R3 during the run. If unset, natsctl selects those that
+    // need it (cluster/replication.h).
     std::optional<std::vector<std::string>> keep_online;
     std::uint64_t keep_online_max_size = std::uint64_t{1} << 30U;  // in bytes, per stream
     fs::path backup;                          // directory for a backup of all streams; empty: none

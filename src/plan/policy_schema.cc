@@ -78,12 +78,14 @@ Codec<std::vector<std::string>> streams_value() {
 const MapSchema<Policy::JetStream>& jetstream_map() {
   using JetStream = Policy::JetStream;
   static const MapSchema<JetStream> shape{
-      key<JetStream>("keep_online",
-                     &JetStream::keep_online,
-                     optional_value(streams_value()),
-                     "R1 and R2 streams and consumers to scale to R3 during the run: all, or a "
-                     "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] "
-                     "turns this off; default: as many as fit into the scaling budget"),
+      key<JetStream>(
+          "keep_online",
+          &JetStream::keep_online,
+          optional_value(streams_value()),
+          "R1 and R2 streams and consumers to scale to R3 during the run: all, or a "
+          "list of STREAM, ACCOUNT/STREAM, ACCOUNT/* or ACCOUNT/STREAM/CONSUMER; [] "
+          "turns this off; default: those that a restart would erase, or take offline for "
+          "more than about 5s, within the scaling budget"),
       key<JetStream>("keep_online_max_size",
                      &JetStream::keep_online_max_size,
                      size_value(),

@@ -52,6 +52,7 @@ class StepListBuilder {
     steps_.skipped = node_order_.skipped;
     steps_.order = playbook_.order;
     steps_.toggles_jetstream = view_.toggles_jetstream;
+    steps_.short_outages = view_.short_outages;
 
     for (const auto& phase : playbook_.phases) {
       if (phase.each_node) {

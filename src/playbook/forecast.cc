@@ -59,12 +59,6 @@ nanoseconds soak_time(const Step& step) {
   return time ? *time : nanoseconds(0);
 }
 
-// Returns the number of probe clients on each server: a handover subscriber, a plain subscriber and
-// a publisher. See probe/traffic_probe.h.
-double clients_of_probe(const plan::Plan& plan) {
-  return plan.probe ? 3 : 0;
-}
-
 nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
   return base::milliseconds(bytes * 1000 / std::max<std::uint64_t>(bytes_per_second, 1));
 }
@@ -72,20 +66,6 @@ nanoseconds transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_second) {
 int leader_rounds(const std::string& version, std::size_t groups) {
   return rules::kPreferredLeader.is_missing_in(version) ? static_cast<int>(std::bit_width(groups))
                                                         : 1;
-}
-
-// Each scaled group gets up to two more replicas.
-std::int64_t raft_group_count(const plan::ClusterView& view, const plan::NodeView& node) {
-  return static_cast<std::int64_t>(node.groups) +
-         2 * std::ssize(view.replication.names) / std::ssize(view.nodes);
-}
-
-nanoseconds time_to_stop_jetstream(const plan::ClusterView& view, const std::string& name) {
-  const auto at = view.nodes.find(name);
-  if (at == view.nodes.end() || !at->second.jetstream) return {};
-  if (!rules::kSlowShutdown.is_in(at->second.version)) return kLeaderTransfer;
-  const auto streams = static_cast<std::int64_t>(at->second.streams);
-  return kLeaderTransfer + shutdown_time(raft_group_count(view, at->second) - streams);
 }
 
 // Returns the part of a step's duration that depends on the platform and on the data of JetStream.
@@ -125,11 +105,11 @@ nanoseconds size_dependent_time(const plan::Plan& plan,
   const bool is_member = step.type().restarts_member() || !plan.temp_node;
   const auto at = view.nodes.find(is_member ? step.node : plan.temp_node->copy_from);
   if (at == view.nodes.end()) return {};
-  const auto& node = at->second;
+  auto node = at->second;
   if (!is_member || !node.jetstream) return node.restart_time;
-  return time_to_stop_jetstream(view, step.node) + node.restart_time + kRaftContact +
-         kRestartPerGroup * raft_group_count(view, node) +
-         transfer_time(node.stored, kLoadedBytesPerSecond);
+  // Each scaled group gets up to two more replicas.
+  node.groups += 2 * view.replication.names.size() / view.nodes.size();
+  return kLeaderTransfer + node.restart_time + kRaftContact + time_to_reopen_store(node);
 }
 
 class Simulation {
@@ -356,6 +336,17 @@ double rebalance_target(const Step& step, double mean) {
 
 base::nanoseconds copy_time(const plan::Replication& replication) {
   return std::chrono::seconds(1 + (replication.disk + replication.memory) / kCopiedBytesPerSecond);
+}
+
+double clients_of_probe(const plan::Plan& plan) {
+  return plan.probe ? 3 : 0;
+}
+
+base::nanoseconds time_to_reopen_store(const plan::NodeView& node) {
+  const auto groups = static_cast<std::int64_t>(node.groups);
+  const auto consumers = groups - static_cast<std::int64_t>(node.streams);
+  return shutdown_time(rules::kSlowShutdown.is_in(node.version) ? consumers : 0) +
+         kRestartPerGroup * groups + transfer_time(node.stored, kLoadedBytesPerSecond);
 }
 
 base::nanoseconds shutdown_time(std::int64_t consumers) {

@@ -25,6 +25,10 @@ enum class DrainMethod {
   rate,            // by natsctl, at a rate that adapts to the load of the other servers
 };
 
+// In lame duck mode, every batch waits for the clients' reconnect delay of 2 s, so starting with a
+// single client would use up the server's grace period.
+inline constexpr int kFirstBatchInLameDuckMode = 8;
+
 struct ForecastRow {
   std::string step;  // step ID
   base::nanoseconds takes{};
@@ -90,6 +94,13 @@ double rebalance_target(const Step& step, double mean);
 
 // Returns the estimated time for the additional replicas to catch up.
 base::nanoseconds copy_time(const plan::Replication& replication);
+
+// Returns the number of probe clients on each server: a handover subscriber, a plain subscriber and
+// a publisher. See probe/traffic_probe.h.
+double clients_of_probe(const plan::Plan& plan);
+
+// Estimates how long a server takes to close its streams and consumers, and to recover them.
+base::nanoseconds time_to_reopen_store(const plan::NodeView& node);
 
 // Returns the worst-case time for a server to close its consumers at shutdown. The server waits 10
 // ms for each consumer with unflushed state. Nearly every consumer has such state on 2.15.1,

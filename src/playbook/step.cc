@@ -91,12 +91,16 @@ base::Json to_json(const Steps& steps) {
   auto skipped = base::Json::array();
   for (const auto& [node, reason] : steps.skipped)
     skipped.push(base::Json::object({{"node", node}, {"reason", reason}}));
+  auto outages = base::Json::object();
+  for (const auto& [node, outage] : steps.short_outages)
+    outages.set(node, outage.count());
   return base::Json::object({{"operation", operation_of(steps).name},
                              {"steps", to_json(steps.list)},
                              {"recovery", std::move(recovery)},
                              {"skipped", std::move(skipped)},
                              {"order", base::Json(steps.order)},
                              {"temp_node", steps.temp_node},
+                             {"short_outage_seconds", std::move(outages)},
                              {"toggles_jetstream", steps.toggles_jetstream}});
 }
 
@@ -110,6 +114,8 @@ base::Result<Steps> steps_from_json(const base::Json& json) {
   for (const auto& item : json["skipped"].items()) {
     steps.skipped.push_back({item["node"].text(), item["reason"].text()});
   }
+  for (const auto& [node, seconds] : json["short_outage_seconds"].fields())
+    steps.short_outages[node] = std::chrono::seconds(seconds.integer());
   steps.order = json["order"].texts();
   steps.temp_node = json["temp_node"].text();
   steps.toggles_jetstream = json["toggles_jetstream"].boolean();

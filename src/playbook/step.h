@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/units.h"
+#include "plan/cluster_view.h"
 #include "playbook/action_type.h"
 
 #include <map>
@@ -81,6 +82,8 @@ struct Steps {
   // the final verification.
   bool toggles_jetstream = false;
   OperationKind operation = OperationKind::rolling_change;
+  // The servers whose R1 and R2 streams may be offline during the restart (invariant I3).
+  plan::ShortOutages short_outages = {};
 
   bool operator==(const Steps&) const = default;
 };

@@ -5,6 +5,7 @@
 #include "base/first_few.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "cluster/replication.h"
 #include "cluster/snapshot_summary.h"
 #include "output/console.h"
 #include "output/reports.h"
@@ -75,6 +76,8 @@ struct Model {
   const playbook::Playbook& playbook;
   const ClusterSnapshot& cluster;
   const Releases& releases;
+  // Those of the real cluster, so that the sandbox scales the same streams.
+  const plan::ShortOutages& short_outages;
 };
 
 // The result of a rehearsal.
@@ -205,7 +208,9 @@ upgrade::RunSummary run_upgrade_path(upgrade::Session& session,
   upgrade::RunSummary last;
   for (const auto& release : model.releases.path) {
     session.plan = upgrade::with_release(session.plan, release);
-    const auto preview = playbook::make_preview(session.plan, model.playbook, session.view());
+    auto view = session.view();
+    cluster::allow_short_outages(view, model.short_outages, session.plan, session.poller->cached());
+    const auto preview = playbook::make_preview(session.plan, model.playbook, view);
     if (run_options.is_quiet) {
       output::print_error("rehearsal: upgrading the sandbox cluster to " + release.version);
     } else if (session.settings.output == output::Output::text && session.settings.verbose) {
@@ -262,6 +267,7 @@ struct Input {
   playbook::Playbook playbook = {};
   std::vector<plan::Release> path = {};
   ClusterSnapshot cluster = {};
+  plan::ShortOutages short_outages = {};
   int failed = run::kSuccess;
 };
 
@@ -291,6 +297,7 @@ Input read_running_cluster(const upgrade::Settings& settings, const Options& opt
 
   const auto review = upgrade::review_cluster(session, input.playbook);
   input.path = review.path.releases;
+  input.short_outages = review.preview.steps.short_outages;
   input.failed = output::fail_if_interrupted(settings.output);
   if (input.failed != run::kSuccess) return input;
   input.failed = report_findings(settings, options, review.plan, review.findings);
@@ -328,6 +335,7 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
 
   auto path = path_of_snapshot(input.plan, input.cluster, input.playbook);
   input.path = path.releases;
+  input.short_outages = find_short_outages(input.plan, input.cluster, input.playbook);
   auto findings = std::move(path.findings);
   findings::append(
       findings,
@@ -368,7 +376,8 @@ int prepare_and_rehearse(const upgrade::Settings& settings, const Options& optio
   const Model model{.plan = input.plan,
                     .playbook = input.playbook,
                     .cluster = input.cluster,
-                    .releases = *releases};
+                    .releases = *releases,
+                    .short_outages = input.short_outages};
   const auto verdict = rehearse_in_sandbox(settings, options, model, Progress::live_view);
   if (!verdict) return report_start_failure(options, input.plan, verdict.error());
 
@@ -403,7 +412,7 @@ base::Result<Verdict> rehearse_hops(const upgrade::Session& session,
   return rehearse_in_sandbox(
       session.settings,
       {},
-      {plan, playbook, cluster, releases},
+      {plan, playbook, cluster, releases, review.preview.steps.short_outages},
       session.settings.verbose && session.settings.output == output::Output::text
           ? Progress::live_view
           : Progress::few_lines);

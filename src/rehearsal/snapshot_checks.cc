@@ -3,8 +3,10 @@
 
 #include "checks/check_table.h"
 #include "checks/version_facts.h"
+#include "cluster/replication.h"
 #include "cluster/snapshot_summary.h"
 #include "findings/not_checked.h"
+#include "playbook/outage.h"
 #include "playbook/preview.h"
 
 #include <fmt/format.h>
@@ -45,7 +47,9 @@ findings::Findings check_snapshot(const plan::Plan& plan,
   if (!found.empty()) return found;
 
   const auto now = monitoring_of(snapshot);
-  const auto preview = playbook::make_preview(plan, playbook, cluster::observe(plan, now));
+  auto view = cluster::observe(plan, now);
+  cluster::allow_short_outages(view, find_short_outages(plan, snapshot, playbook), plan, now);
+  const auto preview = playbook::make_preview(plan, playbook, view);
   platform::Executors none;
   found = checks::run_checks({.occasion = checks::Occasion::before_run,
                               .plan = plan,
@@ -64,6 +68,14 @@ findings::Findings check_snapshot(const plan::Plan& plan,
       fmt::format("Only the snapshot taken at {} was checked.", base::format_time(snapshot.taken)),
       "Run natsctl check before the upgrade."));
   return found;
+}
+
+plan::ShortOutages find_short_outages(const plan::Plan& plan,
+                                      const ClusterSnapshot& snapshot,
+                                      const playbook::Playbook& playbook) {
+  const auto view = cluster::observe(plan, monitoring_of(snapshot));
+  return playbook::find_short_outages(
+      plan, playbook::make_preview(plan, playbook, view).steps, view);
 }
 
 upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,

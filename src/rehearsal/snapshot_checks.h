@@ -14,6 +14,12 @@ findings::Findings check_snapshot(const plan::Plan& plan,
                                   const ClusterSnapshot& snapshot,
                                   const playbook::Playbook& playbook);
 
+// Estimates the outages of the recorded cluster. A snapshot does not say which client libraries are
+// connected, so a live review may find more short ones.
+plan::ShortOutages find_short_outages(const plan::Plan& plan,
+                                      const ClusterSnapshot& snapshot,
+                                      const playbook::Playbook& playbook);
+
 // Returns the upgrade path for the cluster recorded in `snapshot`.
 upgrade::ReleasePath path_of_snapshot(const plan::Plan& plan,
                                       const ClusterSnapshot& snapshot,

@@ -193,6 +193,7 @@ void map_fields(Ending& data, auto&& field) {
   field("impact", data.impact);
   field("faulty_servers", data.faulty_servers);
   field("readers", data.readers);
+  field("longest_outage", data.longest_outage);
   field("rollback_blocked", data.is_rollback_blocked);
   field("rollback_risks", data.rollback_risks);
   field("canary", data.canary);

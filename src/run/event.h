@@ -275,6 +275,8 @@ struct Ending {
   std::vector<std::string> faulty_servers =
       {};  // that are unavailable, or have crashed with the change
   ConsumerReport readers = {};
+  base::milliseconds
+      longest_outage{};  // of R1 and R2 streams and consumers; see cluster::FlowWatch
   bool is_rollback_blocked = false;
   std::vector<std::string> rollback_risks = {};  // risks that must be accepted to roll back
   std::vector<std::string> canary = {};          // the result of canary analysis, one line each

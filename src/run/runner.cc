@@ -575,6 +575,8 @@ Result<Outcome> Runner::end(Outcome outcome) {
                          .instances_back = applications.instances_back};
   ending.canary = run_.summarize_canary(outcome);
   ending.readers = report_consumers(run_.context);
+  ending.longest_outage =
+      std::chrono::ceil<base::milliseconds>(run_.context.flows->longest_outage());
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
 
   const auto before = state().before.find(cluster::kWholeCluster);

@@ -9,6 +9,7 @@
 #include "base/wait.h"
 #include "cluster/data_loss.h"
 #include "cluster/diagnosis.h"
+#include "cluster/restart_risks.h"
 #include "net/dialer.h"
 #include "platform/fact_cache.h"
 #include "platform/last_output.h"
@@ -263,6 +264,14 @@ std::function<std::string()> StepRunner::exit_of_started_server(const playbook::
   };
 }
 
+// The estimate does not hold if the temporary node has failed to give access for draining.
+bool StepRunner::expects_short_outage(const std::string& node) const {
+  const auto& steps = recorder_.state().steps;
+  return steps.short_outages.contains(node) &&
+         (context_.poller.system() != nullptr ||
+          std::ranges::none_of(steps.list, playbook::is_access_only));
+}
+
 Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
                                       const std::stop_token& stop,
                                       const std::function<std::string()>& find_failure) {
@@ -270,6 +279,7 @@ Result<void> StepRunner::wait_at_gate(const playbook::Step& step,
   const auto& state = recorder_.state();
   auto plan = context_.plan;
   plan.policy.accept.add_all(risks_of_split(state));
+  if (expects_short_outage(step.node)) plan.policy.accept.add(cluster::kStreamOffline.id);
 
   lag_ = {};
   gates::RecoveryWatch recovery;

@@ -120,6 +120,7 @@ class StepRunner {
                                   const std::stop_token& stop,
                                   const std::function<std::string()>& find_failure = nullptr);
   base::Result<void> wait_at_own_gate(const playbook::Step& step, const std::stop_token& stop);
+  bool expects_short_outage(const std::string& node) const;
   bool continues_through_split(plan::Plan& plan);
   base::Result<void> wait_until_safe_to_stop(const playbook::Step& step,
                                              const std::stop_token& stop);

@@ -21,7 +21,9 @@
 #include "output/overview.h"
 #include "plan/temp_node.h"
 #include "platform/fact_cache.h"
+#include "platform/for_each_node_parallel.h"
 #include "playbook/large_clusters.h"
+#include "playbook/outage.h"
 #include "playbook/render.h"
 #include "playbook/repair.h"
 #include "playbook/table.h"
@@ -37,6 +39,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <mutex>
 #include <set>
 
 #include <fmt/format.h>
@@ -257,8 +260,9 @@ void mark_up_to_date_pods(const Session& session, plan::ClusterView& view) {
 }
 
 // Returns the streams and consumers that fit into the scaling budget, or nullopt if all do.
-std::optional<std::vector<std::string>> select_within_budget(const Review& review) {
-  cluster::ReplicationContext context;
+std::optional<std::vector<std::string>> select_within_budget(const Review& review,
+                                                             const plan::ShortOutages& outages) {
+  cluster::ReplicationContext context{.short_outages = outages};
   if (review.predecessor) {
     for (const auto& [key, original] : review.predecessor->scaled)
       context.scaled.insert(key);
@@ -268,12 +272,47 @@ std::optional<std::vector<std::string>> select_within_budget(const Review& revie
   return cluster::total_of(candidates).names;
 }
 
-// Compiles the steps, gets the releases that they need, and checks both.
+// Returns the members whose R1 and R2 streams need no additional replicas.
+plan::ShortOutages find_short_outages(const Review& review,
+                                      const Session& session,
+                                      const playbook::Playbook& playbook,
+                                      const plan::ClusterView& view) {
+  if (session.is_for_runbook) return {};
+  const auto& plan = review.plan;
+  const auto steps = playbook::make_preview(plan, playbook, view).steps;
+  auto outages = playbook::find_short_outages(plan, steps, view);
+  if (outages.empty()) return outages;
+
+  std::vector<const plan::Node*> nodes;
+  for (const auto& [name, outage] : outages)
+    nodes.push_back(plan.find(name));
+  const auto configs = config::read_server_configs(nodes, playbook::file_source_of(steps));
+  std::mutex mutex;
+  platform::for_each_node_parallel(nodes, [&](const plan::Node& node) {
+    const auto& config = configs.at(node.name);
+    const auto host = session.executors.at(node.name)->facts();
+    if (config && host && !checks::restarts_without_store(node, review.now, *config, *host)) return;
+    const std::lock_guard lock(mutex);
+    outages.erase(node.name);
+  });
+  return outages;
+}
+
+// Selects the streams to scale, compiles the steps, gets the releases that they need, and checks all
+// of that.
 void check_steps(Review& review,
                  const Session& session,
                  const playbook::Playbook& playbook,
-                 const plan::ClusterView& view) {
+                 plan::ClusterView view) {
   using release::ReleaseFor;
+  auto outages = find_short_outages(review, session, playbook, view);
+  const auto within_budget = select_within_budget(review, outages);
+  // The checks cannot see how much of the budget an unfinished run has used.
+  auto& keep_online = review.plan.policy.jetstream.keep_online;
+  if (within_budget && review.predecessor && !review.predecessor->scaled.empty())
+    keep_online = within_budget;
+  cluster::allow_short_outages(view, std::move(outages), review.plan, review.now);
+
   review.preview = playbook::make_preview(review.plan, playbook, view);
   const auto& steps = review.preview.steps;
   const auto who =
@@ -283,6 +322,10 @@ void check_steps(Review& review,
   findings::append(review.findings,
                    checks::check_before_run(
                        review.plan, steps, review.now, {session.executors, *session.poller}));
+
+  keep_online = session.plan.policy.jetstream.keep_online;
+  review.kept_online =
+      within_budget ? std::optional(review.subjects_of(checks::kStreamCopied)) : std::nullopt;
 }
 
 // The temporary node is best effort (I29). If an error goes away without the node, the node is
@@ -415,11 +458,6 @@ Review review_cluster(const Session& session,
                 .paused_run = succession.left_paused};
 
   const auto& plan = review.plan;
-  const auto within_budget = select_within_budget(review);
-  // The checks cannot see how much of the budget an unfinished run has used.
-  if (within_budget && review.predecessor && !review.predecessor->scaled.empty())
-    review.plan.policy.jetstream.keep_online = within_budget;
-
   auto view = cluster::observe(plan, review.now);
   if (review.predecessor) view.left_over = left_over_of(*review.predecessor, playbook, view);
   if (review.predecessor || session.source.only_outdated || playbook::maintains(playbook))
@@ -435,8 +473,6 @@ Review review_cluster(const Session& session,
 
   check_steps(review, session, playbook, view);
   omit_temp_node_that_cannot_run(review, session, playbook, view);
-  review.plan.policy.jetstream.keep_online = session.plan.policy.jetstream.keep_online;
-  if (within_budget) review.kept_online = review.subjects_of(checks::kStreamCopied);
   add_findings_of_path(review);
 
   // If another run is active, it may have caused these findings, and their remedies would disrupt

@@ -154,6 +154,7 @@ int show_runbook(const Settings& settings, const PlanSource& source) {
   const auto playbook = load_playbook(opened->plan);
   if (!playbook) return run::kUsageError;
 
+  opened->is_for_runbook = true;
   const auto review = review_cluster(*opened, *playbook);
   auto session = opened->with(review.plan);
   if (!session.complete_releases()) return run::kRefused;

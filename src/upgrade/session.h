@@ -36,6 +36,7 @@ class Session {
   std::shared_ptr<cluster::Poller> poller;              // polls all nodes
   PlanSource source;                    // command-line options; empty for an existing run
   bool has_plan_file = true;            // false for a discovered plan that was not saved
+  bool is_for_runbook = false;          // an operator performs the steps, at an unknown pace
   std::vector<std::string> found_down;  // servers that were down during discovery
   std::set<std::string> cured;  // servers that the command has restarted in runs of their own
 

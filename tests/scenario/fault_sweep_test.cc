@@ -23,7 +23,8 @@ struct Job {
 };
 
 const Job kUpgrade{
-    "cluster A,B,C jetstream\nstream ORDERS on=A,B,C\nstream SINGLE on=B\nclient orders on=B",
+    "cluster A,B,C jetstream\nstream ORDERS on=A,B,C\nstream SINGLE on=B\nstream LOGS on=C\n"
+    "client orders on=B\npolicy 'jetstream: { keep_online: [SINGLE] }'",
     "natsctl upgrade plan.yaml --yes",
     "expect A,B,C runs 2.14.5\nexpect peers A,B,C",
     "expect A,B,C started 2.14.5\nexpect stream SINGLE on=B",

@@ -8,7 +8,8 @@
 
 namespace {
 
-// A cluster in which each account T<n> has the R1 stream S<n>.
+// A cluster in which each account T<n> has the R1 stream S<n>. A client that may not fail over
+// makes their outage long enough for scaling.
 struct Tenants : simulation::Scenario {
   explicit Tenants(int count, const std::string& options = {}) {
     std::string accounts;
@@ -18,6 +19,7 @@ struct Tenants : simulation::Scenario {
           fmt::format("T{0} {{ jetstream: enabled, users: [{{user: t{0}, password: pw}}] }}\\n", i);
       streams += fmt::format("stream S{0} on={1} account=T{0}\n", i, "ABC"[i % 3]);
     }
+    streams += "client meter on=A lang=unknown user=t0 password=pw\n";
     play(fmt::format("write common.conf 'accounts {{ {} }}'\ncluster A,B,C jetstream {}\n{}",
                      accounts,
                      options,

@@ -486,7 +486,7 @@ BatchMover::BatchMover(const Context& context, ServerMode mode)
       total_clients_(cluster::total_clients(context.poller.cached())),
       deadline_(context.clock.now() +
                 playbook::move_budget(context.plan.policy.drain.duration, total_clients_)),
-      size_(mode == ServerMode::lame_duck ? kFirstBatchInLameDuckMode : 1) {
+      size_(mode == ServerMode::lame_duck ? playbook::kFirstBatchInLameDuckMode : 1) {
   if (!playbook::has_many_clients(total_clients_)) return;
   rate_mover_.emplace(context);
   size_ = std::max(size_, clients::ReconnectWindow::min_batch_size(total_clients_));

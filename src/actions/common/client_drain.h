@@ -48,10 +48,6 @@ base::Result<void> disconnect(const Context& context,
 // of the clients, each further one is eight times as large, and RateMover spreads it over time.
 class BatchMover {
  public:
-  // In lame duck mode, every batch waits for the clients' reconnect backoff of 2 s, so starting with
-  // a single client would use up the server's grace period.
-  static constexpr int kFirstBatchInLameDuckMode = 8;
-
   explicit BatchMover(const Context& context, ServerMode mode = ServerMode::normal);
 
   // Returns when playbook::move_budget() is used up. A move by rate stops at that time.

@@ -297,6 +297,7 @@ class Reload final : public Operation {
          .replaced = collect_distinct_texts(
              review, [](const ConfigChange& change) { return change.replaced; }),
          .kept_online = review.subjects_of(checks::kStreamCopied),
+         .offline = review.subjects_of(checks::kShortOutage),
          .predecessor = review.predecessor},
         session.settings.terminal());
   }

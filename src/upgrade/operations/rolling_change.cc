@@ -88,6 +88,7 @@ class RollingChange final : public Operation {
                                      .omitted_hops = review.path.omissions,
                                      .pauses = review.path.pauses,
                                      .kept_online = review.subjects_of(checks::kStreamCopied),
+                                     .offline = review.subjects_of(checks::kShortOutage),
                                      .host_changes = on_hosts,
                                      .predecessor = review.predecessor};
     const int width = settings.terminal().width;

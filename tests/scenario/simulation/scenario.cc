@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/text.h"
 #include "base/user_name.h"
+#include "checks/jetstream_checks.h"
 #include "cli/command_line.h"
 #include "cluster/restart_risks.h"
 #include "nats/version.h"
@@ -245,8 +246,11 @@ void Scenario::check_quorum_without(const Host& host) {
                                                                           : cluster::kStreamOffline;
     // A stream that an application creates during a run does not stop that run.
     const bool is_new = world().clock.wall() - *base::parse_time(stream.created) < 24h;
+    const bool is_announced = &risk == &cluster::kStreamOffline && stream.replicas < 3 &&
+                              holds({"journal", checks::kShortOutage.id});
     if (stream.replicas < 3 &&
-        (is_new || accepted_.covers(risk.id, world().account_of(stream.name) + "/" + stream.name)))
+        (is_new || is_announced ||
+         accepted_.covers(risk.id, world().account_of(stream.name) + "/" + stream.name)))
       continue;
     require_quorum(stream.name, stream.copies, [&](const Host& peer) {
       return world().last_sequence(stream, peer) == stream.last ||
