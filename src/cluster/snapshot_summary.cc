@@ -68,7 +68,7 @@ base::nanoseconds restart_time(const plan::Node& node) {
 std::optional<base::nanoseconds> downtime(const plan::Node& node) {
   using namespace std::chrono_literals;
   const auto traits = platform::traits_of(node.executor);
-  if (traits.has_ephemeral_address || !node.executor.start.empty()) return std::nullopt;
+  if (traits.has_ephemeral_address || traits.has_custom_start) return std::nullopt;
   return traits.uses_images ? 2s : 0s;
 }
 

@@ -37,6 +37,8 @@ struct Traits {
   // True if the server is started by a service manager, container runtime or custom command, any of
   // which may create or mount directories at startup.
   bool is_supervised = false;
+  // True if the server is started by the operator's own command.
+  bool has_custom_start = false;
   // True if the server is started with the plan's `config` and `args`; false if it keeps its
   // existing command line.
   bool takes_plan_arguments = false;

@@ -19,7 +19,7 @@ struct Tenants : simulation::Scenario {
           fmt::format("T{0} {{ jetstream: enabled, users: [{{user: t{0}, password: pw}}] }}\\n", i);
       streams += fmt::format("stream S{0} on={1} account=T{0}\n", i, "ABC"[i % 3]);
     }
-    streams += "client meter on=A lang=unknown user=t0 password=pw\n";
+    streams += "client meter on=A lang=unknown account=T0 user=t0 password=pw\n";
     play(fmt::format("write common.conf 'accounts {{ {} }}'\ncluster A,B,C jetstream {}\n{}",
                      accounts,
                      options,

@@ -21,6 +21,7 @@ Traits host_traits(const plan::ExecutorSpec& spec) {
   return {.is_behind_ssh = spec.is_remote(),
           .has_foreign_paths = spec.is_remote() || spec.sudo,
           .is_supervised = !spec.service.empty() || !spec.start.empty(),
+          .has_custom_start = !spec.start.empty(),
           .takes_plan_arguments = spec.start.empty() && spec.service.empty()};
 }
 

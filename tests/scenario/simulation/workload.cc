@@ -124,6 +124,7 @@ void Scenario::add_client(const Words& words) {
   if (base::contains(words, "numbered"))
     client.connection.name += std::to_string(world().clients.size());
   if (const auto subject = option(words, "sub"); !subject.empty()) client.subjects = {subject};
+  client.connection.account = option(words, "account");
   client.password = option(words, "password");
   if (base::contains(words, "busy")) client.connection.out_msgs = 1000;
   client.reconnects = !base::contains(words, "never-reconnects");

@@ -64,6 +64,6 @@ TEST_SUITE("actions: verify") {
     upgraded.make_healthy(false);
     const auto verified = upgraded.verify([] {});
     REQUIRE_FALSE(verified);
-    CHECK(verified.error().what.find("B: healthz") != std::string::npos);
+    CHECK(verified.error().what.starts_with("B is starting"));
   }
 }

@@ -59,6 +59,26 @@ struct Flowing {
 }  // namespace
 
 TEST_SUITE("cluster: flow watch") {
+  TEST_CASE_FIXTURE(Flowing, "a restart is an outage only if a stream depends on the server") {
+    const auto restart_a = [&] {
+      servers.change("A", [](auto& server) { server.healthy = false; });
+      pass(3);
+      servers.change("A", [](auto& server) {
+        server.restart("2.10.29");
+        server.healthy = true;
+      });
+      pass(1);
+    };
+    restart_a();
+    CHECK(watch.longest_outage() == 0s);
+
+    stream().replicas = 1;
+    stream().copies = {"A"};
+    pass(2);
+    restart_a();
+    CHECK(watch.longest_outage() == 4s);
+  }
+
   TEST_CASE_FIXTURE(
       Flowing, "a consumer stall that begins with a step is reported once, as is its recovery") {
     step("A/step-down");
