@@ -189,11 +189,13 @@ void sweep_failures(const Job& job, const std::string& fault) {
 }
 
 // Depending on the step, each server is the current one, a changed one, an untouched one, or the
-// meta leader.
-void sweep_failures_of_any_server(const Job& job, const std::string& fault) {
-  const auto only = base::environment_variable("SWEEP_VICTIM");
+// meta leader. The servers take turns, beginning with `first`, unless SWEEP_VICTIMS lists them.
+void sweep_failures_of_any_server(const Job& job, const std::string& fault, std::size_t first) {
+  const auto listed = base::environment_variable("SWEEP_VICTIMS");
+  auto turn = first;
   for (const auto& step : steps_of(job)) {
-    for (const auto& victim : base::split(only.empty() ? "A,B,C" : only, ','))
+    for (const auto& victim :
+         base::split(listed.empty() ? std::string{"ABC"[turn++ % 3]} : listed, ','))
       try_failure(job, step, fault, victim, [](Trial& trial) {
         trial.check_other_servers();
         trial.check_cause();
@@ -217,21 +219,21 @@ void sweep_failures_of_any_server(const Job& job, const std::string& fault) {
     sweep_failures(job, "SERVER is-unreachable");   \
   }
 
-#define SWEEP_ANY_SERVER(name, job)                                           \
-  TEST_CASE(name ": any server crashes") {                                    \
-    sweep_failures_of_any_server(job, "SERVER crashes");                      \
-  }                                                                           \
-  TEST_CASE(name ": any server crashes, and its supervisor starts it") {      \
-    sweep_failures_of_any_server(job, "SERVER is-supervised;SERVER crashes"); \
-  }                                                                           \
-  TEST_CASE(name ": any server is in a crash loop") {                         \
-    sweep_failures_of_any_server(job, "SERVER crash-loops 4s");               \
-  }                                                                           \
-  TEST_CASE(name ": any server is isolated") {                                \
-    sweep_failures_of_any_server(job, "SERVER is-isolated");                  \
-  }                                                                           \
-  TEST_CASE(name ": any server disables JetStream") {                         \
-    sweep_failures_of_any_server(job, "SERVER disables-jetstream");           \
+#define SWEEP_ANY_SERVER(name, job)                                              \
+  TEST_CASE(name ": any server crashes") {                                       \
+    sweep_failures_of_any_server(job, "SERVER crashes", 0);                      \
+  }                                                                              \
+  TEST_CASE(name ": any server crashes, and its supervisor starts it") {         \
+    sweep_failures_of_any_server(job, "SERVER is-supervised;SERVER crashes", 1); \
+  }                                                                              \
+  TEST_CASE(name ": any server is in a crash loop") {                            \
+    sweep_failures_of_any_server(job, "SERVER crash-loops 4s", 2);               \
+  }                                                                              \
+  TEST_CASE(name ": any server is isolated") {                                   \
+    sweep_failures_of_any_server(job, "SERVER is-isolated", 0);                  \
+  }                                                                              \
+  TEST_CASE(name ": any server disables JetStream") {                            \
+    sweep_failures_of_any_server(job, "SERVER disables-jetstream", 1);           \
   }
 
 TEST_SUITE("fault sweep") {

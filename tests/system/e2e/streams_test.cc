@@ -43,7 +43,8 @@ e2e::TestbedOptions three_servers(const std::string& from, const std::string& to
   return options;
 }
 
-// Three servers with streams in an account for which the plan has no credentials.
+// Three servers with streams in an account for which the plan has no credentials. The plan scales
+// every stream, however short its outage would be.
 struct Shop {
   // `settings`: further ones in the JetStream block of the servers.
   Shop(const std::string& from, const std::string& to, const std::string& settings = "")
@@ -53,7 +54,7 @@ struct Shop {
       testbed.file(node + ".conf", config.insert(config.find("store_dir"), settings));
     }
     testbed.change_plan("use: always", "use: auto");
-    testbed.change_plan("policy: {", "policy: { jetstream: { },");
+    testbed.change_plan("policy: {", "policy: { jetstream: { keep_online: all },");
     testbed.accept({"skip-releases", "no-rollback", "duplicate-messages"});
     testbed.up();
     for (const auto* node : {"A", "B", "D"})
@@ -318,6 +319,21 @@ TEST_SUITE("e2e: streams") {
     CHECK(shop.replicas("FILE.READER") == 1);
     for (const auto* consumer : {"FILE.READER", "MEMORY.READER"})
       CHECK(shop.info(consumer)["ack_floor"]["stream_seq"].integer() == 10);
+  }
+
+  TEST_CASE("by default, only a memory stream is scaled, and the others have a short outage") {
+    Shop shop("2.10", "newest");
+    shop.testbed.change_plan("keep_online: all", "");
+    shop.add_stream("FILE", 1);
+    shop.add_stream("PAIR", 2);
+    shop.add_stream("MEMORY", 1, kInMemory);
+    shop.check_online({"FILE", "PAIR", "MEMORY"}, [&] {
+      const auto result = shop.expect(0, shop.upgrade());
+      CAPTURE(result.text);
+      CHECK(result.has("SHOP/MEMORY is scaled to R3"));
+      CHECK(result.has("SHOP/FILE, SHOP/PAIR for about"));
+      CHECK(result.has("R1 and R2 streams were offline for up to"));
+    });
   }
 
   TEST_CASE("a scaled-up mirror keeps receiving, and a stream with a source is not scaled up") {
