@@ -2,7 +2,7 @@
 
 // Injects each fault at each step of each operation. Besides the invariants of every scenario, it asserts that
 // each command that natsctl suggests works once the fault is gone. A failure prints its scenario.
-// SWEEP_STEP=A/restart-node selects one step, and SWEEP_VICTIM=B one server.
+// SWEEP_STEP=A/restart-node selects one step, and SWEEP_VICTIMS=B one server.
 #include "base/environment.h"
 #include "base/text.h"
 #include "tests/scenario/simulation/scenario.h"

@@ -129,9 +129,13 @@ TEST_SUITE("e2e: impact") {
     client.make_stream("ORDERS", 3);
     client.make_stream("KV", 1, R"({"allow_direct":true})");
     REQUIRE(client.publish("KV.key"));
-    CHECK_FALSE(testbed.natsctl({"check", testbed.plan()}).has("--accept stale-reads"));
+    const auto offers_stale_reads = [&] {
+      return testbed.natsctl({"check", testbed.plan(), "--keep-online=KV"})
+          .has("--accept stale-reads");
+    };
+    CHECK_FALSE(offers_stale_reads());
     support::eventually("a direct get", [&] { return request("DIRECT.GET.KV.KV.key", ""); });
-    CHECK(testbed.natsctl({"check", testbed.plan()}).has("--accept stale-reads"));
+    CHECK(offers_stale_reads());
     client.api("STREAM.DELETE.KV");
 
     const std::jthread application([&](const std::stop_token& stop) {

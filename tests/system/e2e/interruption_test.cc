@@ -227,10 +227,11 @@ TEST_CASE("a single server is restarted only if the plan accepts the brief downt
   const auto checked = testbed.natsctl({"check", testbed.plan()});
   CAPTURE(checked.text);
   CHECK(checked.exit_code == 3);
-  CHECK(support::problem_ids(checked.text) == support::Ids{"single-server", "stream-offline"});
+  CHECK(support::problem_ids(checked.text) == support::Ids{"single-server"});
+  CHECK(checked.has("offline  $G/ORDERS for about"));
   CHECK(testbed.natsctl({"upgrade", "--yes", testbed.plan()}).exit_code == 3);
 
-  testbed.accept({"single-server", "stream-offline:ORDERS"});
+  testbed.accept({"single-server"});
   const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
   CAPTURE(result.text);
   CHECK(result.exit_code == 0);

@@ -132,12 +132,12 @@ TEST_SUITE("e2e: jetstream") {
     fill(client);
     cluster.testbed->change_plan(
         "policy: {", "policy: { jetstream: { keep_online: [], rebalance_leaders: true },");
-    const auto refused = cluster.upgrade();  // streams with one replica are not accepted yet
+    const auto refused = cluster.upgrade();  // the loss of CACHE is not accepted yet
     CHECK_MESSAGE(refused.exit_code == 3, refused.text);
-    CHECK(support::finds(refused.text, "stream-offline", "$G/SINGLE"));
+    CHECK(support::finds(refused.text, "short-outage", "$G/SINGLE"));
     CHECK(support::finds(refused.text, "stream-lost", "$G/CACHE"));
     // This test creates no mirror, and publishes without headers.
-    cluster.testbed->accept({"stream-offline:SINGLE",
+    cluster.testbed->accept({"stream-offline:SINGLE",  // once the applications are connected
                              "stream-lost:CACHE",
                              "skip-releases",
                              "no-rollback",
