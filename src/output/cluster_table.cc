@@ -61,6 +61,7 @@ std::string routes_of(const cluster::Sample& sample, const cluster::Snapshot& sn
   return names.empty() ? "none" : base::join({names.begin(), names.end()}, ", ");
 }
 
+// NOLINTNEXTLINE(readability-function-size): the last two parameters are optional
 Table cluster_table(const std::vector<std::string>& nodes,
                     const cluster::Snapshot& snapshot,
                     const Notes& notes,

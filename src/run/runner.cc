@@ -78,6 +78,30 @@ Outcome unless_replicas_conflict(const Execution& run, Outcome outcome) {
       .unless_accepted(passed.error().risks);
 }
 
+// Returns the state of the streams for the summary; empty without JetStream.
+cluster::Baseline read_final_streams(const Execution& run, Reason reason) {
+  const auto& state = run.state();
+  const auto before = state.before.find(cluster::kWholeCluster);
+  if (before == state.before.end() || !before->second.jetstream) return {};
+
+  auto& poller = run.context.poller;
+  cluster::Baseline result;
+  auto& last = result[cluster::kWholeCluster].jetstream;
+  last =
+      cluster::make_later_baseline(poller.cached(), *before->second.jetstream, state.at_last_stop);
+  if (reason != Reason::succeeded && !is_rolled_back(reason)) return result;
+
+  // Compare inconclusive streams again, because an in-flight message may explain the difference.
+  const auto is_in_doubt = [&](const std::string& key) {
+    return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
+  };
+  const auto again =
+      cluster::compare_streams(poller, {&state.accepted, &state.before}, {}, is_in_doubt);
+  for (auto& [key, stream] : last->streams)
+    stream.is_in_doubt = again.unknown.contains(key) || again.damages.contains(key);
+  return result;
+}
+
 // The summary must not suggest a rollback that would be refused. The full checks are slow, so they
 // run only after a failure.
 void preview_rollback(const Execution& run,
@@ -579,23 +603,7 @@ Result<Outcome> Runner::end(Outcome outcome) {
       std::chrono::ceil<base::milliseconds>(run_.context.flows->longest_outage());
   if (run_.options.traffic) ending.traffic = run_.options.traffic();
 
-  const auto before = state().before.find(cluster::kWholeCluster);
-  if (before != state().before.end() && before->second.jetstream) {
-    auto& poller = run_.context.poller;
-    auto& last = ending.jetstream[cluster::kWholeCluster].jetstream;
-    last = cluster::make_later_baseline(
-        poller.cached(), *before->second.jetstream, state().at_last_stop);
-    const auto is_in_doubt = [&](const std::string& key) {
-      return last->streams.contains(key) && last->streams.at(key).is_in_doubt;
-    };
-    // Compare inconclusive streams again, because an in-flight message may explain the difference.
-    if (outcome.reason == Reason::succeeded || is_rolled_back(outcome.reason)) {
-      const auto again =
-          cluster::compare_streams(poller, {&state().accepted, &state().before}, {}, is_in_doubt);
-      for (auto& [key, stream] : last->streams)
-        stream.is_in_doubt = again.unknown.contains(key) || again.damages.contains(key);
-    }
-  }
+  ending.jetstream = read_final_streams(run_, outcome.reason);
 
   // Release the leases first: after the final event no process would release them.
   const bool had_record = state().is_recorded;

@@ -462,7 +462,7 @@ Result<void> KubernetesExecutor::signal(Signal signal, const base::ProcessId& ex
 }
 
 Error KubernetesExecutor::start_error(const Pod& pod) {
-  const auto lines = pod.exited ? last_output(kMaxPodErrorLines) : std::string();
+  auto lines = pod.exited ? last_output(kMaxPodErrorLines) : std::string();
   const auto exit = find_pod_exit(pod, container_, {}, [&](Kubectl::Instance) { return lines; });
   return {ErrorCode::io,
           fmt::format("{}: Pod {} failed to start{}: {}{}",

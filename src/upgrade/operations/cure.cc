@@ -121,8 +121,9 @@ std::optional<Review> review_cure(const Session& session, const playbook::Playbo
     if (!cluster::diagnose(now, node.name).is_healthy()) unhealthy.push_back(&node);
   }
   // Start stopped servers first, so that they can take the clients of the others.
-  std::ranges::stable_partition(unhealthy,
-                                [&](const auto* node) { return !now.nodes.at(node->name).varz; });
+  std::stable_partition(unhealthy.begin(), unhealthy.end(), [&](const auto* node) {
+    return !now.nodes.at(node->name).varz;
+  });
 
   platform::invalidate_cached_facts();
   const platform::FactCacheScope look;
