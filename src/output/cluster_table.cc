@@ -108,12 +108,20 @@ std::string diagnoses_text(const std::vector<std::string>& nodes,
     all.push_back(cluster::diagnose(snapshot, node, inspections));
   const bool has_outage = std::ranges::any_of(all, &cluster::Diagnosis::is_unavailable);
 
+  const bool uses_jetstream = std::ranges::any_of(
+      snapshot.nodes, [](const auto& node) { return cluster::has_jetstream(node.second); });
+
   std::string text;
   for (const auto& diagnosis : all) {
     if (diagnosis.is_healthy() || (has_outage && !diagnosis.is_at_fault())) continue;
     text += wrap(describe(diagnosis), width);
     for (const auto& symptom : cluster::find_symptoms(snapshot, diagnosis))
       text += wrap(symptom, width, kSymptomIndent);
+    // No other server reports these streams.
+    if (uses_jetstream && diagnosis.is_out_of_service())
+      text += wrap("Any R1 streams on " + diagnosis.node + " are offline too, and are not listed.",
+                   width,
+                   kSymptomIndent);
   }
   return text;
 }
