@@ -225,6 +225,11 @@ class GateWaiter::Wait {
     has_unavailable_peer_ = !request_.step.node.empty() && !result_.faults.empty();
     // The gate that follows a restart ignores these servers, so they explain none of its results.
     if (request_.step.type().restarts_member() && !checks_quorum(gate_)) result_.faults.clear();
+    // If the reloaded server has disabled JetStream, its failing health checks are only symptoms.
+    if (request_.step.type().effect != playbook::Effect::reloads_config) return;
+    if (auto own = cluster::diagnose(now_, request_.step.node);
+        own.health == cluster::Health::jetstream_disabled)
+      result_.faults.push_back(std::move(own));
   }
 
   void observe_recovery() {
