@@ -327,6 +327,7 @@ Result<void> stop_permanently(Context& context, const plan::Node& node) {
   node_context.wait_until_safe_to_stop = [&]() -> Result<void> {
     TRY(move_all_streams(context));
     TRY(context.wait_until_safe_to_stop());
+    TRY(context.expect_exit(node.name));
     return platform::retire_unit(node);
   };
   TRY(stop_by_lame_duck_mode(node_context, node, *server));
@@ -372,6 +373,7 @@ Result<void> reinstate(Context& context) {
   auto node_context = context_for(context, part);
   if (const auto server = TRY(facts_of(node_context, *node)).running) {
     if (!is_in_lame_duck_mode(*server, *node)) return platform::reinstate_unit(*node);
+    TRY(context.expect_exit(node->name));
     TRY(stop_with_escalation(node_context, *node, server->id));
   }
   if (TRY(wait_for_meta_group(context, node->name)) && !find_stopped_peer(context, node->name)) {

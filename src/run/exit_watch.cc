@@ -5,6 +5,7 @@
 #include "base/wait.h"
 #include "platform/fact_cache.h"
 #include "platform/for_each_node_parallel.h"
+#include "platform/platform.h"
 #include "playbook/reload.h"
 
 #include <algorithm>
@@ -34,6 +35,20 @@ bool is_known(const base::ProcessId& process) {
   return process != base::ProcessId();
 }
 
+// Returns the members, and any server that the run replaces. A Pod is left out, because its owner
+// removes it at any time.
+std::vector<const plan::Node*> watched_nodes(const RunnerContext& context) {
+  std::vector<const plan::Node*> nodes;
+  for (const auto& node : context.plan.nodes)
+    nodes.push_back(&node);
+  for (const auto& node : context.plan.excluded_nodes) {
+    if (context.executors.contains(node.name) &&
+        !platform::traits_of(node.executor).starts_from_template)
+      nodes.push_back(&node);
+  }
+  return nodes;
+}
+
 // Returns whether the process had the version or config that the run rolls out.
 bool has_change(const RunState& state, const std::string& node, const ServerProcess& server) {
   if (!keeps_release(state.steps)) return server.version == state.release;
@@ -61,7 +76,8 @@ Result<void> ExitWatch::update(const cluster::Snapshot& now, Silent asked) {
   const auto& state = recorder_.state();
   Result<void> recorded;
   std::vector<const plan::Node*> unwatched;
-  for (const auto& node : context_.plan.nodes) {
+  for (const auto* watched : watched_nodes(context_)) {
+    const auto& node = *watched;
     const auto* sample = now.find(node.name);
     if (sample == nullptr || node.name == stopping_) continue;
     if (const auto known = state.servers.find(node.name); known != state.servers.end()) {
@@ -71,7 +87,9 @@ Result<void> ExitWatch::update(const cluster::Snapshot& now, Silent asked) {
       const auto exit =
           is_known(server.process) ? find_exit(node.name, server.process) : platform::ServerExit();
       if (!base::check_canceled()) break;  // the next process asks again
-      recorded = record_exit(node.name, {server, exit, has_change(state, node.name, server)});
+      const bool was_changed =
+          context_.plan.is_member(node.name) && has_change(state, node.name, server);
+      recorded = record_exit(node.name, {server, exit, was_changed});
       if (!recorded) break;
     }
     if (sample->varz) unwatched.push_back(&node);
@@ -152,7 +170,7 @@ Result<std::vector<cluster::Diagnosis>> ExitWatch::diagnose(const cluster::Snaps
 }
 
 Result<void> ExitWatch::expect_exit(const std::string& node) {
-  if (!context_.plan.is_member(node)) return {};
+  if (!base::contains(watched_nodes(context_), context_.plan.find(node))) return {};
   stopping_ = node;
   if (!recorder_.state().servers.contains(node)) return {};
   return recorder_.record({.node = node, .data = ExitExpected{}});
