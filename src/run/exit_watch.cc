@@ -177,10 +177,15 @@ Result<void> ExitWatch::expect_exit(const std::string& node) {
 }
 
 // A cached sample could be that of the stopped process.
-Result<void> ExitWatch::end_step() {
+Result<void> ExitWatch::end_step(const std::optional<base::ProcessId>& started) {
   const auto node = std::exchange(stopping_, {});
   if (node.empty()) return {};
-  return update(context_.poller.fetch(cluster::Freshness::health(node)));
+  const auto now = context_.poller.fetch(cluster::Freshness::health(node));
+  if (const auto* sample = now.find(node); started && sample != nullptr && sample->varz) {
+    const ServerProcess server{sample->varz->server_id, sample->varz->version, *started};
+    TRY(recorder_.record({.data = ServersObserved{{{node, server}}}}));
+  }
+  return update(now);
 }
 
 Result<platform::ServerExit> ExitWatch::record_exit_of_started(const std::string& node,

@@ -6,6 +6,7 @@
 #include "run/runner_context.h"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,7 +42,8 @@ class ExitWatch {
 
   // Must be called before natsctl stops a server, and end_step() once that step has ended.
   base::Result<void> expect_exit(const std::string& node);
-  base::Result<void> end_step();
+  // `started` is the process that the step has started and verified, if any.
+  base::Result<void> end_step(const std::optional<base::ProcessId>& started);
 
   // Journals the exit of a process that the current step has started, and returns its record. An
   // empty `process` stands for a start that has failed.

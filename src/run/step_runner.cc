@@ -560,7 +560,7 @@ Result<void> StepRunner::execute(const playbook::Step& step, const std::stop_tok
   // If the step's commands were canceled, its result is unreliable. Report the cancellation
   // instead.
   if (const auto running = base::check_canceled(); !running) done = running;
-  TRY(exits_.end_step());
+  TRY(exits_.end_step(done && step.type().restarts_member() ? attempt_.started : std::nullopt));
   if (!done) {
     // Record the last poll: the error has only the main cause, and progress events are
     // rate-limited.
