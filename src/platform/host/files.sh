@@ -108,7 +108,7 @@ change_files() {
 # FILE [BYTES]: replaces a Compose file with stdin, which is in base64. Without BYTES, only checks that this is possible.
 replace_project_file() {
   choose_writer 65534:65534::0 "$1" "$1"
-  file=$(as_writer inspect "$1" readlink -e </dev/null) || fail "permission denied"
+  file=$(as_writer inspect "$1" readlink -e </dev/null) && as_writer inspect "$file" test -w </dev/null || fail "permission denied"
   describe_writer
   as_writer config "$([ -n "$2" ] && echo replace || echo try)" rename "$file" - '' "$2"
   case $? in 0) ;; 5) fail "permission denied" ;; *) exit 1 ;; esac

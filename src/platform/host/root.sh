@@ -40,10 +40,10 @@ find_writers() {
     case $entry in
       l*) [ -z "$exposed" ] || found=' everybody' ;; # anybody may have moved the symlink there
       d????????[tT]*) ;;
-      [!d-]* | ????????w*) found=' everybody' ;;
+      [!ds-]* | ????????w*) found=' everybody' ;;
       ?????w*) found="$found group:${ids#*:}" ;;
     esac
-    case $exposed$entry in -*) editors=$found ;; *) writers=$writers$found ;; esac
+    case $exposed$entry in [s-]*) editors=$found ;; *) writers=$writers$found ;; esac
     case $entry in d????????[tT]*) exposed=exposed ;; *) exposed= ;; esac
   done
 }
