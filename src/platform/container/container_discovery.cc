@@ -81,8 +81,7 @@ std::vector<int> mentioned_ports(std::vector<int> ports,
 }
 
 std::vector<int> read_listening_ports(const Container& container, const plan::ExecutorSpec& spec) {
-  const auto ports = spec.is_remote() ? container_listening_ports(
-                                            container, *engine_host_executor({.executor = spec}))
+  const auto ports = spec.is_remote() ? container_listening_ports(container, spec)
                                       : container_listening_ports(container);
   if (!ports) return exposed_ports(container);
   // With host networking, the list may include another server's monitoring port. Filter it so that

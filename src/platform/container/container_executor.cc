@@ -128,8 +128,9 @@ Result<void> ContainerExecutor::write_record(const ContainerRecord& record) {
 
 std::vector<int> ContainerExecutor::listening_ports(const Container& container,
                                                     const RestartState& state) {
-  const auto ports = node_.executor.is_remote() ? container_listening_ports(container, *host_)
-                                                : container_listening_ports(container);
+  const auto ports = node_.executor.is_remote()
+                         ? container_listening_ports(container, node_.executor)
+                         : container_listening_ports(container);
   if (ports) return to_plan_ports(container, ports->numbers, node_.client.host);
   // The container cannot be inspected from here, so assume the ports of the plan.
   std::vector assumed = {node_.route.port, node_.monitor.port};

@@ -681,6 +681,15 @@ verb_engine_host() {
   field directory "$at"
 }
 
+# ID PID -> the TCP sockets in the network of a container, and "open INODE" for those of its processes, if they can be inspected
+verb_container_ports() {
+  arg_id=$1 arg_pid=$2
+  grep -qF -e "$arg_id" "/proc/$arg_pid/cgroup" || exit 1
+  cat "/proc/$arg_pid/net/tcp" "/proc/$arg_pid/net/tcp6" 2>/dev/null
+  # shellcheck disable=SC2046
+  label=open sockets_in $(grep -lsF -e "$arg_id" /proc/[0-9]*/cgroup | cut -d/ -f3)
+}
+
 # FILE -> the content of a Compose file
 verb_project_file() {
   arg_file=$1
