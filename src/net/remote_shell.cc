@@ -144,9 +144,14 @@ base::Result<base::CommandResult> RemoteShell::run(const base::Command& command)
   };
 
   if (!TRY(base::wait_until({command.progress, command.timeout, {}}, has_ended))) {
-    // The output is not quoted, because it may contain secrets.
+    constexpr std::size_t kMaxShown = 300;
+    auto last = base::trim(output.text);
+    last.remove_prefix(last.size() - std::min(last.size(), kMaxShown));
     return base::Error(base::ErrorCode::timeout,
-                       "timed out after " + base::format_duration(command.timeout));
+                       fmt::format("timed out after {}{}{}",
+                                   base::format_duration(command.timeout),
+                                   last.empty() ? "" : "; last output: ",
+                                   last));
   }
 
   is_complete_ = process_.pid != 0;
