@@ -234,7 +234,7 @@ class CanaryStep {
     // A resumed run has no samples of the traffic that paused it. That traffic may be infrequent,
     // so wait longer for the error to recur.
     const bool has_failed_before = std::ranges::any_of(*context_.found, [&](const auto& finding) {
-      return (finding.id == canary::kRegression.id || finding.id == canary::kInconclusive.id) &&
+      return canary::is_traffic_failure(finding) &&
              findings::blocks(finding, context_.plan.policy.accept);
     });
     if (has_failed_before && !analysis_.servers_on(Side::old_server).empty()) {

@@ -223,14 +223,10 @@ Result<Descriptor> open_input(const Command& command) {
   return memory;
 }
 
-Error timeout_error(const Command& command, std::string_view output) {
-  constexpr std::size_t kMaxShown = 300;
-  auto what = command.argv.front() + ": timed out after " + format_duration(command.timeout);
-  output = trim(output);
-  const auto omitted = output.size() - std::min(output.size(), kMaxShown);
-  if (!output.empty())
-    what += fmt::format("; last output: {}{}", omitted > 0 ? "..." : "", output.substr(omitted));
-  return {ErrorCode::timeout, std::move(what)};
+// The output is not quoted, because it may contain secrets, such as a server's environment.
+Error timeout_error(const Command& command) {
+  return {ErrorCode::timeout,
+          command.argv.front() + ": timed out after " + format_duration(command.timeout)};
 }
 
 Result<CommandResult> launch_and_wait(const Command& command) {
@@ -255,7 +251,7 @@ Result<CommandResult> launch_and_wait(const Command& command) {
   const auto waited = run_until(io, command.progress, command.timeout, [&] { return has_exited; });
   if (!has_exited) {
     ::kill(-process.id(), SIGKILL);
-    return waited ? timeout_error(command, output.text()) : waited.error();
+    return waited ? timeout_error(command) : waited.error();
   }
   const int status = process.native_exit_code();
   return CommandResult{.status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status),

@@ -46,7 +46,7 @@ struct Command {
 };
 
 // Runs a command and waits for it to exit. stdin is empty unless specified. On timeout, kills the
-// command's process group and returns ErrorCode::timeout with the tail of its output. Returns
+// command's process group and returns ErrorCode::timeout, without quoting the output. Returns
 // ErrorCode::not_found if the binary does not exist. Canceling the thread's WaitContext also kills
 // the process group, and returns ErrorCode::canceled.
 Result<CommandResult> run_command(const Command& command);

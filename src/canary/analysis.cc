@@ -23,11 +23,24 @@ const findings::Kind kRegression(
      .why = "The failure occurs only on updated servers, so finishing the run would spread it to "
             "all servers.",
      .explanation =
-         "JetStream API requests or publishes failed on an updated server, and worked again when "
+         "Publishes failed on an updated server, and worked again when "
          "natsctl moved the leaders to an old server, twice in a row. natsctl rolls back the "
          "upgrade "
          "where that is safe. Otherwise it pauses, with the leaders on an old server."
-         "\n\nFix the application or the config, and try again. "
+         "\n\nFix the application or the config, and try again."});
+
+const findings::Kind kRequestsRejected(
+    {.id = "requests-rejected",
+     .severity = findings::Severity::risk,
+     .why = "The requests fail only on updated servers, so finishing the run would break them on "
+            "all servers.",
+     .explanation =
+         "JetStream API requests failed on an updated server, and worked again when natsctl moved "
+         "the leaders to an old server, twice in a row. The run pauses, with the leaders on an old "
+         "server. natsctl does not roll back by itself, because it learns about these requests "
+         "from API advisories, which any client can publish in its own account."
+         "\n\nIf the application does not see these errors, accept the risk. Otherwise, roll back, "
+         "or fix the application or the config and resume. "
          "For example, error 10025 from 2.12 or later means that a request has an unknown field. "
          "To fix it, upgrade the client library or set `jetstream { strict: false }`."});
 
@@ -86,13 +99,14 @@ std::string finding_subject(const RequestKind& kind) {
 
 findings::Finding request_rejected(const ApiCall& call) {
   const auto& kind = call.kind;
-  return kRegression.at(finding_subject(kind),
-                        fmt::format("{} rejected this application's {}{} request: {} (error {}).",
-                                    call.server,
-                                    kind.operation,
-                                    kind.stream.empty() ? "" : "." + kind.stream,
-                                    call.error,
-                                    call.error_code));
+  return kRequestsRejected.at(
+      finding_subject(kind),
+      fmt::format("{} rejected this application's {}{} request: {} (error {}).",
+                  call.server,
+                  kind.operation,
+                  kind.stream.empty() ? "" : "." + kind.stream,
+                  call.error,
+                  call.error_code));
 }
 
 findings::Finding publishes_rejected(const std::string& stream, const std::string& leader) {
@@ -131,6 +145,11 @@ std::optional<std::uint64_t> last_seq_before_run(const cluster::Baseline& before
 bool is_regression(const std::string& risk) {
   const auto id = findings::id_of(risk);
   return id == kRegression.id || id == kLoginRejected.id;
+}
+
+bool is_traffic_failure(const findings::Finding& finding) {
+  return finding.id == kRegression.id || finding.id == kRequestsRejected.id ||
+         finding.id == kInconclusive.id;
 }
 
 std::string kind_of(const nats::LeafInfo& leaf) {
@@ -485,6 +504,17 @@ std::vector<Suspicion> Analysis::suspicions() const {
     }
   }
 
+  for (const auto& [key, stream] : streams_) {
+    const auto& comparison = stream.comparison;
+    if (comparison.state() == State::working) continue;
+    all.push_back({publishes_rejected(stream.path, stream.rejecting_leader),
+                   comparison.state(),
+                   comparison.verdict(time_),
+                   comparison.last_error(),
+                   stream.path});
+  }
+
+  // These come last, because the first finding decides whether the run is rolled back.
   for (const auto& [kind, requests] : requests_) {
     const auto& comparison = requests.comparison;
     if (comparison.state() == State::working) continue;
@@ -495,16 +525,6 @@ std::vector<Suspicion> Analysis::suspicions() const {
                    stream_path(kind),
                    goes_to_meta_leader(kind),
                    kind.operation.starts_with("CONSUMER.")});
-  }
-
-  for (const auto& [key, stream] : streams_) {
-    const auto& comparison = stream.comparison;
-    if (comparison.state() == State::working) continue;
-    all.push_back({publishes_rejected(stream.path, stream.rejecting_leader),
-                   comparison.state(),
-                   comparison.verdict(time_),
-                   comparison.last_error(),
-                   stream.path});
   }
   return all;
 }

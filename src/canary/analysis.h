@@ -28,12 +28,17 @@
 // servers and canaries (comparison.h). A rejected client tries another server by itself.
 namespace canary {
 
-extern const findings::Kind kRegression;     // subject: an application or a stream
+extern const findings::Kind kRegression;  // subject: a stream
+// Subject: an application. Clients can forge the evidence, so it never causes a rollback.
+extern const findings::Kind kRequestsRejected;
 extern const findings::Kind kLoginRejected;  // subject: the node that rejects the clients
 extern const findings::Kind kInconclusive;   // subject: any of these
 
 // Returns whether a value passed to --accept names kRegression or kLoginRejected.
 bool is_regression(const std::string& risk);
+
+// Returns whether the finding says that the requests of an application or publishes to a stream fail.
+bool is_traffic_failure(const findings::Finding& finding);
 
 // A failure on a canary that has neither cleared nor occurred on an old server.
 struct Suspicion {
@@ -187,7 +192,7 @@ class Analysis {
 findings::Finding login_rejected(const cluster::Sample& node,
                                  const std::vector<std::string>& instances);
 
-// Converts a kRegression or kLoginRejected finding that lacks proof.
+// Converts a finding of the other three kinds that lacks proof.
 findings::Finding as_inconclusive(const findings::Finding& finding);
 
 }  // namespace canary

@@ -300,10 +300,8 @@ plan::fs::path accounts_directory(const plan::Node& node) {
 }
 
 Result<void> remove_temp_config(platform::Executor& executor, const plan::TempNode& temp) {
-  if (!platform::traits_of(temp.node.executor).has_read_only_directory) {
-    const auto removed = TRY(executor.run({{"rm", "-rf", accounts_directory(temp.node).string()}}));
-    if (!removed.ok()) return Error(ErrorCode::io, std::string(base::trim(removed.output)));
-  }
+  if (!platform::traits_of(temp.node.executor).has_read_only_directory)
+    TRY(executor.remove_file(accounts_directory(temp.node)));
   TRY(executor.remove_file(cluster::access_certificate_file(temp)));
   return executor.remove_file(temp.config_file());
 }

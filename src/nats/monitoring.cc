@@ -309,10 +309,12 @@ base::Result<Varz> Varz::from_json(const Json& json) {
 base::Result<Connz> Connz::from_json(const Json& json) {
   auto connz = TRY(parse_response<Connz>(json, "/connz", "server_id"));
   // Any client controls these values, even an unauthenticated one, so they must not be able to
-  // forge output lines.
+  // forge output lines or flood the terminal.
+  constexpr std::size_t kMaxBytes = 200;
   for (auto& client : connz.connections) {
-    for (auto* text : {&client.name, &client.lang, &client.version, &client.authorized_user})
-      *text = base::printable_line(*text);
+    for (auto* text : {&client.name, &client.lang, &client.version})
+      *text = base::shortened(base::printable_line(*text), kMaxBytes);
+    client.authorized_user = base::printable_line(client.authorized_user);
   }
   return connz;
 }

@@ -144,14 +144,9 @@ base::Result<base::CommandResult> RemoteShell::run(const base::Command& command)
   };
 
   if (!TRY(base::wait_until({command.progress, command.timeout, {}}, has_ended))) {
-    constexpr std::size_t kMaxShown = 300;
-    auto last = base::trim(output.text);
-    last.remove_prefix(last.size() - std::min(last.size(), kMaxShown));
+    // The output is not quoted, because it may contain secrets.
     return base::Error(base::ErrorCode::timeout,
-                       fmt::format("timed out after {}{}{}",
-                                   base::format_duration(command.timeout),
-                                   last.empty() ? "" : "; last output: ",
-                                   last));
+                       "timed out after " + base::format_duration(command.timeout));
   }
 
   is_complete_ = process_.pid != 0;

@@ -4,7 +4,6 @@
 #include "base/contains.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "platform/host/host_script.h"
 
 #include <algorithm>
 #include <array>
@@ -82,27 +81,18 @@ std::string pass_other_variables(const std::map<std::string, std::string>& envir
          options + " -S '" + words + "' \"$@\"\nelse " + fallback + "\nfi\n";
 }
 
-// Passes the unprivileged part of a start script, which contains secrets, to the shell of the
-// server's user.
-constexpr const char* kScriptVariable = "NATSCTL_START";
-
-enum class Opener { root, server };
-
 // Returns script lines that append stdout and stderr to their original files, unless those were
 // replaced.
-std::string open_outputs(const ServerContext& context, Output output, Opener opener) {
+std::string open_outputs(const ServerContext& context, Output output) {
   std::string script;
   for (const int stream : {1, 2}) {
     const auto name = fmt::format("output {}", stream);
     const auto file = context.output_file(stream);
-    const bool is_granted = file && file->id == "granted";
-    if (output == Output::inherited || context.attribute(name).empty() ||
-        is_granted != (opener == Opener::root))
-      continue;
+    if (output == Output::inherited || context.attribute(name).empty()) continue;
 
     const auto path = base::shell_word(file ? file->path.string() : "");
     script += fmt::format("[ -w {0} ] && [ ! -p {0} ] && command exec 3>>{0}", path);
-    if (file && !is_granted) {
+    if (file) {
       script += fmt::format(" && [ \"$(stat -Lc %d:%i /proc/self/fd/3)\" = {} ]",
                             base::shell_word(file->id));
     }
@@ -112,34 +102,6 @@ std::string open_outputs(const ServerContext& context, Output output, Opener ope
     script += "\nexec 3>&-\n";
   }
   return script;
-}
-
-// Returns the part of a start script that runs as the server's user.
-std::string unprivileged_script(const ServerContext& context,
-                                const std::vector<std::string>& argv,
-                                Output output) {
-  auto script = fmt::format("unset {}\n", kScriptVariable);
-  if (const auto user = context.attribute("user"); !user.empty())
-    script += fmt::format("[ \"$(id -u)\" = {} ] || exit 1\n", base::shell_word(user));
-  // Root may have started the server in a directory that its user cannot access, such as /root.
-  if (!context.directory.empty()) {
-    script += fmt::format(
-        "cd -- {0} 2>/dev/null || {{ ls -d -- {0}/. 2>&1 | grep -q 'denied$' && cd / {1}; }} ||\n"
-        "  {{ echo 'lost directory'; exit 1; }}\n",
-        base::shell_word(context.directory.string()),
-        output == Output::tried ? "&& echo 'lost access'" : "");
-  }
-  script += open_outputs(context, output, Opener::server);
-
-  // From here on, the server's variables replace those of the script.
-  script += "set --\n" + pass_other_variables(context.environment);
-  for (const auto* name : {"PWD", "OLDPWD", "SHLVL"}) {  // set by the shell itself
-    if (!context.environment.contains(name)) script += std::string("unset ") + name + "\n";
-  }
-  for (const auto& [name, value] : context.environment) {
-    if (is_exportable(name)) script += "export " + name + "=" + base::shell_word(value) + "\n";
-  }
-  return script + "exec \"$@\" " + base::shell_line(argv) + "\n";
 }
 
 }  // namespace
@@ -274,27 +236,36 @@ std::string manual_launch_command(const ServerContext& context, const std::strin
 }
 
 bool is_starting(const ServerContext& context) {
-  return context.arguments.empty() || context.environment.contains(kScriptVariable) ||
-         std::ranges::any_of(context.arguments, [](const auto& word) {
-           return word.find("/start.sh") != std::string::npos;
+  return context.arguments.empty() || std::ranges::any_of(context.arguments, [](const auto& word) {
+           return word == "natsctl-job" || word == "natsctl-root" || word == "natsctl-start";
          });
 }
 
 std::string start_script(const ServerContext& context,
                          const std::vector<std::string>& argv,
                          Output output) {
-  auto unprivileged = unprivileged_script(context, argv, output);
-  if (context.attributes.empty()) return unprivileged;
-  auto attributes = base::split(context.attributes, '\n');
-  std::erase_if(attributes,
-                [](const auto& line) { return line.empty() || line.starts_with("output "); });
-  return fmt::format(
-      "{0}cd /\ntake_attributes {1}\n{2}export {3}={4}\nexec $become sh -c 'eval \"${3}\"'\n",
-      launch_script(),
-      base::shell_line(attributes),
-      open_outputs(context, output, Opener::root),
-      kScriptVariable,
-      base::shell_word(unprivileged));
+  std::string script;
+  if (const auto user = context.attribute("user"); !user.empty())
+    script += fmt::format("[ \"$(id -u)\" = {} ] || exit 1\n", base::shell_word(user));
+  // Root may have started the server in a directory that its user cannot access, such as /root.
+  if (!context.directory.empty()) {
+    script += fmt::format(
+        "cd -- {0} 2>/dev/null || {{ ls -d -- {0}/. 2>&1 | grep -q 'denied$' && cd / {1}; }} ||\n"
+        "  {{ echo 'lost directory'; exit 1; }}\n",
+        base::shell_word(context.directory.string()),
+        output == Output::tried ? "&& echo 'lost access'" : "");
+  }
+  script += open_outputs(context, output);
+
+  // From here on, the server's variables replace those of the script.
+  script += "set --\n" + pass_other_variables(context.environment);
+  for (const auto* name : {"PWD", "OLDPWD", "SHLVL"}) {  // set by the shell itself
+    if (!context.environment.contains(name)) script += std::string("unset ") + name + "\n";
+  }
+  for (const auto& [name, value] : context.environment) {
+    if (is_exportable(name)) script += "export " + name + "=" + base::shell_word(value) + "\n";
+  }
+  return script + "exec \"$@\" " + base::shell_line(argv) + "\n";
 }
 
 }  // namespace platform

@@ -40,7 +40,7 @@ struct ServerContext {
   std::string attribute(const std::string& name) const;  // "4242" for "user"; empty if unknown
 
   struct OutputFile {
-    std::string id;  // DEVICE:INODE, or "granted" if root opened the file for the server
+    std::string id;  // DEVICE:INODE
     std::filesystem::path path;
   };
 
@@ -79,10 +79,10 @@ enum class Output {
 // script (see start_script()) and has not yet become the server.
 bool is_starting(const ServerContext& context);
 
-// Returns a shell script that execs `argv` in `context`. Run the script with an empty environment.
-// It drops privileges before touching the directory, output files, environment or binary, all of
-// which the server's user may control (invariant I30). It prints "lost NAME VALUE" for each attribute that it
-// cannot set, but aborts only if it cannot set the user or the working directory. The script embeds
+// Returns a shell script that execs `argv` with the directory, output files and environment of
+// `context`. The server's user may control all of them, so run the script as that user (invariant
+// I30) and with an empty environment; `launch` in launch.sh does that, and applies the attributes.
+// The script aborts if it has another user or cannot enter the working directory. It embeds
 // environment variables, which may be secret, so never pass it on a command line.
 std::string start_script(const ServerContext& context,
                          const std::vector<std::string>& argv,

@@ -19,9 +19,6 @@ using base::Error;
 using base::ErrorCode;
 using base::Result;
 
-constexpr const char* kRunAsRootScript = R"sh(read_sudo_password
-[ "$(id -u)" != 0 ] || exec "$@"
-as_root "$@")sh";
 // Ignore cached sudo credentials, because they may expire during the run.
 constexpr const char* kTrySudoScript = R"sh([ "$(id -u)" = 0 ] || LC_ALL=C sudo -n -k true)sh";
 
@@ -36,7 +33,7 @@ Result<bool> asks_for_password(net::Transport& transport) {
 // Returns the last line of sudo's error output, or an empty string if the password is accepted.
 Result<std::string> check_sudo_password(net::Transport& transport, const std::string& password) {
   const auto script =
-      std::string(sudo_script()) + "read_sudo_password; export LC_ALL=C; as_root true";
+      std::string(sudo_script()) + "\nread_sudo_password; export LC_ALL=C; run_sudo true";
   const auto result = TRY(transport.run(
       {.argv = {"sh", "-c", script}, .input = password + "\n", .separate_stderr = true}));
   if (result.ok()) return std::string();
@@ -133,13 +130,6 @@ void set_sudo_password_source(SudoPasswordSource source) {
 
 Result<std::string> sudo_password(net::Transport& transport) {
   return sudo_passwords().of(transport);
-}
-
-Result<base::CommandResult> run_as_root(net::Transport& transport, base::Command command) {
-  command.input.insert(0, TRY(sudo_password(transport)) + "\n");
-  command.argv.insert(command.argv.begin(),
-                      {"sh", "-c", std::string(sudo_script()) + kRunAsRootScript, "natsctl"});
-  return transport.run(command);
 }
 
 }  // namespace platform

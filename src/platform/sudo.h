@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/process.h"
 #include "base/result.h"
 #include "net/transport.h"
 
 #include <functional>
 #include <string>
 
-// Runs commands as root through sudo, supplying a password if required.
+// Provides the password with which the host script runs sudo.
 //
 // The password is held only in memory. It is sent as the first line of a script's stdin and piped
 // to sudo (host/sudo.sh), so it never appears in a file, command line or environment (invariant I21). It is
@@ -32,8 +31,5 @@ void set_sudo_password_source(SudoPasswordSource source);
 // Once authentication has failed permanently on one host, further calls return ErrorCode::refused,
 // to avoid locking the account.
 base::Result<std::string> sudo_password(net::Transport& transport);
-
-// Runs `command` as root. Command::input_file must be empty.
-base::Result<base::CommandResult> run_as_root(net::Transport& transport, base::Command command);
 
 }  // namespace platform

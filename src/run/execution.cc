@@ -216,8 +216,7 @@ void Execution::observe_canary(const Step& step) {
 
   if (begins && context.canary == nullptr) {
     for (const auto& finding : run.findings) {
-      if (finding.id == canary::kRegression.id || finding.id == canary::kInconclusive.id)
-        canary_.analysis.assume_worked(finding.subject);
+      if (canary::is_traffic_failure(finding)) canary_.analysis.assume_worked(finding.subject);
     }
   }
 

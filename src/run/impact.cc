@@ -164,6 +164,9 @@ Lines describe_loss(const RunState& state, const ImpactEvidence& evidence) {
     return {"The following worked before the run, but now fail on the updated servers: " +
                 subjects + ".",
             remedy};
+  if (const auto names = list_risk_subjects(evidence, canary::kRequestsRejected); !names.empty())
+    return {"API advisories show that requests of " + names + " fail only on the updated servers.",
+            "Check whether the application sees these errors. " + remedy};
   if (const auto nodes = list_risk_subjects(evidence, canary::kLoginRejected); !nodes.empty())
     return {"Applications that could authenticate before are now rejected by " + nodes + ".",
             remedy + " Resuming would lock these applications out of every server."};

@@ -173,7 +173,7 @@ base::Result<Response> decide_response(Execution& run,
   const bool is_recovering =
       failure.code == base::ErrorCode::timeout &&
       (incident.store == StoreState::recovering || is_any_catching_up(plan, now));
-  if (risk == canary::kInconclusive.id) {
+  if (risk == canary::kInconclusive.id || risk == canary::kRequestsRejected.id) {
     incident.evidence = Evidence::inconclusive;
   } else if (canary::is_regression(risk)) {
     incident.evidence = Evidence::regression;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "run/leases.h"
 
+#include "base/printable.h"
 #include "base/wait.h"
 #include "platform/for_each_node_parallel.h"
 
@@ -32,9 +33,21 @@ Json record_to_json(const std::optional<RunRecord>& record) {
   return record ? to_json(*record) : Json();
 }
 
+// Whoever controls a server can write its record, so no text in it may start a line of the output.
+Json with_printable_texts(const Json& json) {
+  if (json.is_text()) return base::printable_line(json.text());
+  Json::Array items;
+  for (const auto& item : json.items())
+    items.push_back(with_printable_texts(item));
+  Json::Object fields;
+  for (const auto& [key, value] : json.fields())
+    fields.emplace_back(base::printable_line(key), with_printable_texts(value));
+  return json.is_array() ? Json(items) : json.is_object() ? Json(fields) : json;
+}
+
 Result<Json> parse_document(const std::string& text) {
   if (text.empty()) return Json();
-  auto json = TRY(Json::parse(text));
+  auto json = with_printable_texts(TRY(Json::parse(text)));
   if (json["format"].integer() != kRecordFormat)
     return Error(ErrorCode::invalid, "it was written by a different version of natsctl");
   if (json["generation"].integer() > kMaxGeneration)

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "platform/container/compose_host.h"
 
+#include "base/base64.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "net/transport.h"
 #include "platform/container/engine.h"
-#include "platform/sudo.h"
+#include "platform/host/script_call.h"
+#include "platform/server_context.h"
 
 #include <utility>
 
@@ -21,30 +23,6 @@ using base::Result;
 
 constexpr base::nanoseconds kComposeTimeout = std::chrono::minutes(1);  // usually takes about 1s
 
-// Arguments: DIRECTORY ENGINE ARGUMENT...
-constexpr const char* kComposeScript = R"sh(cd "$1" || exit
-export DOCKER_HOST="$2" COMPOSE_REMOVE_ORPHANS=false COMPOSE_IGNORE_ORPHANS=true
-unset DOCKER_CONTEXT
-shift 2
-docker compose --dry-run version >/dev/null 2>&1 && exec docker compose "$@"
-docker-compose --dry-run version >/dev/null 2>&1 && exec docker-compose "$@"
-echo '`docker compose` is missing or older than 2.19' >&2
-exit 1)sh";
-
-// Arguments: FILE [BYTES]. Replaces FILE with stdin, using BYTES to detect truncated input. Without
-// BYTES, only checks for write permission.
-constexpr const char* kReplaceFileScript =
-    R"sh(file=$(readlink -f -- "$1") && [ -w "$file" ] || { echo "permission denied" >&2; exit 1; }
-[ -n "$2" ] || exit 0
-text=$(cat; echo .) && text=${text%.} && [ "$(printf %s "$text" | wc -c)" -eq "$2" ] || exit
-if [ -w "$(dirname "$file")" ] && { [ -O "$file" ] || [ "$(id -u)" = 0 ]; }; then
-  part=$(mktemp "$file.natsctl-XXXXXX") || exit
-  cp -p "$file" "$part" && printf %s "$text" >"$part" && sync "$part" && mv -f "$part" "$file" && exit
-  rm -f "$part"
-  exit 1
-fi
-printf %s "$text" >"$file" && sync "$file")sh";
-
 bool has_failed_with(const base::CommandResult& result, std::string_view cause) {
   return !result.ok() && base::lower(result.errors).find(cause) != std::string::npos;
 }
@@ -59,8 +37,8 @@ Error failure_of(const base::CommandResult& result) {
 // Returns whether the local CLI is configured to use this remote engine. Only then may the labels
 // of a remote container refer to local files.
 bool is_preferred_here(const plan::ExecutorSpec& spec) {
-  const auto preferred = preferred_engine({.type = spec.type});
-  return preferred && (*preferred + "/").starts_with(ssh_url(spec) + "/");
+  const auto preferred = inspect_engine_host({.type = spec.type});
+  return preferred && (preferred->preferred_engine + "/").starts_with(ssh_url(spec) + "/");
 }
 
 }  // namespace
@@ -92,16 +70,17 @@ bool ComposeHost::is_remote() {
   return *is_remote_;
 }
 
-Result<base::CommandResult> ComposeHost::run(base::Command command) {
+Result<base::CommandResult> ComposeHost::run(const base::Command& command) {
   const auto transport = is_remote() ? net::ssh_transport(spec_) : net::local_transport();
-  command.separate_stderr = true;
-  command.argv.insert(command.argv.begin(), {"env", "LC_ALL=C"});
+  plan::ExecutorSpec privileges;
   ran_as_root_ = false;
-  auto result = TRY(transport->run(command));
+  auto result = TRY(run_host_command(*transport, privileges, command.argv, command));
   const bool is_denied =
       has_failed_with(result, "permission denied") || has_failed_with(result, "can't cd");
   if (is_denied && spec_.sudo && is_remote() == spec_.is_remote()) {
-    if (auto as_root = TRY(run_as_root(*transport, command)); as_root.ok()) {
+    privileges.sudo = true;
+    if (auto as_root = run_host_command(*transport, privileges, command.argv, command);
+        as_root && as_root->ok()) {
       ran_as_root_ = true;
       return as_root;
     }
@@ -111,7 +90,7 @@ Result<base::CommandResult> ComposeHost::run(base::Command command) {
 }
 
 Result<std::string> ComposeHost::read(const plan::fs::path& file) {
-  auto result = run({{"cat", "--", file.string()}});
+  auto result = run({{"project-file", file.string()}});
   if (result) return std::move(result->output);
   auto error = std::move(result).error();
   if (error.what.starts_with("cat: ")) error.what.erase(0, error.what.find('/'));
@@ -119,29 +98,35 @@ Result<std::string> ComposeHost::read(const plan::fs::path& file) {
 }
 
 bool ComposeHost::may_write(const plan::fs::path& file) {
-  return static_cast<bool>(run({{"sh", "-c", kReplaceFileScript, "sh", file.string()}}));
+  return writer_prefix(file).has_value();
+}
+
+std::optional<std::string> ComposeHost::writer_prefix(const plan::fs::path& file) {
+  const auto tried = run({{"replace-project-file", file.string(), ""}});
+  if (!tried) return std::nullopt;
+  return (ran_as_root_ ? "sudo " : "") + switch_to_writer(HostResponse(tried->output));
 }
 
 Result<void> ComposeHost::write(const plan::fs::path& file, const std::string& text) {
-  const auto size = std::to_string(text.size());
+  const auto encoded = base::to_base64(text);
   auto written =
-      run({.argv = {"sh", "-c", kReplaceFileScript, "sh", file.string(), size}, .input = text});
+      run({.argv = {"replace-project-file", file.string(), std::to_string(encoded.size())},
+           .input = encoded});
   if (!written) return std::move(written).error().in(file.string());
   return {};
 }
 
 std::optional<std::string> ComposeHost::variable(const std::string& name) {
-  const auto result = run({{"printenv", name}});
+  const auto result = run({{"environment"}});
   if (!result) return std::nullopt;
-  return std::string(base::trim(result->output));
+  return ServerContext::read("environment\n" + result->output).variables()(name);
 }
 
 base::Command ComposeHost::invocation(const std::vector<std::string>& arguments,
                                       const std::string& overrides) {
   const auto engine =
       is_remote() == spec_.is_remote() ? "unix://" + engine_socket(spec_).string() : ssh_url(spec_);
-  base::Command command{{"sh", "-c", kComposeScript, "sh", service_.directory.string(), engine},
-                        kComposeTimeout};
+  base::Command command{{"compose", service_.directory.string(), engine}, kComposeTimeout};
 
   auto words = project_options(service_);
   if (!overrides.empty()) {
@@ -171,9 +156,8 @@ Result<base::CommandResult> ComposeHost::compose(const std::vector<std::string>&
 std::vector<std::string> ComposeHost::compose_command(const std::vector<std::string>& arguments,
                                                       const std::string& overrides) {
   auto command = invocation(arguments, overrides);
-  auto& words = command.argv;
-  words.insert(words.begin(), {"sh", "-c", R"(printf %s "$0" | timeout 120 "$@")", command.input});
-  return words;
+  command.argv.front() = command.input;
+  return command.argv;
 }
 
 std::string ComposeHost::compose_line(const std::vector<std::string>& arguments) {

@@ -15,7 +15,8 @@ namespace platform {
 // Accesses a Compose project's files and runs Compose on the host where they are stored, normally
 // the container host. The local host is used instead if the files exist only locally and the local
 // `docker` CLI points at the remote daemon. If the executor spec enables `sudo`, operations that
-// fail with a permission error are retried as root.
+// fail with a permission error are retried with sudo. Root leaves the files of another user to that
+// user, and runs Compose as that user too.
 //
 // Not thread-safe.
 class ComposeHost {
@@ -28,6 +29,10 @@ class ComposeHost {
 
   // Returns whether write() has permission to change the file. Read-only.
   bool may_write(const plan::fs::path& file);
+
+  // Returns the command prefix with which the operator gets the same permission, or nullopt if there
+  // is none. Read-only.
+  std::optional<std::string> writer_prefix(const plan::fs::path& file);
 
   // Replaces a file's contents, preserving its owner, its mode and any symlinks to it. Atomic if
   // the user owns the file and can write to its directory.
@@ -42,7 +47,7 @@ class ComposeHost {
   base::Result<base::CommandResult> compose(const std::vector<std::string>& arguments,
                                             const std::string& overrides = {});
 
-  // Returns the command that compose() would run, for use in a script on the Compose host.
+  // Returns the arguments with which the host script's `compose` does the same as compose().
   // `overrides` becomes part of the command line, where other users of the host can see it.
   std::vector<std::string> compose_command(const std::vector<std::string>& arguments,
                                            const std::string& overrides);
@@ -60,7 +65,8 @@ class ComposeHost {
 
  private:
   base::Command invocation(const std::vector<std::string>& arguments, const std::string& overrides);
-  base::Result<base::CommandResult> run(base::Command command);
+  // Runs the verb of the host script that `command.argv` names.
+  base::Result<base::CommandResult> run(const base::Command& command);
 
   plan::ExecutorSpec spec_;
   ComposeService service_;

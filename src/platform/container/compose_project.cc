@@ -304,8 +304,8 @@ std::string ComposeProject::edit_by_hand(const std::string& image) {
   const auto value = source ? value_for_image(*source, image) : source.error();
   const auto text = value ? host_.read(source->file) : value.error();
   if (text) {
-    const auto* sudo = host_.may_write(source->file) ? "" : "sudo ";
-    return "run: " + host_.command_line(sudo + edit_command(*text, *source, *value));
+    const auto prefix = host_.writer_prefix(source->file).value_or("sudo ");
+    return "run: " + host_.command_line(prefix + edit_command(*text, *source, *value));
   }
   const auto where = source && source->file.empty() ? "the variable " + source->key
                      : service_.files.empty()       ? std::string("the Compose file")

@@ -26,16 +26,11 @@ using base::ErrorCode;
 using base::Json;
 using base::Result;
 
-// Prints a directory for natsctl that the user can create without sudo.
-constexpr const char* kOwnDirectoryScript = R"sh(shared=/var/lib/natsctl
-if [ -w $shared ] || [ -w /var/lib ]; then echo $shared
-else echo "${XDG_STATE_HOME:-$HOME/.local/state}/natsctl/nodes"; fi)sh";
-
 // Points the spec at the engine that the docker or podman CLI would use. The plan records this
 // choice, because natsctl may later run in a different environment.
 Result<void> choose_engine(plan::ExecutorSpec& spec) {
   static const std::regex ssh_url("ssh://([^/:]+)(:[0-9]+)?(/.*)?");
-  const auto address = TRY(preferred_engine(spec));
+  const auto address = TRY(inspect_engine_host(spec)).preferred_engine;
   if (std::smatch match; !spec.is_remote() && std::regex_match(address, match, ssh_url)) {
     spec.host = match[2].matched ? "ssh://" + match.str(1) + match.str(2) : match.str(1);
     spec.socket = match.str(3);
@@ -86,8 +81,7 @@ std::vector<int> mentioned_ports(std::vector<int> ports,
 }
 
 std::vector<int> read_listening_ports(const Container& container, const plan::ExecutorSpec& spec) {
-  const auto ports = spec.is_remote() ? container_listening_ports(
-                                            container, *engine_host_executor({.executor = spec}))
+  const auto ports = spec.is_remote() ? container_listening_ports(container, spec)
                                       : container_listening_ports(container);
   if (!ports) return exposed_ports(container);
   // With host networking, the list may include another server's monitoring port. Filter it so that
@@ -217,7 +211,7 @@ Result<void> search_engine(std::vector<Candidate>& candidates,
   } else {
     spec.socket = plan::fs::absolute(search.socket);
   }
-  if (spec.is_remote() && !spec.sudo) spec.dir = TRY(ask_engine_host(spec, kOwnDirectoryScript));
+  if (spec.is_remote() && !spec.sudo) spec.dir = TRY(inspect_engine_host(spec)).directory;
 
   const auto engine = make_engine(spec);
   const auto host = spec.is_remote() ? TRY(ssh_address(spec)) : std::string("127.0.0.1");

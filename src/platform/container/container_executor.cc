@@ -74,6 +74,15 @@ Error read_only_file_error(const plan::fs::path& file) {
   return {ErrorCode::refused, file.string() + ": natsctl does not change files inside a container"};
 }
 
+// Returns the operation of root.sh that runs the engine's CLI with these arguments.
+std::vector<std::string> engine_operation(const plan::ExecutorSpec& spec,
+                                          std::vector<std::string> arguments) {
+  const auto address =
+      (spec.type == "podman" ? "--url=unix://" : "--host=unix://") + engine_socket(spec).string();
+  arguments.insert(arguments.begin(), {"engine", "", spec.type, address});
+  return arguments;
+}
+
 Result<HostResponse> call_engine_host(const plan::Node& node, const HostCall& call) {
   auto spec = plan::process_on_host_of(node.executor);
   spec.dir = node.executor.dir;
@@ -119,8 +128,9 @@ Result<void> ContainerExecutor::write_record(const ContainerRecord& record) {
 
 std::vector<int> ContainerExecutor::listening_ports(const Container& container,
                                                     const RestartState& state) {
-  const auto ports = node_.executor.is_remote() ? container_listening_ports(container, *host_)
-                                                : container_listening_ports(container);
+  const auto ports = node_.executor.is_remote()
+                         ? container_listening_ports(container, node_.executor)
+                         : container_listening_ports(container);
   if (ports) return to_plan_ports(container, ports->numbers, node_.client.host);
   // The container cannot be inspected from here, so assume the ports of the plan.
   std::vector assumed = {node_.route.port, node_.monitor.port};
@@ -192,8 +202,7 @@ Result<std::string> ContainerExecutor::ask_server_id() {
 Result<findings::Findings> ContainerExecutor::audit(const ConfigSummary& /*config*/) {
   AuditContext audit_context;
   audit_context.containers = TRY(engine_->get("/containers/json?all=1"));
-  constexpr const char* kFindPrograms = R"(type "$1" && type setsid && type timeout && echo found)";
-  audit_context.has_program = TRY(ask_engine_host(node_.executor, kFindPrograms)) == "found";
+  audit_context.has_program = TRY(inspect_engine_host(node_.executor)).has_programs;
   const auto current = TRY(container());
   auto found = audit_container(current, node_, audit_context);
   if (auto project = TRY(compose_project())) findings::append(found, project->audit());
@@ -339,7 +348,6 @@ Result<RestartJob> ContainerExecutor::prepare(const std::optional<Container>& cu
                                               const RestartState& state) {
   if (unit_) {
     return RestartJob{.old = current,
-                      .command = unit_->systemctl(),
                       .needs_root = node_.executor.sudo && !node_.executor.user_unit};
   }
 
@@ -515,16 +523,11 @@ Result<void> ContainerExecutor::fetch(const plan::Release& release) {
     return base::lower(fetched.error().what).find(word) != std::string::npos;
   };
   if (!mentions("auth") && !mentions("denied")) return fetched;
-  const auto socket = "unix://" + engine_socket(node_.executor).string();
-  const auto pulled = host_->run({.argv = {node_.executor.type,
-                                           is_podman() ? "--url" : "--host",
-                                           socket,
-                                           "pull",
-                                           "--",
-                                           release.image},
-                                  .timeout = kImagePullTimeout,
-                                  .progress = "pulling " + release.image});
-  return pulled && pulled->ok() ? Result<void>() : fetched;
+  const auto pulled = call_engine_host(
+      node_,
+      {engine_operation(node_.executor, {"pull", "--", release.image}),
+       {.argv = {}, .timeout = kImagePullTimeout, .progress = "pulling " + release.image}});
+  return pulled ? Result<void>() : fetched;
 }
 
 Result<void> ContainerExecutor::stage(const plan::Release& release) {
@@ -638,23 +641,20 @@ Result<base::CommandResult> ContainerExecutor::run_with_files(const base::Comman
 
 Result<void> ContainerExecutor::change_files(FileOperation operation, const FileChange& change) {
   const auto current = TRY(container());
-  const auto on_host =
-      TRY(ContainerFiles(*engine_, *host_, current).on_host(change.files, node_, change.id));
+  ContainerFiles mounts(*engine_, *host_, current);
+  const auto on_host = TRY(mounts.on_host(change.files, node_, change.id));
+  auto named = change;
+  named.destinations = mounts.named_on_host(change, node_.config, TRY(context()).variables());
   TRY(call_engine_host(node_,
-                       make_change_files_call(operation, change, on_host, node_, current.pid)));
+                       make_change_files_call(operation, named, on_host, node_, current.pid)));
   return {};
 }
 
 Result<void> ContainerExecutor::reload_when_routes_close(const base::ProcessId&,
                                                          const std::set<int>& ports) {
   const auto current = TRY(container());
-  const auto& spec = node_.executor;
-  const auto engine =
-      (spec.type == "podman" ? "--url=unix://" : "--host=unix://") + engine_socket(spec).string();
-  TRY(call_engine_host(
-      node_,
-      make_route_watch_call(
-          node_, current.pid, ports, {spec.type, engine, "kill", "-s", "HUP", current.id})));
+  const auto reload = engine_operation(node_.executor, {"kill", "-s", "HUP", current.id});
+  TRY(call_engine_host(node_, make_route_watch_call(node_, current.pid, ports, reload)));
   return {};
 }
 

@@ -38,9 +38,13 @@ Result<base::TarFile> read_archived_file(Engine& engine,
   return Error(ErrorCode::invalid, file.string() + ": too many symbolic links");
 }
 
-// Returns the host path of a container file in a bind mount or volume, or an empty path otherwise.
-plan::fs::path host_path(const Container& container, const plan::fs::path& file) {
-  plan::fs::path found;
+struct MountedFile {
+  plan::fs::path path = {};  // on the host; empty unless the file is in a bind mount or volume
+  bool is_read_only = false;
+};
+
+MountedFile find_mounted(const Container& container, const plan::fs::path& file) {
+  MountedFile found;
   std::size_t longest = 0;  // the innermost mount hides the others
   for (const auto& mount : container.response["Mounts"].items()) {
     const plan::fs::path destination = mount["Destination"].text();
@@ -49,10 +53,25 @@ plan::fs::path host_path(const Container& container, const plan::fs::path& file)
       continue;
     longest = destination.native().size();
     const plan::fs::path source = mount["Source"].text();
-    found = file == destination ? source : source / file.lexically_relative(destination);
-    if (mount["Type"].text() != "bind" && mount["Type"].text() != "volume") found.clear();
+    found = {file == destination ? source : source / file.lexically_relative(destination),
+             mount["RW"] == base::Json(false)};
+    if (mount["Type"].text() != "bind" && mount["Type"].text() != "volume") found = {};
   }
   return found;
+}
+
+// Returns whether the mount at `inside` still shows the file `on_host`, according to the container's
+// mountinfo. That has the file's current path within its file system. Source: proc_pid_mountinfo(5).
+bool shows_file(const std::string& mountinfo,
+                const std::string& inside,
+                const std::string& on_host) {
+  bool shows = false;
+  for (const auto& line : base::split(mountinfo, '\n')) {
+    const auto fields = base::split(line, ' ');
+    if (fields.size() > 4 && fields[4] == inside)
+      shows = on_host.ends_with(fields[3]) || fields[3].ends_with(on_host);
+  }
+  return shows;
 }
 
 bool is_mount_point(const Container& container, const std::string& path) {
@@ -77,15 +96,42 @@ Result<std::vector<HostFile>> ContainerFiles::on_host(const Files& files,
                                                       const std::string& change) const {
   std::vector<HostFile> found;
   for (const auto& [file, text] : files) {
-    const auto mounted = host_path(container_, file);
-    if (mounted.empty())
+    const auto mounted = find_mounted(container_, file);
+    if (mounted.path.empty())
       return Error(ErrorCode::refused, file.string() + " is not mounted into the container");
-    found.push_back({mounted,
+    found.push_back({mounted.path,
+                     file,
                      text,
                      backup_path(node, change, file),
-                     is_mount_point(container_, file.string())});
+                     is_mount_point(container_, file.string()),
+                     mounted.is_read_only});
   }
   return found;
+}
+
+std::vector<std::string> ContainerFiles::named_on_host(const FileChange& change,
+                                                       const plan::fs::path& config,
+                                                       const nats::Environment& variables) {
+  bool is_config_read_only = true;
+  const auto read_part = [&](const plan::fs::path& file) {
+    is_config_read_only = is_config_read_only && find_mounted(container_, file).is_read_only;
+    return read(file);
+  };
+  const auto text = read_part(config);
+  if (!text || !nats::parse_config(*text, config, variables, read_part))
+    is_config_read_only = false;
+
+  std::vector<std::string> named;
+  for (const auto& entry : change.files) {
+    const auto& file = entry.first;
+    const auto is_file = [&](const std::string& name) {
+      return config.parent_path() / name == file;
+    };
+    if (is_config_read_only || file == config || is_mount_point(container_, file.string()) ||
+        std::ranges::any_of(change.destinations, is_file))
+      named.push_back(find_mounted(container_, file).path.string());
+  }
+  return named;
 }
 
 Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
@@ -94,7 +140,7 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
   const Error unknown(ErrorCode::io,
                       file.string() + ": cannot determine when the file last changed");
   for (const auto& path : {file.string(), found.name}) {
-    const auto mounted = host_path(container_, path);
+    const auto mounted = find_mounted(container_, path).path;
     if (mounted.empty()) continue;
     auto time = host_.change_time(mounted);
     if (!time) return unknown;
@@ -104,9 +150,8 @@ Result<base::WallTime> ContainerFiles::change_time(const plan::fs::path& file) {
 
     // A single-file mount keeps the old inode if the file is replaced, so a reload would not see
     // the new file.
-    const auto inside = fmt::format("/proc/{}/root{}", container_.pid, path);
-    const auto is_same = host_.run({{"test", mounted.string(), "-ef", inside}});
-    return is_same && is_same->ok() ? time : unknown;
+    const auto mounts = host_.run({{"cat", fmt::format("/proc/{}/mountinfo", container_.pid)}});
+    return mounts && shows_file(mounts->output, path, mounted.string()) ? time : unknown;
   }
 
   const auto changes = TRY(engine_.get(container_path(container_.name) + "/changes"));

@@ -26,6 +26,13 @@ class ContainerFiles {
                                               const plan::Node& node,
                                               const std::string& change) const;
 
+  // Returns the host paths of those files of `change` that root may write, because the container has
+  // no say in their names: the operator or the engine has named them, or the whole config is
+  // mounted read-only.
+  std::vector<std::string> named_on_host(const FileChange& change,
+                                         const plan::fs::path& config,
+                                         const nats::Environment& variables);
+
  private:
   Engine& engine_;
   Executor& host_;

@@ -4,9 +4,10 @@
 #include "base/contains.h"
 #include "base/files.h"
 #include "base/proc.h"
-#include "base/shell.h"
 #include "base/text.h"
 #include "net/listeners.h"
+#include "plan/temp_node.h"
+#include "platform/host/script_call.h"
 
 #include <set>
 
@@ -61,16 +62,12 @@ std::optional<ContainerPorts> container_listening_ports(const Container& contain
 }
 
 std::optional<ContainerPorts> container_listening_ports(const Container& container,
-                                                        Executor& host) {
-  const auto script = fmt::format(
-      "grep -q {0} /proc/{1}/cgroup || exit 1\n"
-      "cat /proc/{1}/net/tcp /proc/{1}/net/tcp6 2>/dev/null\n"
-      "for at in $(grep -l {0} /proc/[0-9]*/cgroup 2>/dev/null); do ls -l ${{at%cgroup}}fd; "
-      "done "
-      "2>/dev/null | sed -n 's/.*socket:.\\([0-9]*\\).$/open \\1/p'",
-      base::shell_word(container.id),
-      container.pid);
-  const auto result = host.run({{"sh", "-c", script}});
+                                                        const plan::ExecutorSpec& spec) {
+  const auto result =
+      run_host_command(*net::ssh_transport(spec),
+                       plan::process_on_host_of(spec),
+                       {"container-ports", container.id, std::to_string(container.pid)},
+                       {});
   if (!result || !result->ok()) return std::nullopt;
 
   std::set<std::uint64_t> open_sockets;

@@ -25,8 +25,9 @@ struct ContainerPorts {
 // example if the container runtime runs in a virtual machine.
 std::optional<ContainerPorts> container_listening_ports(const Container& container);
 
-// Returns the listening ports of a container on a remote host, using `host` to run commands.
-std::optional<ContainerPorts> container_listening_ports(const Container& container, Executor& host);
+// Returns the listening ports of a container on the remote host of `spec`.
+std::optional<ContainerPorts> container_listening_ports(const Container& container,
+                                                        const plan::ExecutorSpec& spec);
 
 // Extracts the container's ports from the contents of /proc/PID/net/tcp and tcp6. `sockets` holds
 // the container's socket inodes, or is empty if they are not readable.

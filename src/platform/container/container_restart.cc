@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "base/wait.h"
 #include "net/transport.h"
-#include "platform/sudo.h"
+#include "platform/host/script_call.h"
 
 #include <utility>
 
@@ -22,14 +22,6 @@ using base::Result;
 
 constexpr const char* kNoteOwnerLabel = "natsctl.container";
 constexpr const char* kNoteLabel = "natsctl.note";
-
-// Arguments: SCRIPT ARGUMENT... Returns when the script has closed its output.
-constexpr const char* kDetachScript = R"sh(script=$1; shift; cd /
-printf %s "$(setsid sh -c "$script" natsctl-restart "$@" </dev/null 2>&1 &)")sh";
-
-// Arguments: BOOT-ID PID START
-constexpr const char* kIsAliveScript = R"sh([ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] &&
-state=$(cut -d' ' -f3,22 "/proc/$2/stat") && [ "${state#[!Z] }" = "$3" ])sh";
 
 std::string serialize_activation(const Activation& activation) {
   auto addresses = Json::object();
@@ -104,10 +96,10 @@ Result<void> ContainerRestart::remove_note(const std::string& kind) {
 Result<bool> ContainerRestart::is_alive(const std::string& script) {
   const auto words = base::split(script, ' ');
   if (words.size() != 3 || !base::parse_int(words[1])) return false;
-  const base::Command command{{"sh", "-c", kIsAliveScript, "sh", words[0], words[1], words[2]}};
-  if (TRY(net::local_transport()->run(command)).ok()) return true;
+  const HostQuery verb = {"runs", words[1], words[2], words[0]};
+  if (TRY(run_host_script(*net::local_transport(), {}, verb)).is_set("runs")) return true;
   if (!spec_.is_remote()) return false;
-  return TRY(net::ssh_transport(spec_)->run(command)).ok();
+  return TRY(run_host_script(*net::ssh_transport(spec_), {}, verb)).is_set("runs");
 }
 
 Result<RestartState> ContainerRestart::state() {
@@ -145,17 +137,20 @@ Result<void> ContainerRestart::launch(const RestartJob& job) {
     if (kind != "next" && !TRY(is_alive(text))) TRY(remove_note(kind));
   }
 
-  const auto script = script_variables(spec_, job) + container_restart_script();
-  base::Command command{.argv = {"sh", "-c", kDetachScript, "sh", script},
-                        .separate_stderr = true,
-                        .progress = "waiting to signal container " + spec_.container,
-                        .logged_as = "restart.sh " + spec_.container};
-  command.argv.insert(command.argv.end(), job.command.begin(), job.command.end());
+  HostQuery verb = {"restart-container"};
+  verb.insert(verb.end(), job.command.begin(), job.command.end());
+  const base::Command options{
+      .argv = {},
+      .input = script_variables(spec_, job) + container_restart_script() + "# end",
+      .progress = "waiting to signal container " + spec_.container,
+      .logged_as = "restart.sh " + spec_.container};
+  plan::ExecutorSpec privileges;
+  privileges.sudo = job.needs_root;
+  privileges.user_unit = spec_.user_unit;
 
   const auto transport = spec_.is_remote() && !job.needs_this_machine ? net::ssh_transport(spec_)
                                                                       : net::local_transport();
-  const auto output =
-      TRY(job.needs_root ? run_as_root(*transport, command) : transport->run(command)).output;
+  const auto output = TRY(run_host_script(*transport, privileges, verb, options)).text();
   const auto answer = output.substr(output.rfind('\n') + 1);
   if (answer == "taken") return {};
   return Error(ErrorCode::io,

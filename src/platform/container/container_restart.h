@@ -28,15 +28,15 @@ struct RestartState {
 };
 
 // The parameters for one run of the container restart script. The script either starts the
-// replacement container `next` or runs `command`; at most one of them may be set. If neither is
-// set, it restarts the existing container `old`.
+// replacement container `next` or runs Compose with `command`; at most one of them may be set. If
+// neither is set, it starts the container's unit, or else restarts the existing container `old`.
 struct RestartJob {
   std::optional<Container> old;           // unset if systemd has removed the container
   std::optional<RestartSpec> stop = {};   // unset if there is no server to stop
   std::string next = {};                  // ID of the replacement container
-  std::vector<std::string> command = {};  // Compose with its arguments, or `systemctl` for a unit
+  std::vector<std::string> command = {};  // see ComposeHost::compose_command()
   bool needs_this_machine = false;        // `command` needs files on natsctl's own host
-  bool needs_root = false;                // `command` needs root, so the whole script runs as root
+  bool needs_root = false;                // `command` or the unit needs sudo
 };
 
 // Restarts a container using a detached script (restart.sh) that calls docker or podman. The

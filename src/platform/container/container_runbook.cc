@@ -135,6 +135,7 @@ class ContainerRunbook final : public Runbook {
     // Where the image is set, and the contents of that file. Absent if natsctl cannot edit it.
     std::optional<ImageSource> source = {};
     std::string text = {};
+    std::string as_writer = {};  // the prefix of the command that edits it
   };
 
   bool has_unit() const { return !spec().service.empty(); }
@@ -163,10 +164,13 @@ class ContainerRunbook final : public Runbook {
         find_image_source(service,
                           {[&](const plan::fs::path& file) { return host.read(file); },
                            [&](const std::string& variable) { return host.variable(variable); }});
-    if (source && !source->file.empty() && host.may_write(source->file)) {
+    const auto writer =
+        source && !source->file.empty() ? host.writer_prefix(source->file) : std::nullopt;
+    if (writer) {
       if (const auto text = host.read(source->file)) {
         compose.source = *source;
         compose.text = *text;
+        compose.as_writer = *writer;
       }
     }
     compose_ = std::move(compose);
@@ -191,8 +195,9 @@ class ContainerRunbook final : public Runbook {
         shell_word(edit ? edit->image : image));
     if (!edit)
       return {"# First set this image in the project's Compose files.", selected, "selected"};
-    return {selected,
-            fmt::format("selected || {{ {} && selected; }}", there(sudo() + edit->command))};
+    return {
+        selected,
+        fmt::format("selected || {{ {} && selected; }}", there(compose.as_writer + edit->command))};
   }
 
   struct Edit {

@@ -87,11 +87,6 @@ Result<void> ContainerUnit::select(const std::vector<std::string>& known_images,
   return {};
 }
 
-std::vector<std::string> ContainerUnit::systemctl() const {
-  if (spec_.user_unit) return {"systemctl", "--user"};
-  return {"systemctl"};
-}
-
 std::string ContainerUnit::manual_follow_ups(const std::string& image) {
   const auto unit = run_host_script(*transport_, spec_, {"unit-files", spec_.service});
   if (!unit || unit->value("drop-in").empty()) return {};

@@ -26,9 +26,6 @@ class ContainerUnit {
   // locating the current image in the unit's ExecStart= line. Idempotent.
   base::Result<void> select(const std::vector<std::string>& known_images, const std::string& image);
 
-  // Returns the systemctl command prefix for controlling the unit.
-  std::vector<std::string> systemctl() const;
-
   // Returns instructions for the operator to set `image` in the unit file and remove natsctl's
   // drop-in. Returns an empty string if no such change is needed.
   std::string manual_follow_ups(const std::string& image);

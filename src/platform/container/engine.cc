@@ -6,6 +6,7 @@
 #include "net/http_client.h"
 #include "net/ssh_socket.h"
 #include "net/transport.h"
+#include "platform/host/script_call.h"
 
 #include <cerrno>
 
@@ -28,15 +29,6 @@ constexpr std::size_t kMaxResponseBytes = 256 * 1024 * 1024;
 constexpr base::nanoseconds kEngineRestartTimeout =
     std::chrono::seconds(20);  // covers a package upgrade of the engine
 constexpr base::nanoseconds kEngineRetryInterval = std::chrono::milliseconds(500);
-
-// Argument: "docker" or "podman". Prints the address of the engine that this CLI would use, which
-// may be rootless.
-constexpr const char* kEngineAddressScript = R"sh(if [ "$1" = docker ]; then
-  echo "${DOCKER_HOST:-$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null)}"
-else
-  own=$XDG_RUNTIME_DIR/podman/podman.sock
-  echo "${CONTAINER_HOST:-$([ ! -S "$own" ] || echo "unix://$own")}"
-fi)sh";
 
 // Returns the error message: {"message": "No such container: a"}; Podman has {"cause", "message"}.
 std::string parse_error_message(const std::string& body) {
@@ -214,16 +206,12 @@ std::string ssh_url(const plan::ExecutorSpec& spec) {
   return spec.host.starts_with("ssh://") ? spec.host : "ssh://" + spec.host;
 }
 
-Result<std::string> preferred_engine(const plan::ExecutorSpec& spec) {
-  return ask_engine_host(spec, kEngineAddressScript);
-}
-
-Result<std::string> ask_engine_host(const plan::ExecutorSpec& spec, const char* script) {
+Result<EngineHost> inspect_engine_host(const plan::ExecutorSpec& spec) {
   const auto transport = spec.is_remote() ? net::ssh_transport(spec) : net::local_transport();
-  const auto result =
-      TRY(transport->run({.argv = {"sh", "-c", script, "sh", spec.type}, .separate_stderr = true}));
-  const auto output = base::trim(result.output);
-  return std::string(output.substr(output.rfind('\n') + 1));  // skip login script output
+  const auto response = TRY(run_host_script(*transport, {}, {"engine-host", spec.type}));
+  return EngineHost{.preferred_engine = response.value("address"),
+                    .has_programs = response.values("missing").empty(),
+                    .directory = response.value("directory")};
 }
 
 std::string container_path(const std::string& name) {

@@ -67,13 +67,16 @@ std::filesystem::path engine_socket(const plan::ExecutorSpec& spec);
 // "ssh://h1".
 std::string ssh_url(const plan::ExecutorSpec& spec);
 
-// Returns the API endpoint that the `docker` or `podman` CLI would use on the node's host, such as
-// "unix:///run/user/1000/docker.sock" or "ssh://h1". An empty string means the default endpoint.
-base::Result<std::string> preferred_engine(const plan::ExecutorSpec& spec);
+// What the `docker` or `podman` CLI finds on the host of a container.
+struct EngineHost {
+  // The API endpoint that the CLI would use, such as "unix:///run/user/1000/docker.sock" or
+  // "ssh://h1". Empty for the default endpoint.
+  std::string preferred_engine;
+  bool has_programs = false;        // the CLI, and the tools that restart.sh needs
+  std::filesystem::path directory;  // for natsctl's files; the user can create it without sudo
+};
 
-// Runs a shell script on the container's host with "docker" or "podman" as its argument, and
-// returns the last line of output.
-base::Result<std::string> ask_engine_host(const plan::ExecutorSpec& spec, const char* script);
+base::Result<EngineHost> inspect_engine_host(const plan::ExecutorSpec& spec);
 
 // Returns the API path of a container: "/containers/NAME".
 std::string container_path(const std::string& name);

@@ -1,15 +1,15 @@
 # shellcheck shell=sh
 # Stops a container's server and starts its replacement. Runs in its own session, independently of natsctl (I27).
-# container_restart.cc sets the variables. The arguments are the command that recreates a Compose service, or else `systemctl`
-# with its options. The script prints "taken" when the server has its signal, and is silent from then on.
+# container_restart.cc sets the variables. It runs within the host script, whose functions it uses. The arguments are those of `compose`,
+# if that recreates the container. The script prints "taken" when the server has its signal, and is silent from then on.
 : "${program:?}" "${address:?}" "${name:?}" "${old?}" "${old_pid?}" "${signal?}" "${stop_signal?}" "${seconds:?}" "${next?}" "${policy?}"
 : "${unit?}"
 trap '' HUP PIPE
 if [ "$program" = podman ]; then address=--url=$address; else address=--host=$address; fi
 unset DOCKER_CONTEXT DOCKER_TLS_VERIFY
 
-engine() { "$program" "$address" "$@"; }
-inspect() { engine container inspect --format "$1" "$old" 2>/dev/null; }
+engine() { root engine '' "$program" "$address" "$@"; }
+inspect() { engine inspect --type container --format "$1" "$old" 2>/dev/null; }
 
 process() { inspect '{{.State.Pid}}'; }
 
@@ -21,9 +21,9 @@ stop_through_podman() {
     engine kill --signal USR2 "$old" || return
     sleep 0.3
   fi
-  # A function would keep natsctl's pipe open until the server exits.
-  "$program" "$address" stop -t "$seconds" "$old" >/dev/null 2>&1 &
-  while kill -0 $! 2>/dev/null && [ "$(inspect '{{.State.Status}}')" = running ]; do sleep 0.05; done
+  # Only `exec` keeps the shell from holding natsctl's pipe open until the server exits.
+  (exec >/dev/null 2>&1 && exec_root engine '' "$program" "$address" stop -t "$seconds" "$old") &
+  while [ -n "$(start_ticks $!)" ] && [ "$(inspect '{{.State.Status}}')" = running ]; do sleep 0.05; done
 }
 
 send_signal() {
@@ -40,12 +40,12 @@ has_exited() {
 wait_for_exit() {
   deadline=$(($(date +%s) + seconds))
   until has_exited || [ "$(date +%s)" -gt "$deadline" ]; do
-    timeout 1 "$program" "$address" wait "$old" || sleep 0.1
+    root engine 1 "$program" "$address" wait "$old" || sleep 0.1
   done
 }
 
 # Podman does not respond while the server keeps exiting. natsctl checks the server's health, so this is not a failure here.
-start() { timeout 15 "$program" "$address" start "$1" || [ $? = 124 ]; }
+start() { root engine 15 "$program" "$address" start "$1" || [ $? = 124 ]; }
 
 # The previous container has the server's volumes, so it must not start after a reboot. Podman before 5.1 cannot change a policy.
 swap() {
@@ -60,7 +60,7 @@ swap() {
 
 # A Compose that fails may have removed the old container, and not have renamed the new one.
 recreate() {
-  "$@" >&2 && { start "$name"; return; }
+  compose "$@" >&2 && { start "$name"; return; }
   { engine rename "$(printf %.12s "$old")_$name" "$name"; start "$name"; } 2>/dev/null
   return 1
 }
@@ -68,16 +68,16 @@ recreate() {
 # `start` does nothing until systemd has noticed the exit. Restart= may then be faster than this script.
 start_unit() {
   tries=0
-  while [ "$("$@" show --property ActiveState,InvocationID -- "$unit")" = "$unit_state" ]; do
-    [ $((tries += 1)) -lt 100 ] || { "$@" restart -- "$unit"; return; }
+  while [ "$(systemctl show --property ActiveState,InvocationID -- "$unit")" = "$unit_state" ]; do
+    [ $((tries += 1)) -lt 100 ] || { systemctl restart -- "$unit"; return; }
     sleep 0.1
   done
-  "$@" reset-failed -- "$unit" 2>/dev/null
-  "$@" start -- "$unit"
+  systemctl reset-failed -- "$unit" 2>/dev/null
+  systemctl start -- "$unit"
 }
 
 start_next() {
-  [ -z "$unit" ] || { start_unit "$@"; return; }
+  [ -z "$unit" ] || { start_unit; return; }
   # The time may be over, or the restart policy may have started the old release again.
   engine stop -t 2 "$old" 2>/dev/null
   if [ -n "$next" ]; then
@@ -91,17 +91,14 @@ start_next() {
 
 # A volume keeps the labels of its first creator, so only one script proceeds.
 note=$name.natsctl-restart
-self="$(cat /proc/sys/kernel/random/boot_id) $$ $(cut -d' ' -f22 /proc/$$/stat)"
-engine volume create --label "natsctl.container=$name" --label "natsctl.note=$self" "$note" >/dev/null
+runner="$(cat /proc/sys/kernel/random/boot_id) $$ $(cut -d' ' -f22 /proc/$$/stat)"
+engine volume create --label "natsctl.container=$name" --label "natsctl.note=$runner" "$note" >/dev/null
 owner=$(engine volume inspect --format '{{index .Labels "natsctl.note"}}' "$note") || exit
-[ "$owner" = "$self" ] || { echo taken; exit; }
+[ "$owner" = "$runner" ] || { echo taken; exit; }
 trap 'engine volume rm "$note" >/dev/null' EXIT
 
 unit_state=none
-if [ -n "$unit" ]; then
-  export XDG_RUNTIME_DIR="${XDG_RUNTIME_DIR:-/run/user/$(id -u)}"
-  [ -z "$signal" ] || unit_state=$("$@" show --property ActiveState,InvocationID -- "$unit") || exit
-fi
+[ -z "$unit" ] || [ -z "$signal" ] || unit_state=$(systemctl show --property ActiveState,InvocationID -- "$unit") || exit
 [ -z "$signal" ] || send_signal || exit
 echo taken
 exec >/dev/null 2>&1

@@ -1,99 +1,61 @@
 # Functions that change the config of a server (platform/config_files.h). They precede host_script.sh, whose helpers they use.
 
-# OPERATION HOW FILE SERVER DRAFT BYTES: tries, reads or replaces one file, with the privileges from choose_writer. SERVER is USER:GROUP.
-# The new content is stdin. It is prepared in DRAFT, which for root is in a directory that only root can enter. A file is written in
-# place if HOW is "write", or if a rename is not permitted or would change its owner. Exit status 2 means that there is nothing to read,
-# and 5 that permission is denied.
-#
-# A container or a third user may control the directories. So the script verifies what it has opened, and follows no symlinks.
-file_script='set -u
-  operation=$1 how=$2 file=$3 server=$4 name=./${3##*/} new=${5:-./${3##*/}.natsctl-new} bytes=$6 self=$(id -u)
-  refuse() { echo "$*" >&2; exit 3; }
-  cd -P "${file%/*}/" 2>/dev/null || refuse "${file%/*} does not exist or is not accessible"
-  [ "${PWD%/}" = "${file%/*}" ] || refuse "the path to $file contains a symlink that other users control"
-  [ ! -L "$name" ] || refuse "$file is a symlink to $(readlink -m "$name")"
-  if [ -e "$name" ]; then
-    [ -f "$name" ] || refuse "$file is not a regular file"
-    [ -r "$name" ] || exit 5
-    command exec 3<"$name" && old=/proc/self/fd/3 && [ "$(readlink $old)" = "$file" ] || refuse "$file was modified concurrently"
-    if ! { [ -w . ] && { [ "$self" = 0 ] || { [ -O $old ] && id -G | grep -qw "$(stat -Lc %g $old)"; }; }; }; then
-      [ -w . ] && [ ! -k . ] && [ ! -w $old ] && [ "$self" = "${server%:*}" ] || how=write
-    fi
-  else
-    old= how=rename
-  fi
-  if [ "$how" = write ]; then [ -w $old ]; else [ -w . ]; fi || exit 5
-  case $operation in
-    try) exit ;;
-    read) [ -n "$old" ] || exit 2; exec base64 -w 0 <&3 ;;
-  esac
-  umask 077
-  trap "" HUP PIPE
-  text=$(cat) && [ ${#text} = "$bytes" ] || exit 1
-  content() { printf %s "$text" | base64 -d; }
-  [ -z "$old" ] || [ "$(sha256sum <&3)" != "$(content | sha256sum)" ] || exit 0
-  if [ "$how" = write ]; then
-    content 1<>$old && truncate -s "$(content | wc -c)" $old && sync $old || exit 1
-    exit
-  fi
-  trap "rm -f \"\$new\" \"\$name.natsctl\"" EXIT
-  rm -f "$new"
-  if [ -n "$old" ]; then cp -aL $old "$new"; else touch "$new" && { [ "$self" != 0 ] || chown "$server" "$new"; }; fi &&
-    mode=$(stat -c %a "$new") && chmod u+w "$new" && content >"$new" && chmod "$mode" "$new" &&
-    mv -fT "$new" "$name.natsctl" && sync "$name.natsctl" && mv -fT "$name.natsctl" "$name" || exit 1'
-
-# STORE CHANGE: creates the backup directory of a change, and deletes all others but the last. A change named undo-* needs them.
-begin_backup='umask 077
-  cd "$1" || exit 1
-  last=$(cat last 2>/dev/null)
-  [ "$last" != "$2" ] || exit 0
-  for old in */; do
-    case $2:$old in undo-* | *:"$last/") ;; *) rm -rf "./$old" ;; esac
+# CHANGE: creates its backup directory, and deletes all others but the last. A change named undo-* needs them.
+begin_backup() {
+  last=$(look "$store/last" cat 2>/dev/null)
+  [ "$last" != "$1" ] || return 0
+  for old in $(look "$store" ls -p | grep '/$'); do
+    case $1:$old in undo-* | *:"$last/") ;; *) root remove "$store/${old%/}" ;; esac
   done
-  rm -rf "./${2:?}" && mkdir "$2" && : >"$2/.kept" && echo "$2" >last'
+  root remove "$store/${1:?}" && root write "$store/$1/.kept" 600 '' </dev/null && echo "$1" | root write "$store/last" 600 ''
+}
 
 # UNIT -> the config that it passes to the server. For a wrapper such as sh, -c is followed by a command instead.
 unit_config() (
   config=$(property ExecStart "$1" | sed -nE '1s/.* --?(c|config)[ =]([^ $]+) .*/\2/p')
   case $config in '') exit 1 ;; /*) ;; *) config=$(property WorkingDirectory "$1")/$config ;; esac
   case $config in /*) ;; *) exit 1 ;; esac
-  { is_server_binary "$(started_program "$1")" || ! $root test -x "$config"; } && realpath -ms "$config" )
+  { is_server_binary "$(started_program "$1")" || ! look "$config" test -x; } && realpath -ms "$config" )
 
-# CONFIG DEPTH -> the config and, unless the server's user can edit it, its includes. Root reads them itself, because that user could
-# tamper with anything that is read on its behalf.
+# CONFIG DEPTH WRITER -> the config and, if WRITER can rely on it, its includes. It is not read as the server's user, who could tamper
+# with anything that is read on its behalf.
 list_includes() (
   echo "$1"
-  [ "$2" -gt 0 ] && ! controls "$identity" "$1" || exit 0
-  as_reader "$1" sed -E 's,(^|[[:space:]])(#|//).*,,' "$1" 2>/dev/null |
+  [ "$2" -gt 0 ] && is_reliable "$1" "$3" || exit 0
+  look "$1" cat 2>/dev/null | sed -E 's,(^|[[:space:]])(#|//).*,,' |
     grep -oiE "(^|[{,;])[[:space:]]*include[[:space:]]+(\"[^\"]+|'[^']+|[^[:space:];}]+)" |
     sed -E "s/^[^iI]*.{7}[[:space:]]+[\"']?//" | while read -r name; do
-    list_includes "$(realpath -ms "${1%/*}/$name")" $(($2 - 1)) </dev/null
+    list_includes "$(realpath -ms "${1%/*}/$name")" $(($2 - 1)) "$3" </dev/null
   done )
 
-# UNIT NAMES RESTORED -> the files that root may write. NAMES has a line for each destination that the operator has given, either absolute
-# or relative to the unit's config. A rollback may write what root has written in the change RESTORED.
+# UNIT NAMES RESTORED WRITER -> the files that WRITER may replace. NAMES has a line for each destination that the operator has given,
+# either absolute or relative to the unit's config. A rollback may write the named files of the change RESTORED.
 named_files() {
   echo "$2" | grep '^/'
-  [ -z "$3" ] || $root cat "$store/$3/.kept" 2>/dev/null
+  [ -z "$3" ] || look "$store/$3/.kept" cat 2>/dev/null
   [ -n "$1" ] && config=$(unit_config "$1") || return 0
-  list_includes "$config" 8
+  list_includes "$config" 8 "$4"
   echo "$2" | grep '^[^/]' | while IFS= read -r name; do echo "${config%/*}/$name"; done
 }
 
-# OPERATION, in for_each_file: runs file_script
+# ACTION, in for_each_file: see op_config
 access_file() {
   draft=$store/new
-  [ -z "$distrust" ] || draft=
-  printf %s "$text" 2>/dev/null | $writer env PATH="$PATH" sh -c "$file_script" natsctl "$1" "$how" "$resolved" "${identity%:*:*}" "$draft" ${#text}
+  [ "${writer%%:*}" = 0 ] || draft=
+  printf %s "$text" 2>/dev/null | as_writer config "$1" "$how" "$resolved" "${identity%:*:*}" "$draft" ${#text}
   set -- $?
   [ "$1" = 5 ] || return "$1"
   case $distrust in
-    unnamed) refuse "the server's user cannot write $file, and root only writes where you or the systemd unit say so;" \
-      "if the path is correct, save the new file as DIR/rootfs$file and use --config DIR" ;;
-    redirectable) refuse "the server's user cannot write $file but can redirect its path, so root does not write it either;" \
+    unnamed) refuse_unnamed ;;
+    redirectable) refuse "user ${writer%%:*} cannot write $file, and root does not, because another user can redirect its path;" \
       "check where the path leads, and make sure that only root can modify its directories" ;;
     *) refuse "$file: Permission denied" ;;
   esac
+}
+
+refuse_unnamed() {
+  refuse "the server's user cannot write $file, and root only writes where you, the systemd unit or the container engine say so;" \
+    "if the path is correct, save the new file as DIR/rootfs$server_path and use --config DIR"
 }
 
 try_file() { access_file try; }
@@ -101,66 +63,91 @@ replace_file() { access_file replace; }
 keep_file() {
   old=$(access_file read) || case $? in 2) return 0 ;; *) return 1 ;; esac
   [ "$old" != "$text" ] || return 0
-  printf %s "$old" | $root sh -c 'umask 077; cd "$1" && base64 -d >.part && sync .part && mv -f .part "./$2" &&
-    { [ -n "$3" ] || { printf "%s\n" "$4" >>.kept && sync .kept; }; } || exit 1' sh "$store/$change" "$copy" "$distrust" "$file"
+  printf %s "$old" | base64 -d | root write "$store/$change/$copy" 600 '' || return
+  [ -z "$is_named" ] || echo "$file" | root append "$store/$change/.kept"
 }
 
 for_each_file() { # FUNCTION FILE...
   action=$1
   shift
   echo "$input" 2>/dev/null | for file; do
-    read -r how copy text
-    resolved=$file
-    if [ "$kind" = container ]; then
-      writer=$root distrust=''
-    elif ! choose_writer "$identity" "$file" "$named" || ! is_root || [ "${identity%%:*}" = 0 ] || ! find_writers "${file%/*}/"; then
-      at=$($writer env PATH="$PATH" readlink -m -- "${file%/*}/") && resolved=${at%/}/${file##*/}
-    fi </dev/null
+    read -r how mount copy server_path text
+    server_path=$(echo "$server_path" | base64 -d) resolved=$file is_named='' named=''
+    ! is_root || named=$(named_files "$unit" "$names" "$restored" "$(owner_of "$file")" </dev/null)
+    case $newline$named$newline in *"$newline$file$newline"*) is_named=yes ;; esac
+    choose_writer "$identity" "$file" "$named" </dev/null
+    # The owner of the directory could not give a new file to the server's user.
+    [ "$writer" = 0 ] || exists "$file" || [ "${identity%%:*}" = 0 ] || writer=$identity
+    # Root in a container is not root on the host.
+    [ "$mount" != read-only ] || ! is_root || [ -n "$is_named" ] || refuse_unnamed
+    [ "$mount" != none ] || { at=$(as_writer inspect "${file%/*}/" readlink -m </dev/null) || exit; resolved=${at%/}/${file##*/}; }
     "$action" </dev/null || exit
   done || exit
 }
 
-# DIR PID UNIT KIND OPERATION CHANGE RESTORED NAMES FILE...: KIND is "process", or "container" if the container engine has named the
-# files. See named_files for RESTORED and NAMES. stdin has a line "HOW COPY BASE64" for each file, and then the line "end".
+# DIR PID UNIT KIND OPERATION CHANGE RESTORED NAMES FILE...: KIND is "process" or "container". See named_files for RESTORED and NAMES.
+# stdin has a line "HOW MOUNT COPY PATH TEXT" for each file, and then the line "end". MOUNT is "none", "writable" or "read-only". PATH is
+# where the server sees the file. It is in base64, and so is TEXT.
 change_files() {
-  dir=$1 store=$1/config kind=$4 operation=$5 change=$6 input=$(cat)
+  dir=$1 store=$1/config unit=$3 kind=$4 operation=$5 change=$6 restored=$7 names=$8 input=$(cat)
   case $newline$input in *"${newline}end") ;; *) fail "the config files were truncated in transit" ;; esac
   trap '' HUP PIPE
   find_identity "$1" "$2" "$3"
-  [ "$kind" != container ] || identity=${identity:-$own_user:$own_group::} # only the owner of new files
+  if [ "$kind" = container ] && [ -z "$identity" ]; then
+    if is_root; then identity=65534:65534::0; else identity=$login; fi
+  fi
   [ -n "$identity" ] || refuse "the server is not running, and its user is unknown"
-  named=$(named_files "$3" "$8" "$7")
   shift 8
   for_each_file try_file "$@"
   [ "$operation" != try ] || return 0
-  make_directory "$root" "$dir" && $root install -d -m 700 "$store" || exit 1
-  [ "$operation" != keep ] || $root sh -c "$begin_backup" sh "$store" "$change" || exit 1
+  root directory "$store" 700 '' || exit 1
+  [ "$operation" != keep ] || begin_backup "$change" || exit 1
   for_each_file "${operation}_file" "$@"
 }
 
-# PID PORTS -> the inodes of the connections to and from these ports in the network of the process
-list_routes='cat "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2>/dev/null | awk -v ports="$2" "
-  \$4 == \"01\" && (index(ports, substr(\$2, length(\$2) - 4)) || index(ports, substr(\$3, length(\$3) - 4))) { print \$10 }"'
+# FILE [BYTES]: replaces a Compose file with stdin, which is in base64. Without BYTES, only checks that this is possible.
+replace_project_file() {
+  choose_writer 65534:65534::0 "$1" "$1"
+  file=$(as_writer inspect "$1" readlink -e </dev/null) && as_writer inspect "$file" test -w </dev/null || fail "permission denied"
+  describe_writer
+  as_writer config "$([ -n "$2" ] && echo replace || echo try)" rename "$file" - '' "$2"
+  case $? in 0) ;; 5) fail "permission denied" ;; *) exit 1 ;; esac
+}
 
-# PID PORTS MARK ROUTES COMMAND...: waits two seconds after a route has closed, since natsctl removes MARK if it is still there.
-follow_script='for _ in $(seq 120); do
+# OVERRIDES DIRECTORY ENGINE OPTION...: runs Compose as the owner of the project's files. OVERRIDES is the file "-".
+compose() (
+  overrides=$1 others='' owner=''
+  shift
+  if is_root; then
+    for word; do case $word in /*) find_writers "$word"; others="$others $writers $editors" ;; esac; done
+    case $others in *[!\ ]*) owner=$(only_writer "$1" "$others") ;; esac
+  fi </dev/null
+  printf %s "$overrides" | operate_as "${owner:-0}" compose "$@" )
+
+list_routes() { # PID PORTS -> the inodes of the connections to and from these ports in the network of the process
+  cat "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2>/dev/null | awk -v ports="$2" '
+    $4 == "01" && (index(ports, substr($2, length($2) - 4)) || index(ports, substr($3, length($3) - 4))) { print $10 }'
+}
+
+follow() { # DIR PID PORTS OPERATION...
+  ! exists "$1/follows" || root remove "$1/follows"
+  routes=$([ -z "$3" ] || list_routes "$2" "$3")
+  [ -n "$routes" ] || return 0
+  root write "$1/follows" 644 '' </dev/null && start_detached '' '' '' watch-routes "$routes" "$@" >/dev/null
+}
+
+# ROUTES DIR PID PORTS OPERATION...: waits two seconds after a route has closed, since natsctl removes DIR/follows if it is still there.
+watch_routes() {
+  routes=$1 mark=$2/follows pid=$3 ports=$4
+  shift 4
+  exec >/dev/null 2>&1
+  for _ in $(seq 120); do
     sleep 0.5
-    [ -e "$3" ] && [ -e "/proc/$1" ] || break
-    echo "$4" | grep -qvxF -e "$('$list_routes')" || continue
+    exists "$mark" && [ -e "/proc/$pid" ] || break
+    echo "$routes" | grep -qvxF -e "$(list_routes "$pid" "$ports")" || continue
     sleep 2
-    [ ! -e "$3" ] || (shift 4 && "$@")
+    ! exists "$mark" || root "$@"
     break
   done
-  rm -f "$3"'
-
-follow() { # DIR PID PORTS COMMAND...
-  mark=$1/follows pid=$2 ports=$3
-  $root rm -f "$mark"
-  routes=$([ -z "$ports" ] || sh -c "$list_routes" sh "$pid" "$ports")
-  [ -n "$routes" ] || return 0
-  shift 3
-  put "$root" "$mark" 644 </dev/null
-  leave_session
-  # shellcheck disable=SC2016
-  $outside sh -c 'cd / && setsid "$@" </dev/null >/dev/null 2>&1 &' sh sh -c "$follow_script" natsctl-follow "$pid" "$ports" "$mark" "$routes" "$@"
+  root remove "$mark"
 }

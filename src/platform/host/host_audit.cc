@@ -29,7 +29,7 @@ Result<findings::Findings> HostExecutor::audit_server(const base::ProcessId& id)
   const auto script = start_script(
       running_context, {"/bin/sh", "-c", kCheckAccessScript, "sh", dir_.string()}, Output::tried);
   const auto trial =
-      TRY(run_script({"try", running_context.attribute("user")}, {.argv = {}, .input = script}));
+      TRY(run_script({"try", running_context.attributes}, {.argv = {}, .input = script}));
   findings::append(found, audit_process(trial, node_, running_context));
   return found;
 }
@@ -119,8 +119,7 @@ void HostExecutor::add_runbook_details(plan::ExecutorSpec& spec) {
     // The operator's shell will open the log, so use its path only if no other user can redirect
     // it.
     const auto file = server->output_file(1);
-    if (file && (file->id == "granted" || server->attribute("user") == own_user))
-      spec.log = file->path;
+    if (file && server->attribute("user") == own_user) spec.log = file->path;
   }
 
   if (spec.service.empty()) return;

@@ -12,7 +12,6 @@
 #include "platform/host/host_exit.h"
 #include "platform/host/host_files.h"
 #include "platform/host/host_record_store.h"
-#include "platform/host/host_script.h"
 #include "platform/host/process_audit.h"
 #include "platform/last_output.h"
 #include "platform/version_line.h"
@@ -36,6 +35,9 @@ constexpr base::nanoseconds kJournalTimeout = std::chrono::seconds(2);
 constexpr int kMaxErrorLines = 5;
 constexpr std::size_t kFilePartBytes = 1'000'000;  // fits into the output of a command
 constexpr std::size_t kMaxFileParts = 256;
+constexpr const char* kNobody = "65534:65534::0";
+constexpr const char* kWorkerUser = "65530";  // see enter.sh
+constexpr const char* kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 std::string to_string(const base::ProcessId& id) {
   return fmt::format("process {}", id.pid);
@@ -81,6 +83,17 @@ std::string privileges_of(const ServerContext& context) {
 
 std::string whole_seconds(base::nanoseconds duration) {
   return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count());
+}
+
+// Parses "2026-12-26 02:27:30.123456789 +0000". If the file system or `stat` has only whole
+// seconds, returns the end of that second.
+std::optional<base::WallTime> parse_stat_time(const std::string& line) {
+  const auto words = base::split(line, ' ');
+  if (words.size() < 2) return std::nullopt;
+  const auto time = base::parse_time(words[0] + "T" + words[1] + "Z");
+  if (!time) return std::nullopt;
+  const bool is_whole_second = std::chrono::floor<std::chrono::seconds>(*time) == *time;
+  return is_whole_second ? *time + std::chrono::seconds(1) : *time;
 }
 
 // Returns the file that the server logs to instead of stderr, or an empty string.
@@ -273,7 +286,9 @@ Result<ServerContext> HostExecutor::start_command_context(ServerContext server) 
     server.remove_supervisor_attributes();
     return server;
   }
-  auto context = TRY(new_context());
+  // The command may pass its variables on to the server, so the config must not select any.
+  ServerContext context;
+  context.environment = new_environment(TRY(login_variables()), [](const nats::Environment&) {});
   context.directory = "/";
   return context;
 }
@@ -291,16 +306,33 @@ Result<ServerContext> HostExecutor::context_of(const base::ProcessId& id) {
   return ServerContext::read(response.text());
 }
 
-Result<ServerContext> HostExecutor::new_context() {
-  const auto result = TRY(transport_->run({.argv = {"env", "-0"}, .separate_stderr = true}));
-  const auto natsctl_environment = ServerContext::read("environment\n" + result.output).variables();
+Result<nats::Environment> HostExecutor::login_variables() {
+  return ServerContext::read("environment\n" + TRY(run_script({"environment"})).text()).variables();
+}
+
+bool HostExecutor::is_other_user(const std::string& user) const {
+  return !user.empty() && user != "0" && user != login_;
+}
+
+// Returns the context of a server without a predecessor. It gets the variables that its config
+// references: those of `model` if it runs as another user, and otherwise natsctl's.
+Result<ServerContext> HostExecutor::new_context(const ServerContext& model) {
+  TRY(login());
   const auto read = [this](const plan::fs::path& file) { return read_file(file); };
+  const auto select_from = [&](const nats::Environment& available) {
+    return new_environment(available, [&](const nats::Environment& variables) {
+      const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
+      if (text) static_cast<void>(nats::parse_config(*text, node_.config, variables, read));
+    });
+  };
   ServerContext context;
-  context.environment =
-      new_environment(natsctl_environment, [&](const nats::Environment& variables) {
-        const auto text = node_.config.empty() ? Result<std::string>("") : read(node_.config);
-        if (text) static_cast<void>(nats::parse_config(*text, node_.config, variables, read));
-      });
+  context.environment = select_from(TRY(login_variables()));
+  // Reading the config may have revealed its user, so this comes last.
+  if (is_other_user(model.attribute("user")) ||
+      is_other_user(identity_.substr(0, identity_.find(':')))) {
+    context.environment = select_from(model.variables());
+    context.environment.try_emplace("PATH", kDefaultPath);
+  }
   context.directory = node_.config.empty() ? dir_ : node_.config.parent_path();
   return context;
 }
@@ -339,10 +371,11 @@ Result<void> HostExecutor::write_context(const ServerContext& context) {
 Result<std::optional<ServerContext>> HostExecutor::context_to_record(const base::ProcessId& id) {
   if (recorded_process_ == id) return std::optional<ServerContext>();
   const auto context = TRY(context_of(id));
-  // Skip a process that is still in its start script, but only if it runs as root or the recorded
+  // Skip a process that is still in its start script, but only if it runs as natsctl or the recorded
   // user. Otherwise it could pose as a start script in order to be restarted as that user.
   const auto user = context.attribute("user");
-  if (is_starting(context) && (user == "0" || user == TRY(next_context()).attribute("user")))
+  if (is_starting(context) &&
+      (user == "0" || user == kWorkerUser || user == TRY(next_context()).attribute("user")))
     return std::optional<ServerContext>();
   return std::optional(context);
 }
@@ -417,8 +450,9 @@ Result<void> HostExecutor::adopt(const std::string& running_version) {
 Result<void> HostExecutor::prepare_new_server(const plan::fs::path& data,
                                               const ServerContext& model) {
   TRY(execute_script({"settle", dir_.string()}));
-  auto context = TRY(new_context());
-  if (node_.executor.sudo || TRY(login()) == "0") context.attributes = privileges_of(model);
+  const bool takes_user = node_.executor.sudo || TRY(login()) == "0";
+  auto context = TRY(new_context(takes_user ? model : ServerContext()));
+  if (takes_user) context.attributes = privileges_of(model);
   TRY(write_context(context));
   return execute_script({"prepare",
                          dir_.string(),
@@ -437,7 +471,7 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   add({shell_signal_name(spec.signal), whole_seconds(spec.stop_timeout)});
 
   if (!executor.service.empty()) {
-    add({"", "unit", spec.reboots_host ? "reboot" : "start"});
+    add({"", "", "unit", spec.reboots_host ? "reboot" : "start"});
     return run_script(arguments);
   }
 
@@ -446,19 +480,24 @@ Result<HostResponse> HostExecutor::begin_job(const std::string& verb, const Rest
   add({context.attribute("user")});
   const auto program = (dir_ / "current/nats-server").string();
   std::vector<std::string> argv = {"sh", "-c", executor.start};
+  std::string script;
   if (executor.start.empty()) {
     if (context.attribute("user").empty()) TRY(check_own_config());
     argv = TRY(next_arguments(spec.start, context));
     argv.insert(argv.begin(), program);
-    add({"process", spec.start.ttl ? whole_seconds(*spec.start.ttl) : "0", node_.name});
+    script = fmt::format("command exec >>{} && exec 2>&1\n", base::shell_word(dir_ / "server.log"));
+    add({context.attributes,
+         "process",
+         spec.start.ttl ? whole_seconds(*spec.start.ttl) : "0",
+         node_.name});
   } else {
     context = TRY(start_command_context(context));
     context.environment["NATSCTL_PROGRAM"] = program;
-    add({"command", executor.stop});
+    add({context.attributes, "command", executor.stop});
   }
 
-  auto response = TRY(
-      run_script(arguments, with_input(start_script(context, argv, Output::as_before) + "# end")));
+  script += start_script(context, argv, Output::as_before);
+  auto response = TRY(run_script(arguments, with_input(script + "# end")));
   has_job_ = true;
   return response;
 }
@@ -589,8 +628,10 @@ std::string HostExecutor::read_output(int lines) {
 
 Result<base::CommandResult> HostExecutor::run(const base::Command& command) {
   if (command.as_server) return run_with(TRY(context()), command);
-  const bool needs_root = node_.executor.sudo && node_.executor.container.empty();
-  auto result = TRY(needs_root ? run_as_root(*transport_, command) : transport_->run(command));
+  if (!dir_.empty()) TRY(login());  // finds the server's user
+  std::vector<std::string> verb = {"execute", identity_.empty() ? kNobody : identity_};
+  verb.insert(verb.end(), command.argv.begin(), command.argv.end());
+  auto result = TRY(run_host_command(*transport_, node_.executor, verb, command));
   result.output += result.errors;
   return result;
 }
@@ -632,6 +673,14 @@ Result<std::string> HostExecutor::read_file(const plan::fs::path& file) {
   return error(ErrorCode::invalid, file.string() + ": the file is too large");
 }
 
+Result<base::WallTime> HostExecutor::change_time(const plan::fs::path& file) {
+  std::optional<base::WallTime> latest;
+  for (const auto& line : TRY(run_script({"changed", file.string()})).values("time"))
+    latest = std::max(latest, parse_stat_time(line));
+  if (!latest) return HostAccess::change_time(file);
+  return *latest;
+}
+
 Result<void> HostExecutor::write_file(const plan::fs::path& file,
                                       const std::string& text,
                                       bool secret) {
@@ -652,7 +701,7 @@ Result<base::CommandResult> HostExecutor::run_with_files(const base::Command& co
 Result<void> HostExecutor::change_files(FileOperation operation, const FileChange& change) {
   std::vector<HostFile> on_host;
   for (const auto& [file, text] : change.files)
-    on_host.push_back({file, text, backup_path(node_, change.id, file)});
+    on_host.push_back({file, file, text, backup_path(node_, change.id, file)});
   const auto running = TRY(facts()).running;
   const auto call =
       make_change_files_call(operation, change, on_host, node_, running ? running->id.pid : 0);
@@ -661,8 +710,8 @@ Result<void> HostExecutor::change_files(FileOperation operation, const FileChang
 
 Result<void> HostExecutor::reload_when_routes_close(const base::ProcessId& server,
                                                     const std::set<int>& ports) {
-  const auto reload = fmt::format("kill -s HUP {}", server.pid);
-  return execute_script(make_route_watch_call(node_, server.pid, ports, {"sh", "-c", reload}).verb);
+  const std::vector<std::string> reload = {"signal", "HUP", std::to_string(server.pid)};
+  return execute_script(make_route_watch_call(node_, server.pid, ports, reload).verb);
 }
 
 }  // namespace platform

@@ -16,15 +16,15 @@
 // Executor for server processes, with or without a service manager, either local or reached over
 // ssh. Operations are performed by a shell script (host_script.sh), so the host needs only a POSIX
 // shell, coreutils, awk, flock and setsid. State is stored in the node's directory on the host,
-// which is owned by root if natsctl uses sudo:
+// which is owned by root if natsctl has root:
 //
 //   DIR/releases/VERSION/nats-server             a staged release
 //   DIR/current, previous                        symlinks to the active and previous releases
 //   DIR/releases/VERSION/package, package.deb    if the release came from apt
 //   DIR/context                                  the server's saved environment, user and limits
 //   DIR/server                                   "PID START RELEASE", if there is no unit
-//   DIR/start.sh, server.log                     for plain processes
-//   DIR/job.sh, job.log, job.failed, lock, silent   state of the restart job (restart.sh)
+//   DIR/server.log                               for plain processes
+//   DIR/job.log, job.failed, lock, silent        state of the restart job (restart.sh)
 //   DIR/config, follows                          state of config reloads (files.sh)
 //   DIR/temporary                                PID, start time and name of a temporary node
 //
@@ -33,8 +33,9 @@
 //   DIR/program                                  the path of the unit's binary
 //   DIR/activating, held, attributes             exist while the binary is being replaced
 //
-// Files outside DIR are read as the server's user, and Command::as_server runs as that user (invariant I30).
-// If such a command has an `input_file`, natsctl opens the file and the server's user executes it.
+// Root runs only root.sh (invariant I30). Files outside DIR are read as the server's user, and run()
+// runs every command as that user, or as nobody if that user is unknown. If a Command::as_server has
+// an `input_file`, the server's user executes a copy of it.
 //
 // Related script subcommands are batched into one round trip. Within a FactCacheScope, a batch also
 // prefetches the host state that will be needed next.
@@ -73,6 +74,7 @@ class HostExecutor final : public Executor {
   base::Result<plan::fs::path> program(const std::string& version) override;
   base::Result<void> forget() override;
   base::Result<std::string> read_file(const plan::fs::path& file) override;
+  base::Result<base::WallTime> change_time(const plan::fs::path& file) override;
   base::Result<void> write_file(const plan::fs::path& file,
                                 const std::string& text,
                                 bool secret) override;
@@ -125,7 +127,9 @@ class HostExecutor final : public Executor {
                                              const base::Command& command,
                                              const Files& files = {});
   base::Result<ServerContext> context_of(const base::ProcessId& id);
-  base::Result<ServerContext> new_context();  // the context for a brand-new server
+  base::Result<nats::Environment> login_variables();
+  base::Result<ServerContext> new_context(const ServerContext& model = {});
+  bool is_other_user(const std::string& user) const;
   base::Result<ServerContext> next_context();
   base::Result<ServerContext> start_command_context(ServerContext server);
   base::Result<std::optional<ServerContext>> context_to_record(const base::ProcessId& id);

@@ -26,10 +26,14 @@ HostCall make_change_files_call(FileOperation operation,
                  base::join(change.destinations, "\n")}};
   for (const auto& file : files) {
     call.verb.push_back(file.path.string());
-    call.options.input += fmt::format("{} {} {}\n",
+    const auto* mount = !spec.is_container() ? "none"
+                        : file.is_read_only  ? "read-only"
+                                             : "writable";
+    call.options.input += fmt::format("{} {} {} {} {}\n",
                                       file.is_written_in_place ? "write" : "rename",
-
+                                      mount,
                                       file.copy.filename().string(),
+                                      base::to_base64(file.server_path.string()),
                                       base::to_base64(file.text));
   }
   call.options.input += "end\n";
@@ -39,12 +43,12 @@ HostCall make_change_files_call(FileOperation operation,
 HostCall make_route_watch_call(const plan::Node& node,
                                int pid,
                                const std::set<int>& ports,
-                               const std::vector<std::string>& command) {
+                               const std::vector<std::string>& operation) {
   std::string in_hex;  // as in /proc/net/tcp
   for (const int port : ports)
     in_hex += fmt::format(":{:04X}", port);
   HostCall call{{"follow", node.executor.dir.string(), std::to_string(pid), in_hex}};
-  call.verb.insert(call.verb.end(), command.begin(), command.end());
+  call.verb.insert(call.verb.end(), operation.begin(), operation.end());
   return call;
 }
 

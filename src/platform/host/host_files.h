@@ -12,12 +12,14 @@
 namespace platform {
 
 struct HostFile {
-  plan::fs::path path;  // on the host
+  plan::fs::path path;         // on the host
+  plan::fs::path server_path;  // where the server sees it
   std::string text;
   plan::fs::path copy;  // path of the file's backup
   // True if the file must be overwritten in place because it is bind-mounted into a container. If
   // it were replaced by a rename, the container would keep seeing the old content.
   bool is_written_in_place = false;
+  bool is_read_only = false;  // for the container
 };
 
 // An invocation of host_script.sh: a subcommand with its arguments and stdin.
@@ -35,10 +37,10 @@ HostCall make_change_files_call(FileOperation operation,
                                 int pid);
 
 // Builds a host_script.sh call that watches the server's connections on `ports` and, when one of
-// them closes, runs `command` to reload the config. See ConfigFiles::reload_when_routes_close().
+// them closes, performs an operation of root.sh to reload the config. See ConfigFiles::reload_when_routes_close().
 HostCall make_route_watch_call(const plan::Node& node,
                                int pid,
                                const std::set<int>& ports,
-                               const std::vector<std::string>& command);
+                               const std::vector<std::string>& operation);
 
 }  // namespace platform

@@ -2,6 +2,7 @@
 // Servers that are processes on this host or behind ssh, with or without a service manager.
 #include "base/files.h"
 #include "base/proc.h"
+#include "base/shell.h"
 #include "net/ssh_tunnel.h"
 #include "net/transport.h"
 #include "platform/audit.h"
@@ -55,7 +56,11 @@ base::Result<void> copy_process_binary(Executor& executor,
     if (!result.ok()) return base::Error(base::ErrorCode::io, result.errors);
     return std::move(result.output);
   };
-  const auto binary = TRY(read_in_chunks(run, fmt::format("cat /proc/{}/exe", server.id.pid)));
+  // The server's user cannot inspect a process whose binary has file capabilities.
+  const auto binary = TRY(read_in_chunks(run,
+                                         fmt::format("(cat /proc/{}/exe || cat {}) 2>/dev/null",
+                                                     server.id.pid,
+                                                     base::shell_word(server.binary))));
   return base::write_file(to, binary, base::FileMode::executable);
 }
 

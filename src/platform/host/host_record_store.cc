@@ -4,9 +4,7 @@
 #include "base/digest.h"
 #include "net/transport.h"
 #include "platform/host/host_executor.h"
-#include "platform/host/host_script.h"
 #include "platform/local_records.h"
-#include "platform/sudo.h"
 
 #include <algorithm>
 
@@ -23,7 +21,6 @@ using base::Result;
 constexpr int kOtherRevisionStatus = 5;  // exit status of record.sh
 constexpr int kTryAgainStatus = 6;
 constexpr int kMaxRecordAttempts = 20;
-constexpr std::string_view kRecordMarker = "natsctl-record ";
 
 std::string revision_of_text(const std::string& text) {
   return text.empty() ? std::string() : base::sha256(text);
@@ -31,13 +28,14 @@ std::string revision_of_text(const std::string& text) {
 
 class HostRecordStore final : public RecordStore {
  public:
-  // `server` has the arguments of record.sh after REVISION.
+  // `server` has the arguments of the verb run-record after REVISION.
   HostRecordStore(const plan::ExecutorSpec& spec, std::string name, std::vector<std::string> server)
       : spec_(spec),
         name_(std::move(name)),
         server_(std::move(server)),
         transport_(spec.is_remote() ? net::ssh_transport(spec) : net::local_transport()) {
-    spec_.dir = "/var/tmp";  // used in the remedies of host_error()
+    spec_.dir.clear();
+    spec_.sudo = spec.sudo && !spec.user_unit;
   }
 
   std::string name() const override { return name_; }
@@ -56,27 +54,25 @@ class HostRecordStore final : public RecordStore {
  private:
   // Returns the text of the response, or nullopt on a revision conflict.
   Result<std::optional<std::string>> run(const std::string& revision, const std::string& input) {
-    base::Command command{.argv = {"sh", "-c", "eval \"$1\"", "natsctl", record_script()},
-                          .input = input,
-                          .separate_stderr = true,
-                          .progress = "waiting for the run record of " + name_};
-    command.argv.insert(command.argv.end(),
-                        {spec_.container.empty() ? "process" : "container", revision});
-    command.argv.insert(command.argv.end(), server_.begin(), server_.end());
+    std::vector<std::string> verb = {
+        "run-record", spec_.container.empty() ? "process" : "container", revision};
+    verb.insert(verb.end(), server_.begin(), server_.end());
+    const base::Command options{
+        .argv = {}, .input = input, .progress = "waiting for the run record of " + name_};
 
     for (int attempt = 0; attempt < kMaxRecordAttempts; ++attempt) {
-      const auto result = TRY(spec_.sudo && !spec_.user_unit ? run_as_root(*transport_, command)
-                                                             : transport_->run(command));
+      const auto result = TRY(run_host_command(*transport_, spec_, verb, options));
       if (result.status == kTryAgainStatus) continue;
       if (result.status == kOtherRevisionStatus) return std::optional<std::string>();
-      const auto begin = result.output.find(kRecordMarker);
-      const auto end = result.output.find('\n', begin);
-      if (!result.ok() || end == std::string::npos)
-        return host_error(transport_->host(), spec_, result);
+      const auto end = result.output.find('\n');
+      if (!result.ok() || end == std::string::npos) {
+        auto spec = spec_;
+        spec.dir = "/var/tmp";  // for the remedy
+        return host_error(transport_->host(), spec, result);
+      }
 
       // Remember the owner, because any user can listen on the port while the server is down.
-      const auto owner = begin + kRecordMarker.size();
-      server_.front() = result.output.substr(owner, end - owner);
+      server_.front() = result.output.substr(0, end);
       return std::optional(result.output.substr(end + 1));
     }
     return Error(ErrorCode::refused,

@@ -2,6 +2,7 @@
 #include "platform/host/host_response.h"
 
 #include "base/contains.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "platform/go_arch.h"
 
@@ -184,6 +185,17 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response) {
     servers.push_back(std::move(server));
   }
   return servers;
+}
+
+std::string switch_to_writer(const HostResponse& response) {
+  const auto ids = base::split(response.value("writer"), ':');
+  if (ids.size() < 3) return {};
+  return base::shell_line({"setpriv",
+                           "--reset-env",
+                           "--reuid=" + ids[0],
+                           "--regid=" + ids[1],
+                           ids[2].empty() ? "--clear-groups" : "--groups=" + ids[2]}) +
+         " ";
 }
 
 std::string proc_net_address(const std::string& host) {

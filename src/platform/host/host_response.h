@@ -79,4 +79,8 @@ std::vector<DiscoveredProcess> read_servers(const HostResponse& response);
 // addresses.
 std::string proc_net_address(const std::string& host);
 
+// Returns the command prefix with which root becomes the user who writes a file, followed by a
+// space. Empty if the response names no such user, because root may write the file itself.
+std::string switch_to_writer(const HostResponse& response);
+
 }  // namespace platform

@@ -2,7 +2,9 @@
 #include "platform/host/host_runbook.h"
 
 #include "base/shell.h"
+#include "net/transport.h"
 #include "plan/secret_arguments.h"
+#include "platform/host/script_call.h"
 #include "platform/platform.h"
 
 #include <fmt/core.h>
@@ -17,14 +19,21 @@ class HostRunbook final : public Runbook {
  public:
   using Runbook::Runbook;
 
+  // The commands follow the same rules as natsctl: root replaces only a binary whose path no other
+  // user controls.
+  base::Result<void> read_deployment(const plan::Policy::Drain& /*drain*/) override {
+    if (!has_unit() || spec().program.empty()) return {};
+    const auto transport = spec().is_remote() ? net::ssh_transport(spec()) : net::local_transport();
+    const auto response = TRY(
+        run_host_script(*transport, spec(), {"program", spec().dir.string(), spec().service, ""}));
+    as_writer_ = switch_to_writer(response);
+    return {};
+  }
+
   Lines stage() const override {
     const auto to = staged_binary().string();
     Lines lines = {copy_release()};
-    if (has_unit()) {
-      lines.push_back(
-          on_host(sudo(fmt::format("cp -n /proc/{}/exe {}", pid(), previous_binary()))) +
-          "   # for rollback");
-    }
+    if (has_unit()) lines.push_back(keep_unit_binary());
     if (!spec().launcher.empty() && !has_unit() && spec().start.empty()) {
       lines.push_back(copy_proc_file("environ", spec().dir / "environ"));
       if (plan::has_redacted_secrets(plan::without_secrets(node().args)))
@@ -62,7 +71,7 @@ class HostRunbook final : public Runbook {
     if (has_binary_of_package && release().package.empty()) return {undivert()};
     Lines lines;
     if (!release().package.empty()) lines.push_back(divert());
-    lines.push_back(on_host(sudo(fmt::format("install {} {}", previous_binary(), program()))));
+    lines.push_back(install_program(previous_binary()));
     return lines;
   }
 
@@ -121,16 +130,28 @@ class HostRunbook final : public Runbook {
     const auto directory = node().config.empty() ? dir : node().config.parent_path();
     const auto launcher =
         spec().launcher.empty() ? "env -C " + shell_word(directory.string()) : spec().launcher;
-    const auto log = spec().log.empty() ? dir / "server.log" : spec().log;
+    const auto log = shell_word(spec().log.empty() ? dir / "server.log" : spec().log);
+    const auto server = shell_word(binary) + arguments();
+    const auto environment = spec().launcher.empty() ? "/dev/null" : shell_word(dir / "environ");
+    // Root opens no file for the server of another user.
     const auto line =
-        fmt::format("setsid {} {}{} >> {} 2>&1 < {} &",
-                    launcher,
-                    shell_word(binary),
-                    arguments(),
-                    shell_word(log.string()),
-                    spec().launcher.empty() ? "/dev/null" : shell_word((dir / "environ").string()));
-    // The log may belong to root.
+        has_other_user()
+            ? fmt::format(
+                  "[ -e {0} ] || install -m 600 -o {1} /dev/null {0}; cat {2} | setsid {3} "
+                  "bash -c 'exec \"$@\" >>\"$0\" 2>&1' {0} {4} >/dev/null 2>&1 &",
+                  log,
+                  server_user(),
+                  environment,
+                  launcher,
+                  server)
+            : fmt::format("setsid {} {} >> {} 2>&1 < {} &", launcher, server, log, environment);
     return spec().sudo ? "sudo -E sh -c " + shell_word(line) : line;
+  }
+
+  std::string server_user() const {
+    constexpr std::string_view kOption = "--reuid=";
+    const auto begin = spec().launcher.find(kOption) + kOption.size();
+    return spec().launcher.substr(begin, spec().launcher.find(' ', begin) - begin);
   }
 
   // Returns `selection`, followed by the operator's install command if there is one.
@@ -185,10 +206,24 @@ class HostRunbook final : public Runbook {
                    sudo(fmt::format("mv {0}.distrib {0}", program())));
   }
 
+  std::string install_program(const std::string& binary) const {
+    return on_host(sudo(fmt::format("{}install {} {}", as_writer_, binary, program())));
+  }
+
+  // Copies the unit's file rather than the binary of the process, which its user could have chosen.
+  std::string keep_unit_binary() const {
+    const auto read = sudo(as_writer_ + "cat " + program());
+    return on_host(fmt::format("{0} | {1} && {0} | {2}",
+                               read,
+                               sudo(fmt::format("cmp - /proc/{}/exe", pid())),
+                               sudo("install /dev/stdin " + previous_binary()))) +
+           "   # for rollback; if the two differ, restart the unit first";
+  }
+
   Lines replace_program(const std::string& binary) const {
     Lines lines;
     if (!spec().package.empty() && !spec().is_diverted) lines.push_back(divert());
-    lines.push_back(on_host(sudo(fmt::format("install {} {}", binary, program()))));
+    lines.push_back(install_program(binary));
     return lines;
   }
 
@@ -231,7 +266,8 @@ class HostRunbook final : public Runbook {
     const auto line = fmt::format(
         "(cd {0} && exe=/proc/{1}/exe && old=releases/$({2} -v | sed 's/.*: v//' | tr -cd "
         "'[:alnum:].+_-') && "
-        "{{ [ -e $old/nats-server ] || install -D $exe $old/nats-server; }} && ln -sfnT $old "
+        "{{ [ -e $old/nats-server ] || {{ mkdir -p $old && cp --preserve=ownership $exe "
+        "$old/nats-server; }}; }} && ln -sfnT $old "
         "previous)",
         shell_word(spec().dir.string()),
         pid(),
@@ -270,6 +306,8 @@ class HostRunbook final : public Runbook {
     }
     return line;
   }
+
+  std::string as_writer_;  // see switch_to_writer()
 };
 
 }  // namespace

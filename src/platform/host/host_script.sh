@@ -1,10 +1,9 @@
-# The verbs of HostExecutor as one POSIX shell script, preceded by the functions of launch.sh, sudo.sh, privileges.sh, unit_binary.sh, restart.sh and files.sh.
-# It is passed with each call as an argument of `sh -c`, so nothing needs to be installed on the host, and read-only verbs write nothing there.
-# stdin belongs to the verb.
+# The verbs of HostExecutor as one POSIX shell script, preceded by the other parts that ../CMakeLists.txt lists. It is passed with each call
+# as an argument of `sh -c`, so nothing needs to be installed on the host, and read-only verbs write nothing there. stdin belongs to the verb.
 #
-#   sh -c SCRIPT natsctl PRIVILEGES DIR VERB WORD...
+#   sh -c 'script=$1; shift; eval "$script"' natsctl SCRIPT PRIVILEGES DIR VERB WORD...
 #
-# PRIVILEGES is "own", "sudo", which runs privileged commands with sudo, or "sudo-password", for which stdin begins with a line that has the
+# It never runs as root: see enter.sh. PRIVILEGES is "own", "sudo", or "sudo-password", for which stdin begins with a line that has the
 # password. The suffix ",user" selects the units of the user's own service manager (systemctl --user). DIR is the node's directory, or empty.
 #
 # The verb `all` performs several others in one call: its words are "COUNT VERB WORD..." for each of them, where COUNT includes the
@@ -14,29 +13,29 @@
 # the byte 037 stands for a line end. Every verb can be repeated after an interruption at any point. Exit status: 0; with an error
 # message on stderr: 1 (failed), 2 (not found), 3 (refused) or 4 (needs root).
 set -u
-label=
+label='' login_path=$PATH login_directory=$PWD login_locale=${LC_ALL-}
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 LC_ALL=C
 export PATH LC_ALL
-read_identity $$ || exit 1
-own_user=$user own_group=$group
-root=  # the prefix of privileged commands
-admin= # the prefix of commands that control the unit
-scope=
-units=/etc/systemd/system
-as_user() {
+if is_root; then
+  cd / || exit 1
+  login=${natsctl_login-0:0::0} become_root="setpriv --reuid root --regid root --clear-groups --inh-caps -all --"
+else
+  read_identity $$ || exit 1
+  login=$identity become_root=''
+fi
+own_user=${login%%:*} own_group=${login#*:}
+own_group=${own_group%%:*}
+scope='' manager=0 units=/etc/systemd/system # `manager` is the identity that controls units
+use_user_units() {
   : "${XDG_RUNTIME_DIR:=/run/user/$own_user}"
   export XDG_RUNTIME_DIR
-  scope=--user
-  admin=
-  systemctl() { command systemctl --user "$@"; }
-  journalctl() { command journalctl --user "$@"; }
-  units=${XDG_CONFIG_HOME:-$HOME/.config}/systemd/user
+  scope=--user manager=$login
+  units=$(eval "$(login_environment)" && echo "${XDG_CONFIG_HOME:-$HOME/.config}")/systemd/user
 }
-case $1 in sudo*) [ "$own_user" = 0 ] || root=as_root admin=as_root ;; esac
-case $1 in sudo-password*) read_sudo_password ;; esac
-case $1 in *,user) as_user ;; esac
-unchecked_directory=$2 is_directory_shared=''
+case $1 in *,user) use_user_units ;; esac
+node_directory=$2 unchecked_directory=$2 view=''
+! is_root || [ ! -d /proc/self/fd/8 ] || view=/proc/self/fd/8 unchecked_directory='' # see op_work
 verb=$3
 shift 3
 echo natsctl-host
@@ -54,8 +53,19 @@ fail() { echo "$*" >&2; exit 1; }
 refuse() { echo "$*" >&2; exit 3; }
 gone() { echo "process $1 is no longer running" >&2; exit 2; }
 needs_root() { echo "$*" >&2; exit 4; }
-is_root() { [ -n "$root" ] || [ "$own_user" = 0 ]; }
-check_sudo() { [ -z "$root" ] || said=$($root true 2>&1) || needs_root "${said:-sudo failed without an error message}"; }
+
+# shellcheck disable=SC2086
+systemctl() ( command=$1 && shift && operate_as "$manager" systemctl "$command" $scope "$@" )
+# shellcheck disable=SC2086
+journal() ( unit=$1 && shift && operate_as "$manager" journal "$unit" $scope "$@" 2>/dev/null ) # UNIT OPTION...
+
+# The worker can only become root again if programs may gain privileges.
+! is_root || ! grep -q '^NoNewPrivs:.1' /proc/self/status ||
+  refuse "root cannot separate its privileges while no_new_privs is set; run natsctl as the server's user, or without that restriction"
+check_visibility() { # The worker has no exception from hidepid.
+  ! is_root || [ -e /proc/1/stat ] || refuse "/proc is mounted with hidepid, which hides the server; run natsctl as the server's user"
+}
+
 not_inspectable() { # PID
   [ -n "$(start_ticks "$1")" ] && ! is_root && needs_root "the server runs as another user, or with different privileges"
   fail "process $1 cannot be inspected"
@@ -73,16 +83,15 @@ start_ticks() {
   case ${1-Z} in Z | X) ;; *) ticks=${20} && echo "$ticks" ;; esac
 }
 alive() { [ -n "$1" ] && [ -n "$2" ] && start_ticks "$1" >/dev/null && [ "$ticks" = "$2" ]; }
-# DIRECTORY... -> "PID INODE" for the sockets in these /proc/PID/fd. The name of an open file can imitate one, but has a slash.
+# PID... -> "PID INODE" for the sockets of these processes. The name of an open file can imitate one, but has a slash.
 sockets_in() {
-  # If a descriptor is closed concurrently, ls fails but still lists the others. With a second operand, it prints headings.
-  $root env QUOTING_STYLE=escape ls -ln /dev/null "$@" 2>/dev/null | awk -v label="$label" '
+  # If a descriptor is closed concurrently, ls fails but still lists the others.
+  root descriptors "$@" 2>/dev/null | awk -v label="$label" '
     /^\/proc\/[0-9]+\/fd:$/ { split($0, at, "/") }
     !/\// && $NF ~ /^socket:/ { gsub(/[^0-9]/, "", $NF); print (label ? label : at[3]), $NF }'
 }
-sockets() { label=$2; sockets_in "/proc/$1/fd"; label=; } # PID NAME -> a line of the response for each
-target() { readlink "$1" 2>/dev/null || $root readlink "$1"; } # LINK
-program() { target "/proc/$1/exe"; }
+sockets() { label=$2; sockets_in "$1"; label=; } # PID NAME -> a line of the response for each
+program() { peek "$1" exe readlink; } # PID
 # [PREFIX]. The kernel lists the listeners first, and takes long for the connections, even if there are none.
 listening() {
   awk -v prefix="${1-}" 'BEGIN {
@@ -105,7 +114,7 @@ listener() {
     END { print (exact != "" ? exact : everywhere != "" ? everywhere : others == 1 ? other : "") }'
 }
 
-owner() { # INODE DIRECTORY... -> the PID of the process that has it open
+owner() { # INODE PID... -> the PID of the process that has it open
   inode=$1
   shift
   sockets_in "$@" | awk -v inode="$inode" '$2 == inode && !found++ { print $1 } END { exit !found }'
@@ -131,7 +140,7 @@ found_unit() (
       echo "other_user.$1 $(id -nu "$uid" 2>/dev/null || echo "$uid")"
       return
     fi
-    as_user
+    use_user_units
     echo "user_unit.$1 yes" ;;
   esac
   [ "$(main_pid "$unit")" = "$1" ] && echo "unit.$1 $unit"
@@ -167,9 +176,9 @@ temp_node_config() {
   record=$(words_of "$1" '' 2>/dev/null | sed -n '3s|^\(/.*\)/[^/]*[.]conf$|\1|p')
   [ -n "$record" ] && { [ -e "$record/temporary" ] || [ ! -x "$record" ]; } || return 0
   record=$(resolve "$record" 2>/dev/null)/temporary
-  { ! is_root && [ "$user" = "$own_user" ]; } || ! find_writers "$record" || return 0
-  $root test -f "$record" || return 0
-  line=$(as_reader "$record" cat "$record")
+  { ! is_root && [ "$user" = "$own_user" ]; } || ! is_shared "$record" || return 0
+  look "$record" test -f || return 0
+  line=$(look "$record" cat)
   [ "${line% *}" != "$1 $(start_ticks "$1")" ] || field "temporary.$1" "${record%/*}/${line##* }.conf"
 }
 
@@ -184,8 +193,8 @@ has_one_child() { # PID; apart from those that log its output
 
 # PID SCRIPT: true if the command line or the script of the shell starts a server in a loop
 runs_loop() {
-  case $2 in /*) script=$2 ;; *) script=/proc/$1/cwd/$2 ;; esac
-  { tr '\0' '\n' <"/proc/$1/cmdline"; [ ! -f "$script" ] || cat "$script"; } 2>/dev/null | awk '
+  case $2 in /*) at=$2 ;; *) at=$(peek "$1" cwd readlink 2>/dev/null)/$2 ;; esac
+  { tr '\0' '\n' <"/proc/$1/cmdline"; read_identity "$1" && read_as "$([ "$user" = 0 ] || echo "$identity")" "$at" 1000000 0; } 2>/dev/null | awk '
     !/^[ \t]*#/ { text = text " " $0 }
     END {
       count = split(text, loops, /[ \t;]done/)
@@ -228,20 +237,27 @@ find_supervisor() {
   done
 }
 
-# PID, after read_identity -> "output STREAM ID FILE" for stdout (1) and stderr (2). ID is DEVICE:INODE, or "granted" (see
-# is_granted_output), or "-" if it cannot be opened again: a pipe, a terminal, a removed file.
+# PID -> "output STREAM ID FILE" for stdout (1) and stderr (2). ID is DEVICE:INODE, or "-" if it cannot be opened again: a pipe, a
+# terminal, a removed file.
 outputs() {
   for stream in 1 2; do
-    at=/proc/$1/fd/$stream
-    name=$(target "$at") || continue
-    id=$(stat -Lc '%f %h %d:%i' "$at" 2>/dev/null || $root stat -Lc '%f %h %d:%i' "$at")
+    name=$(peek "$1" fd/$stream readlink) || continue
+    id=$(peek "$1" fd/$stream stat -Lc '%f %h %d:%i')
     case $id in
       8???' 0 '*) id=- ;;
-      8???' '*) if is_granted_output "$1" $stream "$name"; then id=granted; else id=${id##* }; fi ;;
+      8???' '*) id=${id##* } ;;
       *) if [ "$name" = /dev/null ]; then id=${id##* }; else id=-; fi ;;
     esac
     field output "$stream $id $name"
   done
+}
+
+# DIR: sets `recorded` to the PID of the server that natsctl has recorded, `recorded_start` to its start, and `record` to the whole line
+read_server() {
+  locate "$1/server"
+  if [ -r "$seen" ]; then read -r record <"$seen"; else exists "$1/server" && record=$(look "$1/server" head -n 1); fi || return 1
+  recorded=${record%% *} recorded_start=${record#* }
+  recorded_start=${recorded_start%% *}
 }
 
 user_of() { awk '$1 == "Uid:" {print $3}' "/proc/$1/status"; } # PID
@@ -250,72 +266,58 @@ user_of() { awk '$1 == "Uid:" {print $3}' "/proc/$1/status"; } # PID
 # that process listens on the port, else from the port.
 find_server() {
   [ -n "$5" ] && { main_pid "$5"; return; }
-  if [ -r "$1/server" ]; then
-    read -r pid start release <"$1/server" || :
-    alive "${pid-}" "${start-}" && { echo "$pid"; return; }
-  fi
+  read_server "$1" && alive "$recorded" "$recorded_start" && { echo "$recorded"; return; }
   inode=$(listener "$2" "$3")
   [ -n "$inode" ] || return 0
-  [ -f "$4" ] && ! find_writers "$4" && owner "$inode" "/proc/$(tr -cd 0-9 <"$4")/fd" && return
+  [ -f "$4" ] && ! is_shared "$4" && owner "$inode" "$(look "$4" head -c 20 | tr -cd 0-9)" && return
   # A host may have hundreds of processes, so those with the usual name come first.
-  set --
-  for at in $(grep -ls '^nats-' /proc/[0-9]*/comm); do set -- "$@" "${at%comm}fd"; done
-  owner "$inode" "$@" || owner "$inode" /proc/[0-9]*/fd || :
+  # shellcheck disable=SC2046
+  owner "$inode" $(server_pids) || owner "$inode" $(cd /proc && echo [0-9]*) || :
 }
 
-find_existing() { # PATH: sets `at` to it, or to its nearest parent that exists
+find_existing() { # PATH: sets `at` to it, or to its nearest parent that exists and is visible
   at=$1
-  until [ -e "$at" ]; do
+  until [ -e "$at" ] || [ -L "$at" ]; do
     case $at in ?*/*) at=${at%/*} ;; /*) at=/ ;; *) at=. ;; esac
   done
 }
-is_writable() { find_existing "$1" && [ -w "$at" ]; } # PATH
 
-make_directory() { # PREFIX DIRECTORY; sudo may have a umask of its own
-  [ -d "$2" ] || $1 install -d -m 755 "$2" && check_directory
-}
+nearest_existing() ( # PATH -> the same, even if only root can see it
+  find_existing "$1"
+  [ -x "$at" ] || { at=$1; until exists "$at"; do at=$(dirname "$at"); done; }
+  echo "$at" )
 
-# PREFIX FILE MODE [OWNER]: replaces the file with stdin, atomically and durably. PREFIX is sudo or empty. Only root sets OWNER.
-put() {
-  make_directory "$1" "${2%/*}/" || exit 1
-  [ -n "$1" ] || [ "$own_user" = 0 ] || set -- "$1" "$2" "$3"
-  $1 sh -c 'umask 077; part=$1.$$.part
-    cat >"$part" && chmod "$2" "$part" && { [ -z "$3" ] || chown "$3" "$part"; } && sync "$part" && mv -f "$part" "$1" ||
-      { rm -f "$part"; exit 1; }' sh "$2" "$3" "${4-}" || exit 1
-}
-
-copy_binary() { # FROM TO [IDENTITY]: fails if that user can modify FROM
-  make_directory "$root" "${2%/*}" && $root sh -c 'exec <"$1"
-    [ -z "$3" ] || { [ "$(stat -Lc %u /dev/stdin)" != "${3%%:*}" ] && [ "$(cd / && $4)" = denied ]; } ||
-      { echo "user ${3%%:*} can modify $1, but not the binary in the unit; restart the unit" >&2; exit 1; }
-    exec cat >"$2"' sh "$1" "$2.part" "${3-}" "${3:+$(access_probe "$3")}" && $root chmod 755 "$2.part" && $root sync "$2.part" &&
-    $root mv -f "$2.part" "$2" || { $root rm -f "$2.part"; exit 1; }
-}
-
-link() { $root ln -sfn "$2" "$1.$$" && $root mv -fT "$1.$$" "$1" || exit 1; } # LINK TARGET; atomic
+selected_releases() { for link in current previous; do at=$(look "$1/$link" readlink) && echo "${at##*/}"; done; } # DIR
 
 select_release() { # DIR VERSION
-  [ -x "$1/releases/$2/nats-server" ] || fail "$1: release $2 is not staged"
-  now=$(readlink "$1/current" || :)
+  is_staged "$1/releases/$2" || fail "$1: release $2 is not staged"
+  now=$(look "$1/current" readlink || :)
   [ "$now" != "releases/$2" ] || return 0
-  [ -z "$now" ] || link "$1/previous" "$now"
-  link "$1/current" "releases/$2"
-  sync "$1"
+  { [ -z "$now" ] || root link "$1/previous" "$now"; } && root link "$1/current" "releases/$2" || exit 1
 }
 
-# USER: prints the command prefix (sudo or nothing) needed to start a process of that user; an empty user needs none
-user_prefix() { [ -z "$1" ] || [ "$1" = "$own_user" ] || echo "$root"; }
+remove_path() { # PATH: a directory is emptied by its owner
+  exists "$1" || [ -L "$1" ] || return 0
+  ! is_root || find_writers "${1%/*}/" || ! find_writers "$1" || {
+    owner=$(only_writer "$1" "$writers") && as_user "$owner" find "$1/" -mindepth 1 -delete; }
+  root remove "$1"
+}
 
-drop_in() { # UNIT: stdin is the new drop-in, or empty to remove it; true if systemd must reload its unit files
-  at=$units/$1.d/50-natsctl.conf
-  text=$(cat)
-  if [ -z "$text" ]; then
-    [ -e "$at" ] || return 1
-    $admin rm -f "$at" || exit 1
+remove_if_empty() { [ -n "$(look "$2" ls -A 2>&1)" ] || operate_as "$1" remove "$2" 2>/dev/null || :; } # IDENTITY DIRECTORY
+
+# IDENTITY FILE BYTES PART -> that part of the file, as that user. Without an identity, nobody else may be able to change the file or its
+# path. Exit status 2 means that it is missing, 5 that it is not a regular file, and 6 that it is not readable.
+read_as() {
+  if [ -z "$1" ] && is_root; then
+    exists "$2" || return 2
+    look "$2" test -f || return 5
+    look "$2" tail -c "+$(($3 * $4 + 1))" | head -c "$3"
     return
   fi
-  [ -e "$at" ] && [ "$(cat "$at")" = "$text" ] && return 1
-  echo "$text" | $admin install -D -m 0644 /dev/stdin "$at" || exit 1
+  as_user "$1" sh -c 'at=$1
+    [ -f "$1" ] && [ -r "$1" ] && exec dd if="$1" bs="$2" skip="$3" count=1
+    until [ -e "$at" ]; do at=$(dirname -- "$at"); done
+    if [ "$at" != "$1" ] && [ -x "$at" ]; then exit 2; elif [ -r "$1" ]; then exit 5; else exit 6; fi' sh "$2" "$3" "$4"
 }
 
 # ---- The verbs. The shell has no local variables, so the names of their arguments have a prefix.
@@ -325,24 +327,20 @@ verb_facts() {
   arg_dir=$1 arg_unit=$5
   at=$(uname -sm)
   printf '%s\n' "os ${at% *}" "arch ${at#* }" "login $own_user"
-  check_sudo
+  [ "$2" = 0 ] || check_visibility
   [ -z "$arg_unit" ] || [ -n "$scope" ] || is_root || needs_root "only root can restart a systemd unit and replace its binary"
-  find_existing "$arg_dir"
-  $root test -w "$at" || echo "locked yes"
-  at=$(stat -fc '%a * %S' "$at") && echo "free $((${at:-0} / 1024))"
+  at=$(nearest_existing "$arg_dir")
+  if is_root; then [ -k "$at" ] || root inspect "$at" test -w; else [ -w "$at" ]; fi || echo "locked yes"
+  at=$(look "$at" stat -fc '%a * %S') && echo "free $((${at:-0} / 1024))"
   if [ -z "$arg_unit" ]; then
-    [ -L "$arg_dir/current" ] && at=$(readlink "$arg_dir/current") && echo "active ${at##*/}"
-  elif [ -L "$arg_dir/current" ] && [ ! -e "$arg_dir/activating" ]; then
+    at=$(look "$arg_dir/current" readlink) && echo "active ${at##*/}"
+  elif exists "$arg_dir/current" && ! exists "$arg_dir/activating"; then
     at=$(program_of "$arg_dir" "$arg_unit") && at=$(staged_as "$arg_dir" "$at") && echo "active $at"
   fi
-  for at in "$arg_dir"/releases/*/nats-server; do
-    [ -x "$at" ] && { at=${at%/nats-server}; echo "release ${at##*/}"; }
-  done
-  for at in "$arg_dir"/releases/*/upload-*.part; do [ ! -e "$at" ] || echo "partial yes"; done
+  staged_files "$arg_dir" | sed 's,.*/releases/\([^/]*\)/nats-server$,release \1,; t; s/.*/partial yes/'
   listening 'listener '
   observe "$@" && echo "restarting yes"
   find_identity "$arg_dir" "$pid" "$arg_unit"
-  check_directory_group "$arg_dir" "$identity"
   echo "identity $identity"
   start=
   [ -n "$pid" ] && start_ticks "$pid" >/dev/null && start=$ticks
@@ -352,7 +350,7 @@ verb_facts() {
     echo "pid $pid"
     echo "start $start"
     if [ -z "$arg_unit" ]; then
-      [ -r "$arg_dir/server" ] && read -r line <"$arg_dir/server" && echo "record $line"
+      read_server "$arg_dir" && echo "record $record"
     elif release=$(staged_as "$arg_dir" "/proc/$pid/exe"); then
       echo "record $pid $start $release"
       case $at in *' (deleted)') at=$arg_dir/releases/$release/nats-server ;; esac
@@ -367,7 +365,7 @@ verb_facts() {
 # UNIT: its properties, the groups and variables of its next start, and its running server
 verb_unit() {
   arg_unit=$1
-  command -v systemctl >/dev/null || fail "systemd not found"
+  (unset -f systemctl && command -v systemctl >/dev/null) || fail "systemd not found"
   limits=
   for limit in CPU FSIZE DATA STACK CORE RSS NOFILE AS NPROC MEMLOCK LOCKS SIGPENDING MSGQUEUE; do
     limits=$limits,Limit$limit,Limit${limit}Soft
@@ -385,7 +383,7 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
   property EnvironmentFiles "$arg_unit" | while read -r line; do
     IFS=
     for at in ${line% (*}; do # may contain wildcards
-      if text=$(cat "$at" 2>/dev/null || $root cat "$at" 2>/dev/null); then
+      if text=$(unset IFS && look "$at" cat 2>/dev/null); then
         printf '%s\n' "$text" | sed 's/^/environment /'
       elif [ -e "$at" ] || [ "${line##*=}" = 'no)' ] || { [ -d "${at%/*}" ] && [ ! -x "${at%/*}" ]; }; then
         field unreadable "$at"
@@ -393,7 +391,7 @@ TimeoutStopUSec,NeedDaemonReload,User,Type,WorkingDirectory,DynamicUser,UMask,Ni
     done
   done
   pid=$(main_pid "$arg_unit") && echo "pid $pid" && echo "start $(start_ticks "$pid")"
-  [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un)" ] || echo "ends_with_session yes"
+  [ -z "$scope" ] || [ -e "/var/lib/systemd/linger/$(id -un "$own_user")" ] || echo "ends_with_session yes"
   :
 }
 
@@ -405,10 +403,10 @@ verb_program() {
 # DIR PORT HOST PIDFILE UNIT: another server that uses DIR, and the mount point of its file system if that runs no programs
 verb_directory() {
   arg_dir=$1
-  if [ -e "$arg_dir/context" ]; then
-    at=$(as_reader "$arg_dir/context" sed -n '/^environment$/q; s/^unit //p' "$arg_dir/context" 2>/dev/null)
+  if exists "$arg_dir/context"; then
+    at=$(read_context "$arg_dir" | sed -n 's/^unit //p')
     other=$([ -z "$at" ] || main_pid "$at")
-    { read -r pid start _ <"$arg_dir/server"; } 2>/dev/null && alive "$pid" "$start" && other=$pid
+    read_server "$arg_dir" && alive "$recorded" "$recorded_start" && other=$recorded
     [ -z "$other" ] || [ "$other" = "$(find_server "$@")" ] || echo "other $other"
   fi
   find_existing "$arg_dir"
@@ -440,11 +438,11 @@ verb_server_id() {
 verb_offer() {
   arg_dir=$1 arg_unit=$5 arg_version=$6
   at=$arg_dir/releases/$arg_version
-  if [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; then
-    echo "package $(dpkg-deb -W --showformat '${Package}=${Version}' "$at/package.deb")"
+  if exists "$at/package.deb" && is_staged "$at"; then
+    echo "package $(package_field "$at" Package)=$(package_field "$at" Version)"
   elif [ -n "$arg_unit" ]; then
     is_root && find_program "$arg_dir" "$arg_unit" && [ -n "$package" ] && at=$(apt_offer "$package" "$arg_version") && echo "package $at"
-  elif [ ! -e "$at/nats-server" ] && [ -z "$(find_server "$@")" ]; then
+  elif ! is_staged "$at" && [ -z "$(find_server "$@")" ]; then
     at=$(apt_offer nats-server "$arg_version") && echo "package $at"
   fi
   :
@@ -453,7 +451,7 @@ verb_offer() {
 # DIR UNIT VERSION PACKAGE=VERSION RUNNING PATIENCE: also keeps the package of the running release
 verb_stage_package() {
   arg_dir=$1 arg_unit=$2 arg_version=$3 arg_package=$4 arg_running=$5 arg_patience=$6
-  package=${arg_package%%=*}
+  package=${arg_package%%=*} identity=65534:65534::0
   if [ -z "$arg_unit" ]; then
     listed=$(dpkg-query -L "$package" | grep -m 1 '^/.*bin/nats-server$') && original=$(dpkg-divert --truename "$listed") || exit 1
   else
@@ -462,43 +460,43 @@ verb_stage_package() {
     [ -z "$arg_running" ] || [ "$arg_running" = "$arg_version" ] || keep_package "$arg_dir/releases/$arg_running"
   fi
   at=$arg_dir/releases/$arg_version
-  [ "$arg_running" = "$arg_version" ] || { [ -e "$at/package.deb" ] && [ -e "$at/nats-server" ]; } || stage_package "$at" "$arg_unit" "$arg_package"
+  [ "$arg_running" = "$arg_version" ] || { exists "$at/package.deb" && is_staged "$at"; } || stage_package "$at" "$arg_unit" "$arg_package"
   echo "version $(version_line "$arg_dir/releases/$arg_version/nats-server")"
 }
 
 # FILE -> its current size, to resume an upload, and a stamp that changes with the file
 verb_size() {
   arg_file=$1
-  stat -c "bytes %s${newline}stamp %d:%i:%s:%z" "$arg_file" 2>/dev/null || echo "bytes 0"
+  look "$arg_file" stat -c "bytes %s${newline}stamp %d:%i:%s:%z" 2>/dev/null || echo "bytes 0"
 }
 
 # FILE
 verb_digest() {
   arg_file=$1
-  [ -e "$arg_file" ] && echo "sha256 $(digest_of "$arg_file")"
-  [ -e "${arg_file%/*}/package.deb" ] && echo "packaged yes"
+  exists "$arg_file" && echo "sha256 $(digest_of "$arg_file")"
+  exists "${arg_file%/*}/package.deb" && echo "packaged yes"
   :
 }
 
 # FILE AT SIZE: appends stdin if the size of FILE is AT. Fails if it is shorter than SIZE then, as after a lost connection.
 verb_append() {
   arg_file=$1 arg_at=$2 arg_size=$3
-  make_directory "$root" "${arg_file%/*}" || exit 1
-  [ "$(stat -c %s "$arg_file" 2>/dev/null || echo 0)" -eq "$arg_at" ] || fail "$arg_file: modified concurrently"
-  $root sh -c 'cat >>"$1"' sh "$arg_file" || exit 1
-  [ "$(stat -c %s "$arg_file")" -ge "$arg_size" ] || fail "$arg_file: the upload is incomplete"
+  root directory "${arg_file%/*}" 755 '' || exit
+  [ "$(size_of "$arg_file" || echo 0)" -eq "$arg_at" ] || fail "$arg_file: modified concurrently"
+  root append "$arg_file" || exit
+  [ "$(size_of "$arg_file")" -ge "$arg_size" ] || fail "$arg_file: the upload is incomplete"
 }
 
 # PART FILE SHA256: verifies a complete upload and moves it to FILE
 verb_commit() {
   arg_part=$1 arg_file=$2 arg_sha256=$3
-  [ -e "$arg_part" ] || { [ -e "$arg_file" ] && [ "$(digest_of "$arg_file")" = "$arg_sha256" ] && exit 0; fail "$arg_part: file not found"; }
+  exists "$arg_part" || { exists "$arg_file" && [ "$(digest_of "$arg_file")" = "$arg_sha256" ] && exit 0; fail "$arg_part: file not found"; }
   if [ "$(digest_of "$arg_part")" != "$arg_sha256" ]; then
-    $root rm -f "$arg_part"
+    root remove "$arg_part"
     echo "differs yes"
     exit 0
   fi
-  $root chmod 755 "$arg_part" && $root sync "$arg_part" && $root rm -f "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && $root mv -f "$arg_part" "$arg_file"
+  root remove "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && root move "$arg_part" "$arg_file" 755
 }
 
 # DIR COUNT KEPT...: deletes old releases except the newest COUNT, the named, the active and the previous ones
@@ -506,13 +504,13 @@ verb_sweep() {
   arg_dir=$1 arg_count=$2
   count=$arg_count
   shift 2
-  # shellcheck disable=SC2012
-  ls -1t "$arg_dir/releases" 2>/dev/null | while read -r old; do
-    for at in "$(readlink "$arg_dir/current")" "$(readlink "$arg_dir/previous")" "$@"; do
-      [ "${at##*/}" = "$old" ] && continue 2
+  selected=$(selected_releases "$arg_dir")
+  look "$arg_dir/releases" ls -1t 2>/dev/null | while read -r old; do
+    for at in $selected "$@"; do
+      [ "$at" = "$old" ] && continue 2
     done
     count=$((count - 1))
-    [ "$count" -ge 0 ] || $root rm -rf "$arg_dir/releases/${old:?}"
+    [ "$count" -ge 0 ] || root remove "$arg_dir/releases/${old:?}" </dev/null
   done
 }
 
@@ -520,12 +518,11 @@ verb_sweep() {
 verb_keep() {
   arg_pid=$1 arg_start=$2 arg_file=$3 arg_dir=$4 arg_unit=$5
   alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
-  same "/proc/$arg_pid/exe" "$arg_file" && exit 0
-  # A rollback installs the copy, so a binary of the server's user must not take the place of another user's.
-  refused=
-  [ -n "$arg_unit" ] && find_program "$arg_dir" "$arg_unit" && [ "${identity%%:*}" != 0 ] && [ "${identity%%:*}" != "$own_user" ] &&
-    ! controls "$identity" "$named" && refused=$identity
-  $root rm -f "${arg_file%/*}/package" "${arg_file%/*}/package.deb" && copy_binary "/proc/$arg_pid/exe" "$arg_file" "$refused"
+  same "/proc/$arg_pid/exe" "$arg_file" && { ! is_root || ! is_shared "$arg_file"; } && exit 0
+  [ -z "$arg_unit" ] || ! find_program "$arg_dir" "$arg_unit" || may_roll_back "$arg_pid" ||
+    refuse "the server runs $(program "$arg_pid"), which a rollback cannot install as $file; restart the unit"
+  root remove "${arg_file%/*}/package" "${arg_file%/*}/package.deb" 2>/dev/null
+  root keep "$arg_pid" "$arg_file"
 }
 
 # PID START: the context of the process, in the format of server_context.h
@@ -536,10 +533,10 @@ verb_context() {
   unit=$(unit_of "$arg_pid")
   if [ -n "$unit" ]; then echo "unit $unit"; else outputs "$arg_pid"; fi
   words_of "$arg_pid" 'argument '
-  at=$(target "/proc/$arg_pid/cwd") || not_inspectable "$arg_pid"
+  at=$(peek "$arg_pid" cwd readlink) || not_inspectable "$arg_pid"
   field directory "$at"
   echo environment
-  cat "/proc/$arg_pid/environ" 2>/dev/null || $root cat "/proc/$arg_pid/environ" || exit 1
+  peek "$arg_pid" environ cat || exit 1
   alive "$arg_pid" "$arg_start" || gone "$arg_pid"
 }
 
@@ -549,11 +546,45 @@ verb_found_context() {
   if [ -n "$start" ] && (perform context "$pid" "$start") 2>/dev/null; then printf '\nwhole'; else printf '\nbroken'; fi
 }
 
-# IDENTITY FILE: runs the script on stdin, with the file as descriptor 4; responds with its output and exit status
+# IDENTITY FILE: runs the script on stdin, and responds with its output and exit status. The user gets a copy of FILE as descriptor 4.
 verb_run() {
   arg_identity=$1 arg_file=$2
-  as_server "$arg_identity" sh -s 2>&1 4<"${arg_file:-/dev/null}"
+  if [ -z "$arg_file" ]; then
+    as_user "$arg_identity" sh -s
+  else
+    text=$(cat)
+    { printf %s "$text"; look "$arg_file" cat; } | as_user "$arg_identity" sh -c 'text=$(dd bs="$0" count=1 iflag=fullblock 2>/dev/null)
+      copy=$(mktemp) && cat >"$copy" && chmod 700 "$copy" && exec 4<"$copy" </dev/null && rm "$copy" || { rm -f "$copy"; exit 126; }
+      eval "$text"' ${#text}
+  fi 2>&1
   printf '\nstatus %s\n' $?
+}
+
+# IDENTITY COMMAND...: exits with the status of the command
+verb_execute() {
+  arg_identity=$1
+  shift
+  as_user "$arg_identity" env PATH="$PATH" LC_ALL=C "$@"
+}
+
+# -> the variables of natsctl's user, in the format of /proc/PID/environ
+verb_environment() {
+  { login_environment; echo 'exec env -0'; } | env -i sh
+}
+
+# FILE -> its timestamps, and those of each symlink in its path. Includes the ctime, because mv, cp -p and rsync -t preserve the mtime. A
+# parent directory counts if its ctime differs from its mtime, as when it was moved into place.
+verb_changed() {
+  arg_file=$1
+  export TZ=UTC0
+  said=$(look "$arg_file" stat -Lc "time %y${newline}time %z" 2>&1) ||
+    case $said in *'No such file'* | *'Not a directory'*) echo "$arg_file: no such file" >&2; exit 2 ;; *) fail "$said" ;; esac
+  echo "$said"
+  while [ -n "$arg_file" ]; do
+    times=$(look "$arg_file" stat -c '%F|%z') && [ "${times%|*}" = 'symbolic link' ] && echo "time ${times#*|}"
+    times=$(look "$arg_file" stat -Lc '%y|%z') && [ "${times%|*}" != "${times#*|}" ] && echo "time ${times#*|}"
+    case $arg_file in */*) arg_file=${arg_file%/*} ;; *) arg_file= ;; esac
+  done
 }
 
 # FILE: see check_own_config
@@ -562,12 +593,10 @@ verb_own_config() {
   check_own_config "$arg_file"
 }
 
-# USER: the same for a start script, which takes that user itself
+# ATTRIBUTES: like `run`, for a process with these attributes
 verb_try() {
-  arg_user=$1
-  [ "${arg_user:-0}" != 0 ] && [ "$arg_user" != "$own_user" ] || detached=
-  # shellcheck disable=SC2086
-  $(user_prefix "$arg_user") $detached env -i sh -s 2>&1
+  arg_attributes=$1
+  (become_root=${become_root:+$become_root timeout -s KILL 120 setsid} && launch "$arg_attributes") 2>&1
   printf '\nstatus %s\n' $?
 }
 
@@ -575,7 +604,7 @@ verb_try() {
 verb_record() {
   arg_dir=$1 arg_pid=$2 arg_start=$3 arg_release=$4
   alive "$arg_pid" "$arg_start" || fail "process $arg_pid is no longer running"
-  echo "$arg_pid $arg_start $arg_release" | put "$root" "$arg_dir/server" 644
+  echo "$arg_pid $arg_start $arg_release" | root write "$arg_dir/server" 644 ''
 }
 
 # DIR UNIT VERSION: notes the release that the node runs, and changes nothing outside DIR
@@ -589,26 +618,28 @@ verb_select() {
 verb_activate() {
   arg_dir=$1 arg_unit=$2 arg_version=$3
   if [ -n "$arg_unit" ] && [ -z "$scope" ]; then # An interrupted dpkg would need a repair, so this keeps running if natsctl exits.
-    [ "$0" = "$arg_dir/job.sh" ] || { prepare_job "$arg_dir" && $outside setsid -w sh "$arg_dir/job.sh" own '' activate "$@"; exit; }
-    lock_node "$arg_dir"
+    [ "$0" = natsctl-job ] || { run_detached "$arg_dir/lock" activate "$@"; exit; }
+    flock 9
   fi
+  node_directory=$arg_dir
   [ -z "$arg_unit" ] || install_release "$@"
   select_release "$arg_dir" "$arg_version"
-  $root rm -f "$arg_dir/activating"
+  [ -z "$arg_unit" ] || root remove "$arg_dir/activating"
 }
 
 # DIR VERSION COMMAND: activates the release with the operator's command
 verb_install() {
   arg_dir=$1 arg_version=$2 arg_command=$3
-  [ -x "$arg_dir/releases/$arg_version/nats-server" ] || fail "$arg_dir: release $arg_version is not staged"
-  NATSCTL_PROGRAM=$arg_dir/releases/$arg_version/nats-server sh -c "$arg_command" >&2 </dev/null || fail "the install command failed with exit status $?"
+  is_staged "$arg_dir/releases/$arg_version" || fail "$arg_dir: release $arg_version is not staged"
+  run_operator_command "$login" "$(login_environment; echo "export NATSCTL_PROGRAM=$(quote "$arg_dir/releases/$arg_version/nats-server")")" \
+    "$arg_command" >&2 || fail "the install command failed with exit status $?"
   select_release "$arg_dir" "$arg_version"
 }
 
 # UNIT: the unit file without drop-ins
 verb_unit_file() {
   arg_unit=$1
-  at=$(systemctl show -p FragmentPath "$arg_unit") && cat "${at#FragmentPath=}" || fail "unit $arg_unit not found"
+  at=$(systemctl show -p FragmentPath "$arg_unit") && look "${at#FragmentPath=}" cat || fail "unit $arg_unit not found"
 }
 
 # UNIT: the file to edit manually, and natsctl's drop-in
@@ -618,24 +649,90 @@ verb_unit_files() {
     at=$(systemctl show -p "$at" "$arg_unit") && at=${at#*=} && [ -n "$at" ] && { echo "file $at"; break; }
   done
   at=$units/$arg_unit.d/50-natsctl.conf
-  [ -e "$at" ] && echo "drop-in $at"
+  exists "$at" && echo "drop-in $at"
   :
 }
 
-# UNIT: stdin is the drop-in
+# UNIT: stdin is the drop-in, or empty to remove it
 verb_drop_in() {
   arg_unit=$1
-  drop_in "$arg_unit"
-  $admin systemctl daemon-reload
+  at=$units/$arg_unit.d/50-natsctl.conf text=$(cat)
+  if [ -n "$text" ]; then echo "$text" | operate_as "$manager" write "$at" 644 ''; else operate_as "$manager" remove "$at"; fi || exit
+  systemctl daemon-reload
+}
+
+# SECONDS PROGRAM OPTION COMMAND WORD...: see op_engine
+verb_engine() {
+  root engine "$@"
+}
+
+# PROGRAM -> what natsctl needs to know about the CLI of a container engine: the engine that it would use, which may be rootless
+verb_engine_host() {
+  arg_program=$1
+  if [ "$arg_program" = docker ]; then
+    at=${DOCKER_HOST:-$(root engine '' docker --log-level=error context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null)}
+  else
+    at=${XDG_RUNTIME_DIR-}/podman/podman.sock
+    at=${CONTAINER_HOST:-$(! look "$at" test -S 2>/dev/null || echo "unix://$at")}
+  fi
+  field address "$at"
+  for at in "$arg_program" setsid timeout; do command -v "$at" >/dev/null || echo "missing $at"; done
+  if is_root || [ -w /var/lib/natsctl ] || [ -w /var/lib ]; then at=/var/lib/natsctl; else at=${XDG_STATE_HOME:-$HOME/.local/state}/natsctl/nodes; fi
+  field directory "$at"
+}
+
+# ID PID -> the TCP sockets in the network of a container, and "open INODE" for those of its processes, if they can be inspected
+verb_container_ports() {
+  arg_id=$1 arg_pid=$2
+  grep -qF -e "$arg_id" "/proc/$arg_pid/cgroup" || exit 1
+  cat "/proc/$arg_pid/net/tcp" "/proc/$arg_pid/net/tcp6" 2>/dev/null
+  # shellcheck disable=SC2046
+  label=open sockets_in $(grep -lsF -e "$arg_id" /proc/[0-9]*/cgroup | cut -d/ -f3)
+}
+
+# FILE -> the content of a Compose file
+verb_project_file() {
+  arg_file=$1
+  look "$arg_file" cat
+}
+
+# see replace_project_file
+verb_replace_project_file() {
+  replace_project_file "$@"
+}
+
+# DIRECTORY ENGINE OPTION...: stdin is the overrides
+verb_compose() {
+  compose "$(cat)" "$@"
+}
+
+# WORD...: starts the script on stdin with these words, and responds with its output; see container/restart.sh
+verb_restart_container() {
+  text=$(cat)
+  case $text in *'# end') ;; *) fail "the restart script was truncated in transit" ;; esac
+  start_detached '' '' "restart_script=$(quote "$text")" container-job "$@"
+}
+
+verb_container_job() {
+  cd / && eval "$restart_script"
+}
+
+# KIND REVISION WORD...: see record_owner.sh and record.sh. The first line says who controls the server, and is empty while that is unknown.
+verb_run_record() {
+  arg_kind=$1 arg_revision=$2
+  shift 2
+  "find_${arg_kind}_record" "$@" </dev/null
+  echo "$record_owner"
+  share_record "$arg_revision"
 }
 
 # UNIT STORE: what machine.h needs to know
 verb_boot() {
   arg_unit=$1 arg_store=$2
   echo "id $(cat /proc/sys/kernel/random/boot_id)"
-  { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { $root needs-restarting -r >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
+  { [ -e /run/reboot-required ] || [ -e /run/reboot-needed ] || { command -v needs-restarting >/dev/null && { root package needs-reboot >/dev/null 2>&1; [ $? = 1 ]; }; }; } && echo "requested yes"
   [ -z "$arg_unit" ] || systemctl show -p UnitFileState,WantedBy,RequiredBy -- "$arg_unit" | sed 's/=/ /'
-  [ -z "$arg_store" ] || { field store "$($root readlink -m "$arg_store")"; echo "file_system $($root stat -fc %T "$arg_store" 2>/dev/null)"; }
+  [ -z "$arg_store" ] || { field store "$(look "$arg_store" readlink -m)"; echo "file_system $(look "$arg_store" stat -fc %T 2>/dev/null)"; }
 }
 
 # DIR UNIT -> the version of the program that the unit runs next
@@ -648,10 +745,11 @@ verb_installed() {
 # COMMAND: keeps running if natsctl exits, since an interrupted dpkg would need a repair. The next such command waits for it.
 verb_maintain() {
   arg_command=$1
+  [ "$0" = natsctl-job ] || { run_detached '' maintain "$@"; exit; }
   # shellcheck disable=SC2094 # it is read after the command has ended
   at=$(mktemp) && exec 4>"$at" 5<"$at" && rm "$at" || exit 1
-  leave_session
-  $outside setsid -w sh -c 'cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c "$0"' "$arg_command" </dev/null >&4 2>&1
+  if [ -z "$scope" ]; then set -- 0:0::0 "$(describe_login)"; else set -- "$login" "$(login_environment)"; fi
+  run_operator_command "$@" "cd && DEBIAN_FRONTEND=noninteractive exec flock -o . sh -c $(quote "$arg_command")" >&4 2>&1 5<&-
   echo "status $?"
   tail -n 15 <&5 | sed 's/^/output /'
 }
@@ -660,18 +758,18 @@ verb_maintain() {
 verb_retire() {
   arg_unit=$1
   at=$units/$arg_unit.d/90-natsctl-retired.conf
-  [ -e "$at" ] || printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$arg_unit")." \
-    '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no | put "$admin" "$at" 644 || exit 1
-  $admin systemctl disable -- "$arg_unit" 2>/dev/null
-  $admin systemctl daemon-reload
+  exists "$at" || printf '%s\n' "# natsctl replace has retired this server. Its unit was $(systemctl is-enabled -- "$arg_unit")." \
+    '[Unit]' "AssertPathExists=!$at" '[Service]' Restart=no | operate_as "$manager" write "$at" 644 '' || exit 1
+  systemctl disable -- "$arg_unit" 2>/dev/null
+  systemctl daemon-reload
 }
 
 # UNIT: undoes that
 verb_reinstate() {
   arg_unit=$1
   at=$units/$arg_unit.d/90-natsctl-retired.conf
-  ! grep -qs 'was enabled\.' "$at" || $admin systemctl enable -- "$arg_unit" 2>/dev/null || exit 1
-  $admin rm -f "$at" && { $admin rmdir "${at%/*}" 2>/dev/null; $admin systemctl daemon-reload; }
+  ! look "$at" cat 2>/dev/null | grep -q 'was enabled\.' || systemctl enable -- "$arg_unit" 2>/dev/null || exit 1
+  operate_as "$manager" remove "$at" && { remove_if_empty "$manager" "${at%/*}"; systemctl daemon-reload; }
 }
 
 # see begin_job
@@ -700,47 +798,40 @@ verb_signal() {
   arg_pid=$7 arg_start=$8 arg_name=$9 arg_command=${10}
   alive "$arg_pid" "$arg_start" || { echo "gone yes"; exit 0; }
   if [ -n "${arg_command}" ] && ! is_restarting "$@"; then # During a restart, it might stop the next server.
-    sh -c "${arg_command}" >&2 </dev/null || fail "the stop command failed with exit status $?"
+    run_operator_command "$login" "$(login_environment)" "$arg_command" >&2 || fail "the stop command failed with exit status $?"
   else
-    send "$arg_name" "$arg_pid" || { ! alive "$arg_pid" "$arg_start" && echo "gone yes"; }
+    root signal "$arg_name" "$arg_pid" || { ! alive "$arg_pid" "$arg_start" && echo "gone yes"; }
   fi
 }
 
-# PID START
+# PID START [BOOT_ID]
 verb_runs() {
-  arg_pid=$1 arg_start=$2
-  alive "$arg_pid" "$arg_start" && echo "runs yes"
+  arg_pid=$1 arg_start=$2 arg_boot=${3-}
+  { [ -z "$arg_boot" ] || grep -qxF -e "$arg_boot" /proc/sys/kernel/random/boot_id; } && alive "$arg_pid" "$arg_start" && echo "runs yes"
   :
 }
 
 # DIR LINES: the end of the file to which the last server wrote its stderr
 verb_log() {
   arg_dir=$1 arg_lines=$2
-  line=$(as_reader "$arg_dir/context" sed -n '/^environment$/q; s/^output 2 //p' "$arg_dir/context" 2>/dev/null)
+  line=$(read_context "$arg_dir" | sed -n 's/^output 2 [0-9:]* //p')
   find_identity "$arg_dir" '' ''
-  at=${line#* }
-  case $line in granted*) identity=own ;; -*) at= ;; esac
-  [ -f "$at" ] && ! [ "$arg_dir/server.log" -nt "$at" ] && [ "$at" != "$arg_dir/server.log" ] || at=$arg_dir/server.log identity=own
-  as_server "$identity" tail -n "$arg_lines" "$at" 2>/dev/null | tail -c 1000000
-  :
+  # The user could not open that file if server.log is newer.
+  { [ -n "$line" ] && as_user "$identity" sh -c '[ -f "$1" ] && ! [ "$2" -nt "$1" ] && exec tail -n "$0" -- "$1"' \
+    "$arg_lines" "$line" "$arg_dir/server.log" || look "$arg_dir/server.log" tail -n "$arg_lines"; } 2>/dev/null | tail -c 1000000
 }
 
 # UNIT LINES: the server's output, or that of systemd and ExecStop if there is none
 verb_log_unit() {
   arg_unit=$1 arg_lines=$2
-  for whose in '-t nats-server -t nats-broker' ''; do
-    for sudo in '' "$admin"; do
-      # shellcheck disable=SC2086
-      at=$($sudo journalctl -u "$arg_unit" $whose -n "$arg_lines" -o cat --no-pager -q 2>/dev/null)
-      [ -z "$at" ] || { echo "$at"; exit 0; }
-    done
-  done
+  at=$(journal "$arg_unit" -t nats-server -t nats-broker -n "$arg_lines" -o cat -q)
+  if [ -n "$at" ]; then echo "$at"; else journal "$arg_unit" -n "$arg_lines" -o cat -q || :; fi
 }
 
 # UNIT LINES FORMAT: the end of its journal, with the messages of systemd and a line between boots
 verb_journal() {
   arg_unit=$1 arg_lines=$2 arg_format=$3
-  $admin journalctl -u "$arg_unit" -n "$arg_lines" -o "$arg_format" --no-pager 2>/dev/null | tail -c 1000000
+  journal "$arg_unit" -n "$arg_lines" -o "$arg_format" | tail -c 1000000
 }
 
 # DIR: when the kernel, process 1 and this script have started, the time, and the recorded server
@@ -748,7 +839,7 @@ verb_uptime() {
   arg_dir=$1
   grep '^btime ' /proc/stat
   printf '%s\n' "init $(start_ticks 1)" "script $(start_ticks $$)" "now $(date +%s)"
-  { read -r pid start _ <"$arg_dir/server" && stat -c "recorded %Y" "$arg_dir/server"; } 2>/dev/null && printf '%s\n' "pid $pid" "start $start"
+  read_server "$arg_dir" && look "$arg_dir/server" stat -c "recorded %Y" && printf '%s\n' "pid $recorded" "start $recorded_start"
   :
 }
 
@@ -756,24 +847,17 @@ verb_uptime() {
 verb_read() {
   arg_dir=$1 arg_unit=$5 arg_identity=$6 arg_file=$7 arg_bytes=$8 arg_part=$9
   identity=$arg_identity file=$arg_file is_own=
-  case $file in */../*) ;; "${arg_dir:-//}"/*) find_writers "${file%/*}" || is_own=yes ;; esac
+  case $file in */../*) ;; "${arg_dir:-//}"/*) ! is_root || find_writers "$file" || is_own=yes ;; esac
   if [ -n "$is_own" ] || ! is_root; then
-    $root test -e "$file" || { check_sudo; echo "$file: file not found" >&2; exit 2; }
-    check_directory
     identity=
   elif [ -z "$identity" ]; then
     find_identity "$arg_dir" "$(find_server "$@")" "$arg_unit"
-    if [ -z "$identity" ] && find_writers "$file"; then
-      at=${writers%% *}
-      case $at in user:*) identity=$(identity_of_user "${at#*:}") ;; *) identity=65534:65534::0 ;; esac
+    if [ -z "$identity" ] && is_shared "$file"; then
+      case $stranger in user*) identity=$(identity_of_user "${stranger#* }") ;; *) identity=65534:65534::0 ;; esac
     fi
   fi
   echo "identity $identity"
-  # The identity is empty only if nobody else can change the file or its path.
-  as_server "${identity:-own}" sh -c 'at=$1
-    [ -f "$1" ] && [ -r "$1" ] && exec dd if="$1" bs="$2" skip="$3" count=1
-    until [ -e "$at" ]; do at=$(dirname -- "$at"); done
-    if [ "$at" != "$1" ] && [ -x "$at" ]; then exit 2; elif [ -r "$1" ]; then exit 5; else exit 6; fi' sh "$file" "$arg_bytes" "$arg_part"
+  read_as "$identity" "$file" "$arg_bytes" "$arg_part"
   case $? in
     0) ;;
     2) echo "$file: file not found" >&2; exit 2 ;;
@@ -783,12 +867,10 @@ verb_read() {
   esac
 }
 
-# FILE MODE OWNER: uses sudo where it must. OWNER is a user ID then, or empty for natsctl's user.
+# FILE MODE OWNER: OWNER is a user ID, or empty for natsctl's user
 verb_write() {
   arg_file=$1 arg_mode=$2 arg_owner=$3
-  by=$root
-  ! is_writable "${arg_file%/*}/" || [ -n "$arg_owner" ] || by=
-  put "$by" "$arg_file" "$arg_mode" "${arg_owner:-$own_user}"
+  root write "$arg_file" "$arg_mode" "${arg_owner:-$own_user}"
 }
 
 # see change_files
@@ -801,14 +883,16 @@ verb_follow() {
   follow "$@"
 }
 
+# see watch_routes
+verb_watch_routes() {
+  watch_routes "$@"
+}
+
 # DIR DATA USER GROUP: for a server of that user, which is natsctl's own if it is empty
 verb_prepare() {
   arg_dir=$1 arg_data=$2 arg_user=$3 arg_group=$4
-  if [ -z "$root" ] && [ "${arg_user:-$own_user}" = "$own_user" ]; then
-    chmod 700 "$arg_dir"
-  else # DIR belongs to root, and each secret in it to its reader.
-    $root install -d -m 700 -o "${arg_user:-$own_user}" -g "${arg_group:-$own_group}" "$arg_data"
-  fi
+  # With root, DIR belongs to root, and each secret in it to its reader.
+  if is_root; then root directory "$arg_data" 700 "${arg_user:-$own_user}:${arg_group:-$own_group}"; else chmod 700 "$arg_dir"; fi
 }
 
 # DIR: waits until the watchdog of a server that has exited has removed its files
@@ -820,17 +904,19 @@ verb_settle() {
 # FILE
 verb_remove() {
   arg_file=$1
-  rm -f "$arg_file" 2>/dev/null || $root rm -f "$arg_file"
+  remove_path "$arg_file"
 }
 
 # DIR
 verb_forget() {
   arg_dir=$1
   wait_for_job "$arg_dir"
-  [ ! -d "$arg_dir" ] || (cd "$arg_dir" && $root rm -rf current previous releases server context start.sh server.log program activating held attributes \
-    job.sh job.log job.failed lock silent temporary) || exit 1
-  $root rmdir "$arg_dir" 2>/dev/null
-  :
+  exists "$arg_dir" || return 0
+  set --
+  for name in job.failed current previous releases server context server.log program activating held attributes job.log lock silent temporary; do
+    set -- "$@" "$arg_dir/$name"
+  done
+  root remove "$@" && remove_if_empty 0 "$arg_dir"
 }
 
 # PID
@@ -842,15 +928,15 @@ verb_supervisor() {
 # PID PROGRAM: also says whether natsctl may run that binary with its own privileges
 verb_unit_of() {
   arg_pid=$1 arg_program=$2
-  read_identity "$arg_pid" && ! find_writers "$arg_program" && { [ "$user" = "$own_user" ] || is_server_binary "$arg_program"; } && echo "trusted yes"
+  read_identity "$arg_pid" && ! is_shared "$arg_program" && { [ "$user" = "$own_user" ] || is_server_binary "$arg_program"; } && echo "trusted yes"
   describe_runner "$arg_pid"
 }
 
 # all NATS servers on this host
 verb_servers() {
-  check_sudo
-  echo "home $HOME"
-  is_root || is_writable /var/lib/natsctl || echo "unprivileged yes"
+  check_visibility
+  echo "home ${HOME-}"
+  is_root || { find_existing /var/lib/natsctl && [ -w "$at" ]; } || echo "unprivileged yes"
   listening 'listener '
   for at in /proc/[0-9]*; do
     pid=${at#/proc/}
@@ -862,14 +948,15 @@ verb_servers() {
     describe_runner "$pid"
     name=$(program "$pid") || [ "${runner:+other}$is_service" = other ] || [ -z "$(start_ticks "$pid")" ] || not_inspectable "$pid"
     field "program.$pid" "${name% (deleted)}"
-    field "directory.$pid" "$(target "$at/cwd")"
+    field "directory.$pid" "$(peek "$pid" cwd readlink)"
     sockets "$pid" "socket.$pid"
   done
   :
 }
 
 perform() { # VERB WORD...
-  case $1 in *-*) handler=verb_${1%%-*}_${1#*-} ;; *) handler=verb_$1 ;; esac
+  handler=verb_$1
+  while case $handler in *-*) ;; *) false ;; esac; do handler=${handler%%-*}_${handler#*-}; done
   command -v "$handler" >/dev/null || fail "unknown verb '$1'"
   shift
   check_directory

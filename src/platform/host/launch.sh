@@ -1,5 +1,5 @@
-# Functions that run a program as a server. They precede host_script.sh and every script that starts a server (server_context.h).
-# They require a POSIX shell and awk, and other programs only if attributes differ.
+# Functions that record the attributes of a server process, and start another one with them (server_context.h). They precede
+# host_script.sh, whose helpers they use.
 
 # The echo of dash would turn a backslash and an "n" in a name into a line end.
 echo() { printf '%s\n' "$*"; }
@@ -61,7 +61,8 @@ attributes() {
     }' "/proc/$1/status" "/proc/$1/limits" "/proc/$1/oom_score_adj" "/proc/$1/cgroup" "/proc/$1/stat"
   echo "io $(ionice -p "$1" 2>/dev/null)"
   # Ignores the mount namespace: a private /tmp does not make a container, but another root directory does.
-  stat -Lc 'namespace %d:%i' "/proc/$1/ns/net" "/proc/$1/ns/pid" "/proc/$1/ns/user" "/proc/$1/root/" 2>/dev/null
+  stat -Lc 'namespace %d:%i' "/proc/$1/ns/net" "/proc/$1/ns/pid" "/proc/$1/ns/user" "/proc/$1/root/" 2>/dev/null || ! is_root ||
+    for entry in ns/net ns/pid ns/user root/; do peek "$1" $entry stat -Lc 'namespace %d:%i' 2>/dev/null; done
   :
 }
 
@@ -75,81 +76,46 @@ capability_words() { # 400 -> -all,+cap_10
   echo "$words"
 }
 
-# IDENTITY -> the options of setpriv that switch to it
-identity_options() (
-  IFS=:
-  # shellcheck disable=SC2086
-  set -- $1
-  printf '%s' "--reuid $1 --regid $2"
-  if [ -n "$3" ]; then printf '%s' " --groups $3"; else printf '%s' ' --clear-groups'; fi
-  [ "$1" = 0 ] || { words=$(capability_words "$4") && printf '%s' " --inh-caps $words"; }
-  [ "$1" = 0 ] || [ "$words" = -all ] || printf '%s' " --ambient-caps $words" )
-
-# Moves this process to the control group in a line of /proc/PID/cgroup, and creates the group if it was removed after its last
-# process exited. Another login session of the same user is equivalent, unless processes are killed at logout.
-join_cgroup() {
-  path=${1#*:}
-  controller=${path%%:*}
-  path=${path#*:}
-  case $controller in
-    '') at=/sys/fs/cgroup; [ -e "$at/cgroup.procs" ] || at=$at/unified ;;
-    *) at=/sys/fs/cgroup/${controller#name=} ;;
-  esac
-  mkdir -p "$at$path" && echo $$ >"$at$path/cgroup.procs" && return
-  at=$(sed -n "s/^${1%%:*}:[^:]*://p" "/proc/$$/cgroup")
-  case $path in
-    */session-*.scope) [ "${path%/*}" = "${at%/*}" ] && loginctl show-session -p KillUserProcesses | grep -q '=no$' ;;
-    *) false ;;
-  esac
+# LINE OWN: true for a line of /proc/PID/cgroup that names another login session of natsctl's user, which only root could join. It is
+# equivalent to natsctl's own, unless processes are killed at logout.
+is_equivalent_session() {
+  case $1 in */session-*.scope) ;; *) return 1 ;; esac
+  case $2 in *"$newline${1%/*}"/*) ! is_root && loginctl show-session -p KillUserProcesses 2>/dev/null | grep -q '=no$' ;; *) false ;; esac
 }
 
-# "NAME VALUE"...: applies the attributes to this shell where they differ. Those that can only be set for the next program are stored
-# in `become`; start it with `exec $become PROGRAM`. Prints "lost NAME VALUE" for attributes that cannot be set.
-take_attributes() {
+# ATTRIBUTES: replaces this shell with a process that has these attributes, and runs the script on stdin. Without a user, it belongs to
+# natsctl's. Prints "lost NAME VALUE" for attributes that cannot be set.
+launch() {
   own=$newline$(attributes $$)$newline
-  become='' switches='' user='' group='' groups='' capabilities=0
   available=${own#*"${newline}bounding "}
   available=${available%%"$newline"*}
-  bounding=$available
-  for line; do
-    name=${line%% *} value=${line#* }
-    case $name in
-      user) user=$value ;;
-      group) group=$value ;;
-      groups) groups=$value ;;
-      capabilities) capabilities=$value ;;
-      bounding) bounding=$value ;;
+  user='' group='' groups='' capabilities=0 bounding=$available differs='' rest=$1$newline
+  set --
+  while [ -n "$rest" ]; do
+    line=${rest%%"$newline"*} rest=${rest#*"$newline"}
+    case $line in
+      '' | output\ *) continue ;;
+      user\ *) user=${line#* } ;;
+      group\ *) group=${line#* } ;;
+      groups\ *) groups=${line#* } ;;
+      capabilities\ *) capabilities=${line#* } ;;
+      bounding\ *) bounding=${line#* } ;;
     esac
     case $own in *"$newline$line$newline"*) continue ;; esac
-    case $name in
-      limit) prlimit --pid $$ "--$value" ;;
-      umask) umask "$value" ;;
-      nice) renice "$value" -p $$ ;;
-      scheduler)
-        case ${value% *} in 0) policy=o ;; 1) policy=f ;; 2) policy=r ;; 3) policy=b ;; 5) policy=i ;; *) false ;; esac &&
-          chrt "-$policy" -p "${value#* }" $$ ;;
-      io)
-        case $value in idle*) class=3 ;; best*) class=2 ;; real*) class=1 ;; *) class=0 ;; esac
-        ionice -c "$class" -n "${value##* }" -p $$ || ionice -c "$class" -p $$ ;;
-      processors) taskset -pc "$value" $$ ;;
-      oom_score_adj) echo "$value" >"/proc/$$/oom_score_adj" ;;
-      cgroup) join_cgroup "$value" ;;
-      no-new-privileges) [ "$value" = 0 ] || become="$become --no-new-privs" ;;
-      bounding) [ "$(id -u)" = 0 ] && switches=yes ;;
-      user | group | groups | capabilities) switches=yes ;;
-      *) false ;;
-    esac >/dev/null 2>&1 || echo "lost $name $value"
+    case ${line%% *} in
+      user | group | groups | capabilities) differs=yes ;;
+      bounding) is_root || echo "lost $line" ;;
+      *) is_equivalent_session "$line" "$own" || set -- "$@" "$line" ;;
+    esac
   done
-  if [ -n "$switches" ]; then
-    if [ "$(id -u)" != 0 ] || ! command -v setpriv >/dev/null; then
-      echo "lost user $user:$group:$groups:$capabilities"
-    else
-      # A program that root starts has the whole bounding set.
-      if [ "$user" = 0 ]; then bounding=$capabilities; fi
-      # setpriv ignores those that this process does not have.
-      [ $((0x$bounding & ~0x$available)) = 0 ] || echo "lost $([ "$user" = 0 ] && echo capabilities || echo bounding) $bounding"
-      become="$become $(identity_options "$user:$group:$groups:$capabilities") --bounding-set $(capability_words "$bounding")"
-    fi
+  if ! is_root; then
+    [ -z "$differs" ] || echo "lost user $user:$group:$groups:$capabilities"
+    exec_root start '' '' "$@"
   fi
-  [ -z "$become" ] || become="$(command -v setpriv)$become"
+  identity=${user:+$user:$group:$groups:$capabilities}
+  # A program that root starts has the whole bounding set, and setpriv ignores the capabilities that are not available.
+  [ "$user" != 0 ] || bounding=$capabilities
+  [ $((0x$bounding & ~0x$available)) = 0 ] || echo "lost $([ "$user" = 0 ] && echo capabilities || echo bounding) $bounding"
+  [ "$bounding" != "$available" ] || bounding=
+  exec_root start "$(for_root "${identity:-$login}")" "${bounding:+$(capability_words "$bounding")}" "$@"
 }

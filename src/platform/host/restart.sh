@@ -1,6 +1,6 @@
 # Functions that stop and start a server in a job: a process on the host that runs independently of natsctl (I27). They precede
-# host_script.sh, whose helpers they use. The job is that script again, from DIR/job.sh. It has the process name restart/PORT, by which
-# every operator can find it. No file can have that name, so an untrusted user cannot give it to a setuid binary.
+# host_script.sh, whose helpers they use. The job is the host script again. It has the process name restart/PORT, by which every
+# operator can find it. No file can have that name, so an untrusted user cannot give it to a setuid binary.
 #
 # NODE stands for the five words DIR PORT HOST PIDFILE UNIT.
 
@@ -25,27 +25,28 @@ has_exited() {
   [ "${21-}" != "$1" ] || [ "$2 ${19}" = 'Z 1' ]
 }
 
-# shellcheck disable=SC2016
-send() { $admin sh -c 'kill -s "$0" "$1"' "$@"; } # SIGNAL PID; the host may lack the program kill
+wait_for_job() { ! exists "$1/lock" || root inspect "$1/lock" unlocked; } # DIR
 
-lock_node() { (umask 077 && : >>"$1/lock") && exec 9<"$1/lock" && flock 9; } # DIR: until the script ends
-wait_for_job() { [ ! -e "$1/lock" ] || $root timeout 5 flock "$1/lock" true; } # DIR
-
-update() { # FILE MODE OWNER TEXT: writes nothing if the file has that text, since the disk may be full
-  [ "$(as_reader "$1" cat "$1" 2>/dev/null)" = "$4" ] || printf '%s\n' "$4" | (put "$root" "$1" "$2" "$3") || exit 1
+# LOCK LOG VERB WORD...: replaces this shell with the verb, in a session of its own; see op_job. stdin is the script.
+exec_job() {
+  lock=$1 log=$2
+  shift 2
+  exec_root job "$scope" "$lock" "$log" sh -c 'script=$(cat); eval "$script"' natsctl-job "job${scope:+,user}" '' "$@"
 }
 
-# Sets `outside` to a prefix that leaves natsctl's login session or service if it can, because systemd may end all processes of these.
-leave_session() {
-  outside="$admin systemd-run $scope --scope --quiet --description=natsctl"
-  { [ -d /run/systemd/system ] && { is_root || [ -n "$scope" ]; } && $outside true 2>/dev/null; } || outside=$admin
+# LOCK VERB WORD...: runs the verb to its end, even if natsctl exits
+run_detached() {
+  lock=$1
+  shift
+  printf %s "$script" | exec_job "$lock" '' "$@"
 }
 
-prepare_job() { # DIR: writes job.sh, which `outside` then runs
-  # shellcheck disable=SC2016
-  text=$(xargs -0 -s 131072 sh -c 'printf %s "$2"' <"/proc/$$/cmdline") || exit 1 # the default of BusyBox is too small
-  update "$1/job.sh" 644 '' "$text"
-  leave_session
+# LOCK LOG TEXT VERB WORD...: starts the verb in the background, and prints its output until it closes stdout. TEXT is shell code that
+# precedes the script, and may contain secrets.
+start_detached() {
+  lock=$1 log=$2 text=$3$newline$script
+  shift 3
+  printf %s "$(printf %s "$text" 2>&- | exec_job "$lock" "$log" "$@" 2>&1 &)"
 }
 
 # NODE MONITOR_PORT PID: true if a job has not started the next server yet. PID is the node's server, if one is found. Sets `job`, and
@@ -54,14 +55,14 @@ is_restarting() {
   jobs=$(grep -lsx "restart/$2" /proc/[0-9]*/comm)
   for job in $jobs; do
     job=${job%/comm}
-    { read -r _ && read -r job_script && read -r _ && read -r _ && read -r _ && read -r stopped; } <<END || continue
-$(tr '\n\0' ' \n' 2>/dev/null <"$job/cmdline")
+    { read -r stopped && read -r job_directory; } <<END || continue
+$(tr '\n\0' ' \n' 2>/dev/null <"$job/cmdline" | tail -n +8)
 END
     [ "$job/net/tcp" -ef /proc/net/tcp ] && job_user=$(user_of "${job#/proc/}" 2>/dev/null) || continue
     # Anybody can give a process that name. In lame duck mode, only the monitoring port shows the server's user.
-    [ "$job_user" = 0 ] || [ "$job_user" = "$own_user" ] ||
+    [ "$job_user" = $worker ] || [ "$job_user" = "$own_user" ] ||
       grep -qsE " $job_user +0 $(listener "$6" "$3" | grep . || echo none) " /proc/net/tcp /proc/net/tcp6 || continue
-    if [ "$job_script" = "$1/job.sh" ]; then
+    if [ "$job_directory" = "$1" ]; then
       has_successor "$1" || is_in_start_post "$5" "${7:-$stopped}" || return 0
     elif [ "${7:-$stopped}" = "$stopped" ]; then
       return 0
@@ -71,7 +72,7 @@ END
 }
 
 has_successor() { # DIR: true if the recorded server runs, and is not the process `stopped`
-  [ -r "$1/server" ] && read -r next next_start _ <"$1/server" && [ "$next" != "$stopped" ] && ! has_exited "$next" "$next_start"
+  read_server "$1" && [ "$recorded" != "$stopped" ] && ! has_exited "$recorded" "$recorded_start"
 }
 
 # UNIT PID: true if the unit's next server is running, although `systemctl start` still waits for ExecStartPost
@@ -112,68 +113,63 @@ report_start() {
     return
   done
   [ -z "$pid" ] || printf '%s\n' "pid $pid" "start $(start_ticks "$pid")"
-  [ ! -e "$1/job.failed" ] || $root tail -n 5 "$1/job.failed" | sed 's/^/failure /'
+  ! exists "$1/job.failed" || look "$1/job.failed" tail -n 5 | sed 's/^/failure /'
 }
 
-# NODE MONITOR_PORT PID START SIGNAL SECONDS USER KIND WORD...: starts a job that stops the process, unless PID is 0, and then starts a
-# server of that user. Returns when the job has sent the signal. KIND and its words are one of these:
+# NODE MONITOR_PORT PID START SIGNAL SECONDS USER ATTRIBUTES KIND WORD...: starts a job that stops the process, unless PID is 0, and then
+# starts a server of that user. Returns when the job has sent the signal. KIND and its words are one of these:
 #
 #   unit THEN              THEN is "start" or "reboot"
 #   command STOP           stdin is a script that runs the operator's start command
 #   process TTL NAME       stdin is a script that replaces itself with the server
+#
+# The script runs with the ATTRIBUTES of `launch`.
 begin_job() {
-  dir=$1 port=$2 host=$3 pid_file=$4 unit=$5 monitor_port=$6 old=$7 log=/dev/null login=''
+  dir=$1 port=$2 host=$3 pid_file=$4 unit=$5 monitor_port=$6 old=$7 lock='' log='' text=''
   [ "$old" = 0 ] || alive "$7" "$8" || { echo "process $7 is no longer running" >&2; exit 2; }
   if is_restarting "$@" && [ "$stopped" = "$old" ]; then
-    [ "$old" = 0 ] || [ "$9" != INT ] || send INT "$old" || :
+    [ "$old" = 0 ] || [ "$9" != INT ] || root signal INT "$old" || :
     return
   fi
   if [ -n "$unit" ]; then
     remember_program "$dir" "$unit"
   else
-    [ -x "$dir/current/nats-server" ] || fail "$dir has no active release; start the server manually"
-    text=$(cat)
+    is_staged "$dir/current" || fail "$dir has no active release; start the server manually"
+    text=$(cat) lock=$dir/lock log=$dir/job.log
     case $text in *'# end') ;; *) fail "the start script was truncated in transit" ;; esac
-    # With sudo the job is root, but commands and new servers are those of natsctl's user.
-    if [ -n "$root" ] && { [ "${12}" = command ] || [ "${11:-$own_user}" = "$own_user" ]; }; then
-      login="$(command -v setpriv) --reuid $own_user --regid $own_group --init-groups" || fail "setpriv not found; install util-linux"
-    fi
-    update "$dir/start.sh" 600 "${login:+$own_user}" "$text"
-    log=$dir/job.log
   fi
-  prepare_job "$dir"
   shift 7
-  # shellcheck disable=SC2016
-  taken=$($outside env HOME="${HOME-}" PATH="$PATH" sh -c 'umask 077; setsid "$@" </dev/null 2>"$0" &' "$log" \
-    sh "$dir/job.sh" "own${scope:+,user}" '' job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$monitor_port" "$login" "$@")
-  [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $($root tail -n 3 "$log")"
+  taken=$(start_detached "$lock" "$log" "start_script=$(quote "$text")" job "$old" "$dir" "$port" "$host" "$pid_file" "$unit" "$monitor_port" "$@")
+  [ "${taken##*[!a-z]}" = taken ] || fail "failed to launch the restart job: $taken$([ -z "$log" ] || look "$log" tail -n 3)"
 }
 
 # ---- in the job
 
-run_job() { # PID NODE MONITOR_PORT LOGIN START SIGNAL SECONDS USER KIND WORD...
-  old=$1 dir=$2 port=$3 host=$4 pid_file=$5 unit=$6 monitor_port=$7 login=$8 old_start=$9
-  signal=${10} seconds=${11} expected_user=${12} kind=${13} stop=''
+run_job() { # PID NODE MONITOR_PORT START SIGNAL SECONDS USER ATTRIBUTES KIND WORD...
+  old=$1 dir=$2 port=$3 host=$4 pid_file=$5 unit=$6 monitor_port=$7 old_start=$8 signal=$9
+  seconds=${10} expected_user=${11} next_attributes=${12} kind=${13} stop='' node_directory=$2
   shift 13
   cd / && printf 'restart/%s' "$port" >/proc/self/comm || exit 1
   [ "$kind $signal" != 'command INT' ] || stop=$1
-  [ "$old" = 0 ] || [ -n "$stop" ] || has_exited "$old" "$old_start" || kill -s "$signal" "$old" || exit 1
+  [ "$old" = 0 ] || [ -n "$stop" ] || has_exited "$old" "$old_start" || root signal "$signal" "$old" || exit 1
   (echo taken) # natsctl may be gone, and then this gets SIGPIPE.
+  [ "$kind" != unit ] || exec 2>/dev/null
   exec >&2
-  [ "$kind" = unit ] || trap '[ $? = 0 ] || ln -f "$dir/job.log" "$dir/job.failed"' EXIT
+  [ "$kind" = unit ] || trap '[ $? = 0 ] || root link "$dir/job.failed" job.log' EXIT
   [ "$old" = 0 ] || end_server
   [ "$kind" != unit ] || { { [ "$1" = reboot ] && reboot_host "$unit"; } || start_unit "$unit"; return; }
-  lock_node "$dir"
-  rm -f "$dir/job.failed"
-  release=$(readlink "$dir/current") || fail "$dir has no active release"
+  flock 9
+  ! exists "$dir/job.failed" || root remove "$dir/job.failed"
+  release=$(look "$dir/current" readlink) || fail "$dir has no active release"
   if [ "$kind" = command ]; then start_by_command; else start_process "$@"; fi
 }
 
 end_server() {
-  [ -z "$stop" ] || $login timeout "$seconds" sh -c "$stop" || has_exited "$old" "$old_start" || kill -s INT "$old"
+  [ -z "$stop" ] || run_operator_command "$login" "$(login_environment)" "timeout $seconds sh -c $(quote "$stop")" ||
+    has_exited "$old" "$old_start" || root signal INT "$old"
   until within "$seconds" 0.05 has_exited "$old" "$old_start"; do
     case $signal in KILL) fail "process $old did not exit" ;; INT) signal=KILL seconds=600 ;; *) signal=INT seconds=10 ;; esac
-    kill -s "$signal" "$old"
+    root signal "$signal" "$old"
   done
   # A supervisor ignores a start until it has noticed the exit.
   [ "$kind" = process ] || within 10 0.02 test ! -e "/proc/$old"
@@ -193,12 +189,10 @@ start_unit() { # UNIT
     *=auto-restart\ ) how=restart ;;
     *) how=start ;;
   esac
-  # shellcheck disable=SC2086
-  $admin systemctl $how -- "$1" 2>/dev/null || { $admin systemctl reset-failed -- "$1" 2>/dev/null; $admin systemctl start -- "$1"; }
+  systemctl $how -- "$1" 2>/dev/null || { systemctl reset-failed -- "$1" 2>/dev/null; systemctl start -- "$1"; }
 }
 
-# In place, which also works on a full disk.
-record_server() { printf '%s\n' "$server $(start_ticks "$server") ${release##*/}" 1<>"$dir/server"; }
+record_server() { echo "$server $(start_ticks "$server") ${release##*/}" | root overwrite "$dir/server"; }
 
 # True if a server that started after this job may yet open the client port. Without monitoring, it has no port while it recovers its store.
 may_be_starting() {
@@ -213,7 +207,7 @@ may_be_starting() {
 
 # The command may wait until the server is ready. It is never killed, because that could kill the server too.
 run_start_command() {
-  $login env -i sh "$dir/start.sh" 9<&- &
+  printf %s "$start_script" | launch "$next_attributes" &
   starter=$!
   starter_start=$(start_ticks "$starter")
   until within 10 0.05 has_exited "$starter" "${starter_start:-0}"; do
@@ -245,12 +239,13 @@ start_process() { # TTL NAME
   stopped=$old
   ! has_successor "$dir" || return 0
   ! has_server || fail "port $port is in use by process $server, which was started outside this run"
-  [ ! -L "$dir/server.log" ] || rm -f "$dir/server.log"
-  (umask 077 && : >>"$dir/server.log")
-  $login setsid env -i sh "$dir/start.sh" >>"$dir/server.log" 2>&1 9<&- &
+  # The server's user opens the log itself.
+  [ "$(look "$dir/server.log" stat -c %F:%u 2>/dev/null | sed 's/ empty//')" = "regular file:${expected_user:-$own_user}" ] ||
+    root write "$dir/server.log" 600 "${expected_user:-$own_user}" </dev/null
+  printf %s "$start_script" | become_root="setsid $become_root" launch "$next_attributes" >/dev/null 2>&1 &
   server=$!
   server_start=$(start_ticks "$server")
-  [ "$1" = 0 ] || echo "$server ${server_start:-0} $2" >"$dir/temporary" # see temp_node_config
+  [ "$1" = 0 ] || echo "$server ${server_start:-0} $2" | root write "$dir/temporary" 644 '' # see temp_node_config
   within 5 0.02 has_left_script
   has_exited "$server" "${server_start:=0}" || record_server
   # Other operators find the server only by its port.
@@ -265,17 +260,19 @@ start_process() { # TTL NAME
   fail "the server exited immediately ($status)"
 }
 
-has_news() { has_exited "$server" "$server_start" || [ ! -e "$dir/silent" ]; }
+has_news() { has_exited "$server" "$server_start" || ! exists "$dir/silent"; }
 
 # TTL NAME: starts lame duck mode unless natsctl keeps removing DIR/silent. When the server has exited, removes the secrets of the
 # temporary node of that name, as config::remove_temp_config() does.
 watch_server() {
   printf 'watchdog/%s' "$port" >/proc/self/comm
+  view= # DIR itself may be removed.
   trap '' TERM HUP # At a shutdown or a logout, the server gets these, too.
   until has_exited "$server" "$server_start"; do
-    [ -d "$dir" ] || kill -s USR2 "$server" # Its login is lost, so no natsctl can use or identify it.
-    touch "$dir/silent" || sleep 1
-    within "$1" 0.3 has_news || kill -s USR2 "$server"
+    exists "$dir" || root signal USR2 "$server" # Its credentials are lost, so no natsctl can use or identify it.
+    root append "$dir/silent" </dev/null || sleep 1
+    within "$1" 0.3 has_news || root signal USR2 "$server"
   done
-  rm -rf -- "$dir/temporary" "$dir/silent" "$dir/start.sh" "$dir/context" "$dir/$2.conf" "$dir/$2.pem" "$dir/accounts"
+  root remove "$dir/temporary" "$dir/silent" "$dir/context" "$dir/$2.conf" "$dir/$2.pem"
+  remove_path "$dir/accounts"
 }

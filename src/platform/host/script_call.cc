@@ -23,6 +23,7 @@ using base::Result;
 constexpr int kNotFoundStatus = 2;  // exit status of the script: not found
 constexpr int kRefusedStatus = 3;
 constexpr int kNeedsRootStatus = 4;
+constexpr std::string_view kFirstLine = "natsctl-host\n";
 
 // Verbs whose responses are cached, and read-only verbs that are polled. All other verbs may change
 // the node.
@@ -40,7 +41,15 @@ constexpr std::array kCachedVerbs = {"facts",
                                      "size",
                                      "read",
                                      "run"};
-constexpr std::array kPolledVerbs = {"runs", "log", "log-unit", "journal", "uptime", "server-id"};
+constexpr std::array kPolledVerbs = {"runs",
+                                     "log",
+                                     "log-unit",
+                                     "journal",
+                                     "uptime",
+                                     "server-id",
+                                     "environment",
+                                     "changed",
+                                     "engine-host"};
 
 Result<void> prepend_to_input(base::Command& command, const std::string& text) {
   if (!command.input_file.empty()) {
@@ -60,7 +69,18 @@ HostQuery cache_key(HostQuery verb, const std::string& input) {
 Result<HostResponse> send_script(net::Transport& transport,
                                  const plan::ExecutorSpec& spec,
                                  const std::vector<std::string>& arguments,
-                                 base::Command command_options) {
+                                 const base::Command& command_options) {
+  const auto result = TRY(run_host_command(transport, spec, arguments, command_options));
+  if (!result.ok()) return host_error(transport.host(), spec, result);
+  return HostResponse(result.output);
+}
+
+}  // namespace
+
+Result<base::CommandResult> run_host_command(net::Transport& transport,
+                                             const plan::ExecutorSpec& spec,
+                                             const std::vector<std::string>& arguments,
+                                             base::Command command_options) {
   std::string privileges = spec.sudo ? "sudo" : "own";
   std::string password;
   if (spec.sudo) password = TRY(sudo_password(transport));
@@ -70,19 +90,24 @@ Result<HostResponse> send_script(net::Transport& transport,
   }
   if (spec.user_unit) privileges += ",user";
 
-  command_options.argv = {"sh", "-c", host_script(), "natsctl", privileges, spec.dir.string()};
+  constexpr const char* kLoadScript = R"sh(script=$1; shift; eval "$script")sh";
+  command_options.argv = {"sh", "-c", kLoadScript, "natsctl", host_script(), privileges, spec.dir};
   command_options.argv.insert(command_options.argv.end(), arguments.begin(), arguments.end());
   command_options.separate_stderr = true;
-  command_options.progress = "waiting for a command on " + transport.host();
+  if (command_options.progress.empty())
+    command_options.progress = "waiting for a command on " + transport.host();
 
-  const auto result = TRY(transport.run(command_options));
-  if (!result.ok()) return host_error(transport.host(), spec, result);
+  auto result = TRY(transport.run(command_options));
+  if (!result.ok() && result.output.find(kFirstLine) == std::string::npos) {
+    // The script has not started, so with sudo, that has refused to run it.
+    if (spec.sudo && result.status != kRefusedStatus) result.status = kNeedsRootStatus;
+    return host_error(transport.host(), spec, result);
+  }
   auto response = HostResponse::read(result.output);
   if (!response) return std::move(response).error().in(transport.host());
-  return response;
+  result.output = response->text();
+  return result;
 }
-
-}  // namespace
 
 Result<std::vector<HostResponse>> send_verbs(net::Transport& transport,
                                              const plan::ExecutorSpec& spec,

@@ -9,6 +9,13 @@ namespace platform {
 
 inline constexpr int kCommandNotFoundStatus = 127;  // shell exit status for "command not found"
 
+// Runs a subcommand of host_script.sh, without the cache, and returns its exit status and output.
+// Fails only if the script could not be started.
+base::Result<base::CommandResult> run_host_command(net::Transport& transport,
+                                                   const plan::ExecutorSpec& spec,
+                                                   const std::vector<std::string>& arguments,
+                                                   base::Command command_options);
+
 // Runs several subcommands ("verbs") of host_script.sh in one round trip and returns a response for
 // each. The subcommands share the same stdin. Within a FactCacheScope, responses to read-only
 // subcommands are cached.

@@ -1,4 +1,4 @@
-# The only function that runs sudo. It precedes every script that needs root; platform/sudo.h describes the mechanism.
+# The only function that runs sudo. It precedes enter.sh; platform/sudo.h describes the mechanism.
 
 unset sudo_password # It must not be exported.
 sudo_password=
@@ -6,7 +6,7 @@ read_sudo_password() { IFS= read -r sudo_password; }
 
 # COMMAND...: stdin belongs to the command, so sudo gets the password from its askpass program, to which it passes the prompt. That is
 # cat, and the prompt names a pipe. It holds one line, so a wrong password is not tried again. With -k, sudo leaves no ticket.
-as_root() {
+run_sudo() {
   [ -n "$sudo_password" ] || { sudo -n "$@"; return; }
   { printf '%s\n' "$sudo_password" | {
     read -r holder _ </proc/self/stat

@@ -73,17 +73,27 @@ void check_replaceable(AuditReport& report, const UnitBinary& program) {
     report.add(kProgramNotReplaceable,
                fmt::format("The server claims to run {}, but its unit does not name that binary.",
                            program.unnamed_path),
-               fmt::format(
-                   "If the path is correct, add `AssertFileIsExecutable={}` to the [Unit] section.",
-                   program.unnamed_path));
+               fmt::format("If the path is correct, add `AssertFileIsExecutable={}` to the [Unit] "
+                           "section. Otherwise, restart the unit.",
+                           program.unnamed_path));
   } else if (program.is_redirectable) {
     report.add(
         kProgramNotReplaceable,
-        fmt::format("The server's user controls a parent directory of {}, but cannot replace the "
-                    "file itself.",
+        fmt::format("Another user controls the path of {}, but cannot replace the file itself.",
                     program.path),
-        "Make root the owner of every directory in the path, or make the server's user the owner "
-        "of the binary's directory.");
+        "Let only root modify the directories in the path, or give them all to one user.");
+  } else if (program.loses_attributes) {
+    report.add(kProgramNotReplaceable,
+               fmt::format("{} is in the directory of another user, who cannot give a new binary "
+                           "the same group and capabilities.",
+                           program.path),
+               "Move the binary to a directory of root, such as /usr/local/bin.");
+  } else if (!program.foreign_path.empty()) {
+    report.add(kProgramNotReplaceable,
+               fmt::format("The server runs {}, which a rollback could not safely install as {}.",
+                           program.foreign_path,
+                           program.path),
+               "Restart the unit, so that it runs its own binary.");
   } else if (program.is_protected || (!program.package.empty() && !program.natsctl_is_root)) {
     report.add(kProgramNotReplaceable,
                fmt::format("Only root can replace {}.", program.path),
@@ -103,9 +113,11 @@ UnitBinary UnitBinary::read(const HostResponse& response) {
           .free_bytes = 1024 * number_in(response, "free"),
           .is_protected = response.is_set("protected"),
           .is_redirectable = !response.value("redirectable").empty(),
+          .loses_attributes = response.is_set("unpreserved"),
           .has_own_root = response.is_set("own_root"),
           .natsctl_is_root = response.is_set("root"),
           .unnamed_path = response.value("unnamed"),
+          .foreign_path = response.value("foreign"),
           .installed_version = parse_version_output(response.value("installed")),
           .running_version = parse_version_output(response.value("running")),
           .release = response.value("release"),

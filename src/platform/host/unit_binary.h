@@ -28,13 +28,16 @@ namespace platform {
 struct UnitBinary {
   std::string path = {};  // with symlinks resolved; empty if unknown
   std::uint64_t bytes = 0;
-  std::uint64_t free_bytes = 0;  // free space on the binary's file system
-  bool is_protected = false;     // natsctl cannot replace the file
-  bool is_redirectable = false;  // the server's user controls the path but cannot replace the file
-  bool has_own_root = false;     // the unit has RootDirectory= or RootImage=
-  bool natsctl_is_root = false;  // directly or with sudo
-  // The path that the process reports, if the unit does not name it and only root can replace it.
+  std::uint64_t free_bytes = 0;   // free space on the binary's file system
+  bool is_protected = false;      // natsctl cannot replace the file
+  bool is_redirectable = false;   // another user controls the path but cannot replace the file
+  bool loses_attributes = false;  // that user cannot give a new file the same group or capabilities
+  bool has_own_root = false;      // the unit has RootDirectory= or RootImage=
+  bool natsctl_is_root = false;   // directly or with sudo
+  // The path that the process reports, if the unit names another one, or only root can replace it.
   std::string unnamed_path = {};
+  // The running binary, if a rollback must not install it because it does not come from the unit.
+  std::string foreign_path = {};
   // The versions of the file on disk and of the running process. Empty if unknown.
   std::string installed_version = {};
   std::string running_version = {};

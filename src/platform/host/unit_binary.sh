@@ -1,28 +1,42 @@
 # Functions that switch a systemd unit's binary, and its package if it has one, to a different release. They precede host_script.sh,
 # whose helpers they use. unit_binary.h describes the mechanism.
 
-as_reader() { # FILE COMMAND...: runs the command, through sudo if the file cannot be read otherwise
-  if [ -r "$1" ]; then shift; "$@"; else shift; $root "$@"; fi
+look_at() { # FILE COMMAND OPTION...: like `look`, but FILE may also be the binary of a process
+  case $1 in /proc/*/exe) set -- "$(echo "$1" | cut -d/ -f3)" exe "$2" ${3:+"$3" "$4"} && peek "$@" ;; *) look "$@" ;; esac
 }
-size_of() { stat -Lc %s "$1" 2>/dev/null || $root stat -Lc %s "$1" 2>/dev/null; }
+size_of() { look_at "$1" stat -Lc %s 2>/dev/null; }
 # openssl is five times as fast.
-digest_of() { { openssl dgst -sha256 -r "$1" 2>/dev/null || as_reader "$1" sha256sum "$1"; } | sed 's/^\\//; s/ .*//'; }
-resolve() { readlink -e "$1" || $root readlink -f "$1"; }
+digest_of() { locate "$1" && { openssl dgst -sha256 -r "$seen" 2>/dev/null || look_at "$1" cat | sha256sum; } | sed 's/^\\//; s/ .*//'; }
+resolve() { readlink -e "$1" || look "$1" readlink -f; }
+is_staged() { [ -x "$1/nats-server" ] || look "$1/nats-server" test -x; } # RELEASE_DIR
 
-same() { # FILE FILE: true if both exist and have the same content. The second one is readable if the first one is.
+staged_files() ( # DIR -> the binaries and incomplete uploads in its releases
+  locate "$1/releases"
+  is_visible "$seen" || { look "$1/releases" binaries 2>/dev/null | grep -E '/releases/[^/]+/(nats-server|upload-[^/]*)$' | sort; exit; }
+  for at in "$seen"/*/nats-server "$seen"/*/upload-*.part; do [ ! -f "$at" ] || echo "$1/releases${at#"$seen"}"; done )
+
+same() { # FILE FILE: true if both exist and have the same content
   size=$(size_of "$2") && [ "$size" = "$(size_of "$1")" ] || return 1
-  if command -v cmp >/dev/null; then as_reader "$1" cmp -s "$1" "$2"; else [ "$(digest_of "$1")" = "$(digest_of "$2")" ]; fi
+  command -v cmp >/dev/null || { [ "$(digest_of "$1")" = "$(digest_of "$2")" ]; return; }
+  locate "$2"
+  if [ ! -r "$seen" ]; then
+    look_at "$1" cat | { look_at "$2" cat | cmp -s - /dev/fd/3; } 3<&0
+  elif [ -r "$1" ]; then
+    cmp -s "$1" "$seen"
+  else
+    look_at "$1" cat | cmp -s - "$seen"
+  fi
 }
 
 # DIR FILE -> the staged release that has the content of the file. Nothing until natsctl has taken over the node.
 staged_as() (
-  current=$(readlink "$1/current") || exit 1
-  for at in "$1/$current" "$1"/releases/*; do
-    [ -e "$at/nats-server" ] && same "$2" "$at/nats-server" && { echo "${at##*/}"; exit 0; }
-  done
-  exit 1 )
+  current=$(look "$1/current" readlink) || exit 1
+  same "$2" "$1/$current/nats-server" && { echo "${current##*/}"; exit 0; }
+  staged_files "$1" | while read -r at; do
+    [ "${at##*/}" = nats-server ] && same "$2" "$at" </dev/null && at=${at%/*} && echo "${at##*/}" && break
+  done | grep . )
 
-is_script() { [ ! -p "$1" ] && [ "$(as_reader "$1" head -c 2 "$1" 2>/dev/null </dev/null | tr -d '\0')" = '#!' ]; } # PATH
+is_script() { [ ! -p "$1" ] && [ "$(look "$1" head -c 2 2>/dev/null </dev/null | tr -d '\0')" = '#!' ]; } # PATH
 
 is_server_binary() { # PATH; it is not run, since a script would start a server
   case ${1##*/} in nats-server* | nats-broker*) ;; *) return 1 ;; esac
@@ -45,30 +59,30 @@ named_program() (
     named=${named% (deleted)}
     # A process can claim any name, and must not make root replace another program.
     [ "$named" = "$started" ] || is_server_binary "$named" || fail "$2 runs $named, whose name does not begin with nats-server"
-    [ "$(as_reader "$named" head -c 4 "$named" | tr -cd ELF)" = ELF ] || { ! $root test -e "$named" && [ "$named" = "$(cat "$1/program" 2>/dev/null || echo "$started")" ]; } ||
+    [ "$(look "$named" head -c 4 | tr -cd ELF)" = ELF ] || { ! exists "$named" && [ "$named" = "$(look "$1/program" cat 2>/dev/null || echo "$started")" ]; } ||
       fail "$named is not a binary"
     echo "$named"
   else
-    cat "$1/program" 2>/dev/null
+    look "$1/program" cat 2>/dev/null
   fi )
 
 program_of() ( named=$(named_program "$1" "$2") && resolve "$named" ) # DIR UNIT -> the same without symbolic links
 
-# UNIT IDENTITY -> the server binaries that the unit names: in ExecStart=, in AssertFileIsExecutable=, or in a wrapper script that the
-# server's user cannot edit. A wrapper such as env or sh is not one of them, even if the process claims its name.
+# UNIT WRITER -> the server binaries that the unit names: in ExecStart=, in AssertFileIsExecutable=, or in a wrapper script that
+# WRITER can rely on. A wrapper such as env or sh is not one of them, even if the process claims its name.
 unit_binaries() (
   started=$(started_program "$1")
   case $started in /* | '') ;; *) started=$(command -v "$started") ;; esac
-  if is_server_binary "$started" || ! $root test -e "$started"; then echo "$started"; exit; fi
-  is_script "$started" || ! as_reader "$started" grep -qE 'nats-(server|broker)' "$started" || echo "$started"
+  if is_server_binary "$started" || ! exists "$started"; then echo "$started"; exit; fi
+  is_script "$started" || ! look "$started" cat | grep -qE 'nats-(server|broker)' || echo "$started"
   systemctl cat -- "$1" 2>/dev/null | sed -n 's/^AssertFileIsExecutable=//p'
   property ExecStart "$1" | split_words | while read -r word; do
     echo "$word"
-    case $word in /*) ! is_script "$word" || controls "$2" "$word" || as_reader "$word" sed '/^[[:space:]]*#/d' "$word" ;; esac
+    case $word in /*) ! is_script "$word" || ! is_reliable "$word" "$2" || look "$word" cat | sed '/^[[:space:]]*#/d' ;; esac
   done | split_words | grep -E '^(/.*/)?nats-(server|broker)[^/]*$' | while read -r word; do
     case $word in /*) ;; *) word=$(command -v "$word") || continue ;; esac
     echo "$word"
-    controls "$2" "$word" path || resolve "$word"
+    find_writers "$word" || resolve "$word"
   done )
 
 split_words() { tr -s " \t\"';=" '\n' | sort -u; }
@@ -79,15 +93,37 @@ find_program() {
   find_identity "$1" "$(main_pid "$2")" "$2"
   [ -n "$identity" ] || return 1
   package='' listed=$file original=$file
-  ! choose_writer "$identity" "$named" "$(unit_binaries "$2" "$identity")" || find_package "$file" || :
+  binaries=$(! is_root || unit_binaries "$2" "$(owner_of "$named")")
+  ! choose_writer "$identity" "$named" "$binaries" || find_package "$file" || :
+}
+
+# After find_program: true if the unit names a binary, but the server runs a different one. Replacing that would have no effect.
+starts_other_binary() {
+  found=$(echo "$binaries" | while read -r at; do [ -z "$at" ] || ! look "$at" test -f || ! look "$at" test -x || is_script "$at" || resolve "$at"; done 2>/dev/null)
+  [ -n "$found" ] && ! echo "$found" | grep -qxF "$file"
 }
 
 remember_program() { # DIR UNIT: for the time when the server is stopped
   at=$(named_program "$1" "$2") || return 0
-  [ "$at" = "$(cat "$1/program" 2>/dev/null)" ] || echo "$at" | (put "$root" "$1/program" 644) || exit 1
+  [ "$at" = "$(look "$1/program" cat 2>/dev/null)" ] || echo "$at" | root write "$1/program" 644 '' || exit 1
 }
 
-version_line() { as_server "$identity" "$1" -v 2>&1 </dev/null | head -n 1; } # BINARY
+# BINARY, after find_program: true if it may take the place of the unit's binary, because nobody else can have modified it
+may_install() {
+  is_root || return 0
+  # shellcheck disable=SC2046
+  set -- $(look_at "$1" stat -Lc '%u %g %a')
+  [ $# = 3 ] || return 1
+  [ $((0$3 & 022)) != 0 ] || case $1 in 0 | "$own_user" | "${writer%%:*}") return 0 ;; esac
+  [ "$1 $2 $((0$3 & 022))" = "$(look "$file" stat -Lc '%u %g %a' | { read -r owner group mode && echo "$owner $group $((0$mode & 022))"; })" ]
+}
+
+# PID, after find_program: true if a rollback may install the binary of that process. It might run any program of root instead.
+may_roll_back() {
+  at=$(program "$1") && at=${at% (deleted)} && { [ "$at" = "$file" ] || is_server_binary "$at"; } && may_install "/proc/$1/exe"
+}
+
+version_line() { as_user "$identity" "$1" -v 2>&1 </dev/null | head -n 1; } # BINARY
 installed_release() { staged_as "$1" "$file" || version_line "$file" | sed -n 's/.*: v//p'; } # DIR, after find_program
 
 # ---- links to a versioned directory or file
@@ -106,8 +142,8 @@ find_versioned_link() {
   while [ -n "$below" ]; do
     link=$link/${below%%/*} below=${below#*/}
     link=${link%/}
-    [ -n "$link" ] && $writer test -L "$link" || continue
-    [ $((links += 1)) -le 40 ] && link_target=$($writer readlink "$link") || return 1
+    [ -n "$link" ] && look "$link" test -L || continue
+    [ $((links += 1)) -le 40 ] && link_target=$(look "$link" readlink) || return 1
     case /$link_target/ in *[!0-9]"$1"[!0-9]*) return 0 ;; esac
     case $link_target in /*) link='' ;; *) link=${link%/*} ;; esac
     below=$link_target/$below
@@ -117,13 +153,19 @@ find_versioned_link() {
 
 # Whatever else is reached through the link, such as a config or data, would be lost to the server if the link moved.
 has_only_program() { # DIRECTORY
-  others=$($writer find "$1/" \( ! -type d -o -empty \) ! -samefile "$file" ! -iname 'LICENSE*' ! -iname 'README*' ! -iname 'CHANGELOG*') &&
-    [ -z "$others" ]
+  look "$1/" ls -AR1p | awk -v program="${file##*/}" '
+    function end_directory() { if (is_empty) others++; is_empty = 0 }
+    /^\/.*:$/ { end_directory(); is_empty = 1; next }
+    $0 == "" { next }
+    { is_empty = 0 }
+    $0 == program { programs++; next }
+    !/\/$/ && tolower($0) !~ /^(license|readme|changelog)/ { others++ }
+    END { end_directory(); exit others || programs != 1 }'
 }
 
 may_create() { # PATH
-  until $writer test -e "$1"; do set -- "$(dirname "$1")"; done
-  $writer test -w "$1"
+  until exists "$1"; do set -- "$(dirname "$1")"; done
+  as_writer inspect "$1" test -w
 }
 
 # OLD NEW, after find_program: true if the release NEW can be installed beside the program, which is release OLD. Sets `link`, its
@@ -136,22 +178,20 @@ can_move_link() {
   case $next_target in /*) next_file=$next_target ;; *) next_file=${link%/*}/$next_target ;; esac
   next_file=$next_file/$below
   next_file=${next_file%/}
-  [ -n "$distrust" ] || (choose_writer "$identity" "$next_file" "$next_file") || return 1
-  next_file=$($writer readlink -m "$next_file") && [ "$next_file" = "$(with_version "$file" "$1" "$2")" ] &&
-    $writer test -w "${link%/*}/" && may_create "${next_file%/*}/"
+  [ -n "$distrust" ] || ! find_writers "$next_file" || return 1
+  next_file=$(look "$next_file" readlink -m) && [ "$next_file" = "$(with_version "$file" "$1" "$2")" ] &&
+    may_create "${link%/*}/" && may_create "${next_file%/*}/"
 }
 
 make_directory_like() { # MODEL DIRECTORY
-  ! $writer test -d "$2/" || return 0
-  make_directory_like "${1%/*}" "${2%/*}" && $writer install -d -m "$($writer stat -c %a "$1")" "$2" || exit 1
-  $writer chown --reference="$1" "$2" 2>/dev/null || :
+  ! exists "$2/" || return 0
+  make_directory_like "${1%/*}" "${2%/*}" && as_writer directory "$2" "$(look "$1" stat -c %a)" "$(look "$1" stat -c %u:%g)" || exit 1
 }
 
 # FILE, after can_move_link: the old release stays where it is, and one rename of the link selects the new one
 install_beside() {
   make_directory_like "${file%/*}" "${next_file%/*}"
-  same "$next_file" "$1" || replace "$next_file" "$1" "$file"
-  $writer ln -sfn "$next_target" "$link.natsctl-new" && $writer mv -fT "$link.natsctl-new" "$link" && $writer sync "${link%/*}/" || exit 1
+  { same "$next_file" "$1" || as_writer install "$1" "$next_file" "$file"; } && as_writer link "$link" "$next_target" || exit 1
   file=$next_file
 }
 
@@ -201,110 +241,86 @@ apt_offer() (
   changes=$(apt-get -s --no-install-recommends --allow-downgrades --allow-change-held-packages install "$1=$version" 2>/dev/null) || exit 1
   echo "$changes" | awk -v own="$1" '$1 ~ /^(Inst|Conf|Remv|Purg)$/ && $2 != own { exit 1 }' && echo "$1=$version" )
 
-# PACKAGE=VERSION WORK: gets WORK/package.deb from apt's cache or its sources, and unpacks it to WORK/files
-download() (
-  $root rm -rf "$2" && make_directory "$root" "$2" && cd "$2" || exit 1
-  for at in "/var/cache/apt/archives/$(echo "$1" | sed 's/=/_/; s/:/%3a/')"_*.deb; do
-    if [ -e "$at" ]; then $root cp "$at" .; else $root apt-get -qq -o APT::Sandbox::User= download "$1" >&2; fi || exit 1
-  done
-  $root mv ./*.deb package.deb && $root chmod 644 package.deb && $root dpkg-deb -x package.deb files )
-
-server_in() { $root find "$1/files" -type f -perm -100 -name "${listed##*/}" | head -n 1; } # WORK
+download() { root remove "$2" 2>/dev/null; root download "$@"; } # PACKAGE=VERSION WORK
+server_in() { look "$1/files" binaries | awk -F/ -v name="${listed##*/}" '$NF == name { print; exit }'; } # WORK
+package_field() { look "$1/package.deb" cat 2>/dev/null | dpkg-deb -f /dev/stdin "$2"; } # RELEASE_DIR NAME
 
 # UNIT WORK: true if the unit would still find its program after the installation. A package may move it, and update its own unit.
 unit_survives() {
-  [ -e "$2/files$listed" ] || [ -e "$2/files/usr$listed" ] && return
+  exists "$2/files$listed" || exists "$2/files/usr$listed" && return
   case $(property FragmentPath "$1") in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
-  [ "$original" = "$listed" ] && [ "$(systemctl cat "$1" | grep -c '^ExecStart=')" = 1 ] && [ -n "$(find "$2/files" -name "$1")" ]
+  [ "$original" = "$listed" ] && [ "$(systemctl cat "$1" | grep -c '^ExecStart=')" = 1 ] && look "$2/files" ls -R | grep -qxF "$1"
 }
 
 # RELEASE_DIR UNIT PACKAGE=VERSION: stages the binary of the package, and the package itself for the activation
 stage_package() {
-  [ ! -e "$1/nats-server" ] || [ "$(cat "$1/package" 2>/dev/null)" != "$3" ] || return 0
+  ! is_staged "$1" || [ "$(look "$1/package" cat 2>/dev/null)" != "$3" ] || return 0
   work=$1/download
   if download "$3" "$work"; then
     binary=$(server_in "$work")
   elif [ "$3" = "$package=$(installed_version "$package")" ]; then
     binary=$original
   else
-    $root rm -rf "$work"
+    root remove "$work"
     fail "apt cannot download $3; run apt-get update, or use --binary"
   fi
   [ -n "$binary" ] || fail "$3 does not contain ${listed##*/}"
-  $root rm -f "$1/nats-server" "$1/package.deb"
-  if [ -e "$work/package.deb" ] && { [ -z "$2" ] || unit_survives "$2" "$work"; }; then
-    $root sync "$work/package.deb" && $root mv -f "$work/package.deb" "$1/" || exit 1
+  root remove "$1/nats-server" "$1/package.deb" || exit 1
+  if exists "$work/package.deb" && { [ -z "$2" ] || unit_survives "$2" "$work"; }; then
+    root move "$work/package.deb" "$1/package.deb" 644 || exit 1
   fi
-  (echo "$3" | put "$root" "$1/package" 644 && copy_binary "$binary" "$1/nats-server") || exit 1
-  $root rm -rf "$work"
+  echo "$3" | root write "$1/package" 644 '' && root install "$binary" "$1/nats-server" "$1/nats-server" || exit 1
+  root remove "$work"
 }
 
 keep_package() { # RELEASE_DIR: adds the package that contains its binary, if that is still available
-  [ ! -e "$1/package.deb" ] || return 0
+  ! exists "$1/package.deb" || return 0
   for version in $(package_versions "$package" "${1##*/}"); do
     download "$package=$version" "$1/download" 2>/dev/null && same "$(server_in "$1/download")" "$1/nats-server" &&
-      $root sync "$1/download/package.deb" && $root mv -f "$1/download/package.deb" "$1/" && break
+      root move "$1/download/package.deb" "$1/package.deb" 644 && break
   done
-  $root rm -rf "$1/download"
+  root remove "$1/download"
 }
 
 needs_installation() { # RELEASE_DIR
-  [ -n "$package" ] && [ -e "$1/package.deb" ] || return 1
-  [ "$(installed_version "$package")" != "$(dpkg-deb -f "$1/package.deb" Version)" ] || ! same "$original" "$1/nats-server"
+  [ -n "$package" ] && exists "$1/package.deb" || return 1
+  [ "$(installed_version "$package")" != "$(package_field "$1" Version)" ] || ! same "$original" "$1/nats-server"
 }
 
-# DIR RELEASE_DIR. With SYSTEMD_OFFLINE, systemctl ignores the restart in the scripts of the package. Unlike policy-rc.d, that leaves
-# nothing behind after a crash. dpkg drops a hold and file capabilities, so they are noted in DIR for finish_installation.
+# DIR RELEASE_DIR. dpkg drops a hold and file capabilities, so they are noted in DIR for finish_installation.
 install_package() {
-  ! is_held "$package" || $root touch "$1/held" || exit 1
-  [ -e "$1/attributes" ] || $root cp --attributes-only --preserve=all "$listed" "$1/attributes"
-  said=$($root env SYSTEMD_OFFLINE=1 DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 PATH="$PATH" \
-    dpkg --force-confdef --force-confold -i "$2/package.deb" 2>&1 </dev/null)
+  ! is_held "$package" || root append "$1/held" </dev/null || exit 1
+  exists "$1/attributes" || ! exists "$listed" || root install "$listed" "$1/attributes" "$listed"
+  said=$(root package install "$2/package.deb" 2>&1 </dev/null)
   status=$?
-  $root env systemctl daemon-reload
+  root systemctl daemon-reload
   [ $status = 0 ] || echo "$said" | tail -n 4 >&2
   return $status
 }
 
 finish_installation() { # DIR PROGRAM
-  [ ! -e "$1/attributes" ] || { $writer cp --attributes-only --preserve=xattr "$1/attributes" "$2" 2>/dev/null; $root rm -f "$1/attributes"; }
-  [ ! -e "$1/held" ] || { echo "$package hold" | $root dpkg --set-selections && $root rm -f "$1/held"; }
+  ! exists "$1/attributes" || { as_writer install "$2" "$2" "$1/attributes"; root remove "$1/attributes"; }
+  ! exists "$1/held" || { root package hold "$package" && root remove "$1/held"; }
   :
 }
 
-# PROGRAM FILE [MODEL]: one rename gives the program the content of the file. It keeps its owner, mode, capabilities and SELinux label, or
-# gets those of the model.
-replace() {
-  new=$1.natsctl-new model=${3:-$1}
-  $writer rm -f "$new" && $writer install -m 755 "$2" "$new" &&
-    { ! $writer test -e "$model" || $writer cp --attributes-only --preserve=all --no-preserve=timestamps "$model" "$new"; } &&
-    $writer sync "$new" && $writer mv -f "$new" "$1" && $writer sync "${1%/*}" || { $writer rm -f "$new"; exit 1; }
-}
-
-# With --rename, dpkg-divert would leave the unit without a program for a moment.
-divert() {
-  $root rm -f "$listed.distrib" && { [ ! -e "$listed" ] || $root ln "$listed" "$listed.distrib"; } &&
-    $root dpkg-divert --quiet --local --no-rename --divert "$listed.distrib" --add "$listed" || exit 1
-}
-
-undivert() {
-  replace "$listed" "$original"
-  $root dpkg-divert --quiet --local --no-rename --remove "$listed" && $root rm -f "$original" || exit 1
-}
+divert() { { ! exists "$listed" || root install "$listed" "$listed.distrib" "$listed"; } && root package divert "$listed" || exit 1; }
+undivert() { root install "$original" "$listed" "$listed" && root package undivert "$listed" && root remove "$original" || exit 1; }
 
 # DIR UNIT VERSION PATIENCE: makes the unit's program that release. If PATIENCE is "wait" and dpkg is busy, prints "locked yes" and
 # exits. DIR/activating exists while the change is incomplete.
 install_release() {
   release=$1/releases/$3
-  [ -x "$release/nats-server" ] || fail "$1: release $3 is not staged"
+  is_staged "$release" || fail "$1: release $3 is not staged"
   find_program "$1" "$2" || fail "cannot determine which binary $2 runs"
+  may_install "$release/nats-server" || refuse "another user can modify $release/nats-server, so it cannot replace $file; remove it"
   installs=
   needs_installation "$release" && installs=yes
   [ -n "$installs" ] && [ "$4" = wait ] && dpkg_is_locked && { echo "locked yes"; exit 0; }
-  $root touch "$1/activating" || exit 1
+  root append "$1/activating" </dev/null || exit 1
   if [ -n "$installs" ]; then
     # A server must be able to return to its earlier release, so that gets the kept binary if dpkg fails.
-    install_package "$1" "$release" || [ "$release" -ef "$1/current" ] || [ "$release" -ef "$1/previous" ] ||
+    install_package "$1" "$release" || selected_releases "$1" | grep -qxF "$3" ||
       fail "dpkg could not install $package"
     find_program "$1" "$2" || fail "cannot determine which binary $2 runs"
   fi
@@ -316,25 +332,39 @@ install_release() {
     install_beside "$release/nats-server"
   else
     [ -z "$package" ] || [ "$original" != "$listed" ] || divert
-    replace "$file" "$release/nats-server"
+    as_writer install "$release/nats-server" "$file" "$file" || exit 1
   fi
   finish_installation "$1" "$file"
+}
+
+# After find_program: true if the writer, who is not root, can give a new file the capabilities and the group that the server needs
+keeps_attributes() {
+  [ -z "$(getcap "$file" 2>/dev/null)" ] || return 1
+  [ "${writer%%:*}" != "${identity%%:*}" ] || return 0
+  case $(look "$file" stat -c %A) in *x | '') return 0 ;; esac
+  case :${writer#*:} in *[:,]"$(look "$file" stat -c %g)"[:,]*) ;; *) false ;; esac
 }
 
 # DIR UNIT VERSION: prints what unit_binary.h needs. VERSION is the planned release, or empty.
 describe_program() {
   find_program "$1" "$2" || { ! main_pid "$2" >/dev/null; return; }
   field program "$file"
-  [ -z "$distrust" ] || $writer test -w "${file%/*}/" || field "$distrust" "$named"
-  # Nobody may write to an immutable file, and only root's test shows that.
-  $root test -w "${file%/*}/" && { ! is_root || ! $root test -e "$file" || $root test -w "$file"; } || echo "protected yes"
+  describe_writer
+  if [ -n "$distrust" ]; then
+    as_writer inspect "${file%/*}/" test -w 2>/dev/null || field "$distrust" "$named"
+    ! starts_other_binary || field unnamed "$named"
+    keeps_attributes || echo "unpreserved yes"
+  else # Nobody may write to an immutable file, and only root's test shows that.
+    root inspect "${file%/*}/" test -w && { ! is_root || ! exists "$file" || root inspect "$file" test -w; } || echo "protected yes"
+  fi
   [ -z "$(property RootDirectory "$2")$(property RootImage "$2")" ] || echo "own_root yes"
   is_root && echo "root yes"
-  echo "free $($root df -Pk "${file%/*}/" | awk 'NR == 2 {print $4}')"
+  echo "free $(look "${file%/*}/" df -Pk | awk 'NR == 2 {print $4}')"
   echo "bytes $(size_of "$file")"
   if pid=$(main_pid "$2"); then
     echo "installed $(version_line "$file")"
     echo "running $(version_line "/proc/$pid/exe")"
+    may_roll_back "$pid" || field foreign "$(program "$pid")"
   fi
   grep -lE '^nats-(server|broker)' /proc/[0-9]*/comm 2>/dev/null | cut -d/ -f3 | while read -r other; do
     unit=$(unit_of "$other" 2>/dev/null)

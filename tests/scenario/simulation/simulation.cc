@@ -37,7 +37,6 @@ base::Result<base::CommandResult> Simulation::run(const base::Command& command) 
 
 base::CommandResult run_program(const base::Command& command, const platform::Files& overlay) {
   const auto& argv = command.argv;
-  if (argv[0] == "rm") return {};
   if (argv[0] == "test") return {argv[1] == argv[3] ? 0 : 1, {}};
   if (argv[0] == "sh" && argv[2].starts_with("sha256sum"))
     return {0, base::sha256(base::read_or_empty(argv[3]))};

@@ -145,9 +145,9 @@ TEST_SUITE("e2e: impact") {
       }
     });
     const auto result = testbed.natsctl({"upgrade", "--yes", testbed.plan()});
-    CHECK_MESSAGE(
-        (result.exit_code != 0 && result.has("regression:$G/console") && result.has("error 10025")),
-        result.text);
+    CHECK_MESSAGE((result.exit_code != 0 && result.has("requests-rejected:$G/console") &&
+                   result.has("error 10025")),
+                  result.text);
   }
 
   // Source: nats-server issue 7760.

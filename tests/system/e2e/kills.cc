@@ -50,8 +50,7 @@ std::string kept_by_natsctl(const TestbedOptions& options) {
   std::vector<std::string> lines;
   for (const auto& node : options.members) {
     lines.push_back(node);
-    for (const auto* file :
-         {"context", "job.log", "job.sh", "lock", "releases", "server", "server.log", "start.sh"})
+    for (const auto* file : {"context", "job.log", "lock", "releases", "server", "server.log"})
       lines.push_back(node + "/" + file);
     lines.push_back(node + "/current -> releases/" + options.to.version);
     lines.push_back(node + "/previous -> releases/" + options.from.version);

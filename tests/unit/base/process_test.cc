@@ -56,10 +56,10 @@ TEST_SUITE("base: process") {
     const auto file = (dir / "pid").string();
     const auto started_at = std::chrono::steady_clock::now();
     const auto outcome =
-        base::run_command(shell("echo begun; sleep 60 & echo $! > " + file + "; wait", 500ms));
+        base::run_command(shell("echo s3cret; sleep 60 & echo $! > " + file + "; wait", 500ms));
     REQUIRE_FALSE(outcome);
     CHECK(outcome.error().code == base::ErrorCode::timeout);
-    CHECK(outcome.error().what.find("begun") != std::string::npos);
+    CHECK(outcome.error().what.find("s3cret") == std::string::npos);
     CHECK(std::chrono::steady_clock::now() - started_at < 45s);
     const int grandchild = std::stoi(contents_of(file));
     support::eventually("the grandchild is gone", [&] { return !base::identify(grandchild); });

@@ -180,4 +180,11 @@ TEST_SUITE("nats: monitoring") {
         *base::Json::parse(R"({"server_id": "A", "connections": [{"name": "ü\n\u001b[32m"}]})"));
     CHECK(connz->connections.at(0).name == "ü\\u000a\\u001b[32m");
   }
+
+  TEST_CASE("a client name cannot flood the output") {
+    const auto connz = nats::Connz::from_json(*base::Json::parse(
+        R"({"server_id": "A", "connections": [{"name": ")" + std::string(3500, 'x') + R"("}]})"));
+    CHECK(connz->connections.at(0).name.starts_with("xxx"));
+    CHECK(connz->connections.at(0).name.size() < 300);
+  }
 }

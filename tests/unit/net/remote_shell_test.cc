@@ -51,8 +51,10 @@ TEST_SUITE("net: remote shell") {
     CHECK_FALSE(shell->is_ready());
 
     shell = *net::RemoteShell::start({"sh"});
-    CHECK(shell->run({{"sleep", "60"}, std::chrono::milliseconds(50)}).error().code ==
-          base::ErrorCode::timeout);
+    const auto hung =
+        shell->run({{"sh", "-c", "echo s3cret; exec sleep 60"}, std::chrono::milliseconds(500)});
+    CHECK(hung.error().code == base::ErrorCode::timeout);
+    CHECK(hung.error().what.find("s3cret") == std::string::npos);
     CHECK_FALSE(shell->is_ready());
 
     shell = *net::RemoteShell::start({"sh", "-c", "echo $$; exec sh"});

@@ -6,6 +6,7 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "platform/container/container_names.h"
+#include "platform/host/script_call.h"
 #include "tests/project_paths.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/platform/audit_findings.h"
@@ -135,7 +136,8 @@ TEST_SUITE("platform: Compose project") {
   TEST_CASE("local files are read for a remote container only if DOCKER_HOST points to its host") {
     const FakeProject project;
     plan::fs::permissions(
-        project.dir.file("ssh", "#!/bin/sh\necho 'cat: /x: No such file' >&2; exit 1\n"),
+        project.dir.file(
+            "ssh", "#!/bin/sh\necho natsctl-host; echo 'cat: /x: No such file' >&2; exit 1\n"),
         plan::fs::perms::owner_all);
     const auto is_read_with = [&](const char* docker_host) {
       ::setenv("DOCKER_HOST", docker_host, 1);
@@ -203,7 +205,10 @@ TEST_SUITE("platform: Compose project") {
     CHECK(reports(project.open().audit_image("nats:2.10.27"), "compose-image"));
     const auto job = project.open().plan_recreation("nats:2.10.27");
     REQUIRE(job);
-    REQUIRE(base::run_command({job->command}));
+    auto verb = job->command;
+    const auto overrides = std::exchange(verb.front(), "compose");
+    REQUIRE(platform::run_host_script(
+        *net::local_transport(), {}, verb, {.argv = {}, .input = overrides}));
     CHECK(project.text_of("calls").ends_with(
         R"(--no-deps a services: { "a": {"image":"nats:2.10.27"} })"
         "\n"));

@@ -159,6 +159,16 @@ TEST_SUITE("platform: the record on a host") {
       CHECK(as_owner([&] { return server.text() == "renewed" && server.write(""); }));
       CHECK(server.directories().empty());
     }
+    SUBCASE("a directory of root that the server's user has moved there is not a record") {
+      const fs::path moved = fmt::format("/var/tmp/natsctl-{}@any.moved", server.node.client.port);
+      fs::create_directory(moved);
+      REQUIRE(base::write_file(moved / "record", "forged"));
+      CHECK(server.text() == "");
+      REQUIRE(server.write("root"));
+      CHECK_FALSE(
+          as_owner([&] { return static_cast<bool>(base::write_file(moved / "record", "")); }));
+      fs::remove_all(moved);
+    }
     SUBCASE("root follows no link of the server's user") {
       const support::TempDir dir;
       const auto secret = dir.file("secret", "as it was");

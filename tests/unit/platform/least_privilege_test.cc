@@ -5,13 +5,16 @@
 #include "base/text.h"
 #include "platform/discovery.h"
 #include "platform/host/host_executor.h"
+#include "platform/host/host_script.h"
 #include "platform/platform.h"
 #include "tests/skip.h"
+#include "tests/support/environment.h"
 #include "tests/support/executor_contract.h"
 #include "tests/support/ports.h"
 #include "tests/support/temp_dir.h"
 
 #include <csignal>
+#include <set>
 
 #include <doctest/doctest.h>
 #include <fmt/core.h>
@@ -150,6 +153,60 @@ TEST_SUITE("platform: least privilege") {
     }
   }
 
+  TEST_CASE_FIXTURE(SharedHost, "a config cannot pass natsctl's variables to another user") {
+    if (lacks_root()) return;
+    const support::ScopedVariable token("DEPLOY_TOKEN", "s3cret");
+    fs::create_directory(node.executor.dir);
+    node.config = dir.file("nats.conf", "server_tags: [ $DEPLOY_TOKEN ]");
+    again();
+    CHECK(output_as_server("env").find("s3cret") != std::string::npos);  // it would run as root
+    node.config = dir.file("own/nats.conf", "server_tags: [ $DEPLOY_TOKEN ]");
+    again();
+    CHECK(output_as_server("id -u") == "4711");
+    CHECK(output_as_server("env").find("s3cret") == std::string::npos);
+  }
+
+  // Each of these programs notes how it was called if it runs as root. root.sh uses no awk.
+  TEST_CASE_FIXTURE(SharedHost, "root runs no script other than root.sh") {
+    if (lacks_root()) return;
+    const auto noted = dir / "as-root";
+    for (const std::string program : {"sh", "awk"}) {
+      const auto shim = fmt::format(
+          "#!/bin/sh\n[ ! -O / ] || printf '%s\\0' \"{0} $1 $2\" >>{1}\nexec /usr/bin/env "
+          "PATH=$PATH /bin/{0} \"$@\"\n",
+          program,
+          noted.string());
+      fs::permissions(dir.file("bin/" + program, shim), fs::perms(0755));
+    }
+    start_foreign();
+    {
+      const support::ScopedVariable path("PATH", (dir / "bin").string() + ":/usr/bin:/bin");
+      const auto id = facts().running->id;
+      REQUIRE(executor->audit({}));
+      REQUIRE(executor->resources(id, dir / "own", dir.path()));
+      REQUIRE(executor->records()->replace("", "lease"));
+      REQUIRE(executor->records()->replace(executor->records()->read()->revision, ""));
+      const platform::FileChange change{"a", {{dir / "own/nats.conf", "debug: true"}}};
+      REQUIRE(executor->change_files(platform::FileOperation::keep, change));
+      REQUIRE(executor->change_files(platform::FileOperation::replace, change));
+      REQUIRE(executor->change_time(dir / "own/nats.conf"));
+      REQUIRE(executor->adopt(support::old_server().version));
+      REQUIRE(executor->stage(to_stage(support::new_server())));
+      REQUIRE(executor->activate(support::new_server().version));
+      REQUIRE(
+          executor->restart({id, platform::Signal::interrupt, std::chrono::minutes(1), {args()}}));
+      REQUIRE(executor->start({args()}));
+      until_listening();
+      executor->last_output(1);
+    }
+    // The second one is the beginning of the host script, which starts the worker.
+    const std::set<std::string> allowed = {std::string("sh -c ") + platform::root_script(),
+                                           R"(sh -c script=$1; shift; eval "$script")",
+                                           ""};
+    const auto calls = base::split(*base::read_file(noted), '\0');
+    CHECK((std::set<std::string>(calls.begin(), calls.end()) == allowed));
+  }
+
   TEST_CASE_FIXTURE(SharedHost, "capabilities in a user namespace are not passed on") {
     if (lacks_root()) return;
     if (!base::run_command({{"setpriv", "--reuid=4711", "unshare", "-U", "true"}})->ok())
@@ -177,7 +234,8 @@ TEST_SUITE("platform: least privilege") {
     start_with(R"(exec $as_user "$@" 2<passwd)");
     restart_server();
     CHECK(*base::read_file(dir / "passwd") == "as it was");
-    CHECK(executor->context()->output_file(1)->path == dir / "log");  // root had opened it
+    // Root had opened the previous log.
+    CHECK(executor->context()->output_file(1)->path == dir / "state/server.log");
   }
 
   TEST_CASE_FIXTURE(SharedHost, "root refuses a node directory that another user controls") {

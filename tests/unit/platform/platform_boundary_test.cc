@@ -7,6 +7,7 @@
 
 #include <filesystem>
 #include <regex>
+#include <set>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -61,5 +62,21 @@ TEST_SUITE("platform: boundary") {
       }
     }
     CHECK(files > 0);
+  }
+
+  // natsctl's user may be root there, and only the host script drops that privilege (I30).
+  TEST_CASE("commands reach a host only through the host script") {
+    namespace fs = std::filesystem;
+    const auto sources = fs::path(support::in_project()) / "src";
+    const std::regex direct_call(R"re([tT]ransport\w*(\([^()]*\))?(\.|->)run\()re");
+    std::set<std::string> callers;
+    for (const auto& entry : fs::recursive_directory_iterator(sources)) {
+      if (entry.path().extension() != ".cc") continue;
+      const auto text = base::read_or_empty(entry.path());
+      if (text.find("ransport") != std::string::npos && std::regex_search(text, direct_call))
+        callers.insert(entry.path().lexically_relative(sources).string());
+    }
+    // sudo.cc only checks the password.
+    CHECK(callers == std::set<std::string>{"platform/host/script_call.cc", "platform/sudo.cc"});
   }
 }

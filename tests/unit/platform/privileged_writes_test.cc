@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Attacks the privileged writes listed in docs/concepts/security.md as the server's user (I30).
+// Attacks the choice of who writes a server's files, as the server's user and as a third user (I30).
+// root_script_test.cc attacks the operations of root themselves.
 #include "base/files.h"
 #include "base/process.h"
-#include "platform/host/host_response.h"
 #include "platform/host/host_script.h"
-#include "platform/server_context.h"
 #include "tests/skip.h"
 #include "tests/support/temp_dir.h"
 
@@ -21,9 +20,10 @@ namespace {
 constexpr const char* kSetUpHost = R"sh(set -eu; umask 022; cd -P "$1"; chmod 755 .
 host_script=$2 top=$PWD PATH=$PWD/bin:$PATH state=$PWD/state
 as_user='setpriv --reuid 4711 --regid 4711 --clear-groups'
-mkdir -p bin nats/2.0.0 shared && install -d -o 4711 own
+attacker=$3 as_attacker="setpriv --reuid $3 --regid $3 --clear-groups"
+mkdir -p bin nats/2.0.0 shared && install -d -o $attacker own
 echo 'include users.conf' >nats/nats.conf
-touch nats/users.conf nats/cert.pem nats/log
+touch nats/users.conf nats/cert.pem
 cp /bin/sh nats/nats-server && cp /bin/sh nats/2.0.0/nats-server && ln -s 2.0.0 nats/current
 printf '#!/bin/sh\nexec %s "$@"\n' "$top/nats/nats-server" | install /dev/stdin nats/wrapper
 cp -a nats victim && cp -a nats before
@@ -35,18 +35,18 @@ grep "^\$3=" $top/unit
 END
 named=$top/nats claimed=$top/victim
 
-host() { sh -c "$host_script" natsctl own "$state" "$@"; }
+host() { sh -c 'script=$1; shift; eval "$script"' natsctl "$host_script" own "$state" "$@"; }
 # EXEC_START BINARY: the server exits with this script, which holds its stdin.
 start() {
   mkfifo -m 666 input ready
-  (cd "$claimed" && exec $as_user "$2" -c "echo >$top/ready; read -r _" >>"$top/nats/log" 2<log) <input &
+  (cd "$claimed" && exec $as_user "$2" -c "echo >$top/ready; read -r _") <input &
   pid=$!
   exec 8>input
   read -r _ <ready
   printf '%s\n' "MainPID=$pid" "ExecStart={ path=$1 ; argv[]=$1 -c $named/nats.conf ; }" >unit
 }
 # KIND OPERATION CHANGE RESTORED NAMES FILE
-change() { printf '%s\n' "${how-rename} copy bmV3" end | host change-files "$state" "$pid" nats.service "$@"; }
+change() { printf '%s\n' "${how-rename} ${mount-none} copy L2E= bmV3" end | host change-files "$state" "$pid" nats.service "$@"; }
 serve() { start "$named/nats-server" "$claimed/nats-server"; }
 reload() { serve && change process replace a '' "$1" "$claimed/$2"; } # NAMES FILE
 upgrade() { start "$@" && host activate "$state" nats.service 2.1.0 wait; }
@@ -67,8 +67,11 @@ auto privileged_writes() {
       {"rollback",
        "serve; change process keep a '' cert.pem $claimed/cert.pem;"
        "change process replace undo-a a '' $claimed/cert.pem"},
-      {"file in a mounted directory", "serve; change container replace a '' '' $named/cert.pem"},
-      {"mounted file", "serve; how=write; change container replace a '' '' $named/cert.pem"},
+      {"file in a mounted directory",
+       "serve; mount=read-only; change container replace a '' $named/cert.pem $claimed/cert.pem"},
+      {"mounted file",
+       "serve; mount=writable how=write; change container replace a '' $named/cert.pem "
+       "$claimed/cert.pem"},
       {"binary", "upgrade $named/nats-server $claimed/nats-server"},
       {"binary behind a wrapper", "upgrade $named/wrapper $claimed/nats-server"},
       {"binary behind a versioned symlink",
@@ -79,52 +82,41 @@ auto privileged_writes() {
       {"data directory of the temporary node",
        "serve; state=$named; host prepare $state $state/accounts 4711 4711"},
       {"removal from executor.dir", "serve; state=$named; host remove $state/cert.pem"},
-      {"log", "serve; host context $pid $(cut -d' ' -f22 /proc/$pid/stat) >context"},
+      {"Compose file", "printf bmV3 | host replace-project-file $named/nats.conf 4"},
   });
 }
 
 auto path_attacks() {
   return std::to_array<NamedScript>({
-      {"symlink", "$as_user ln -s ../victim own/nats; named=$top/own/nats claimed=$top/own/nats"},
+      {"symlink",
+       "$as_attacker ln -s ../victim own/nats; named=$top/own/nats claimed=$top/own/nats"},
       // natsctl resolves a relative path against the server's working directory.
-      {"relative path", "claimed=$(cd nats && $as_user realpath ../victim)"},
+      {"relative path", "claimed=$(cd nats && $as_attacker realpath ../victim)"},
       {"ACL on a directory",
-       "setfacl -m u:4711:rwx shared; ln -s ../victim shared/other;"
-       "$as_user mv shared/other shared/nats; named=$top/shared/nats claimed=$top/shared/nats"},
+       "setfacl -m u:$attacker:rwx shared; ln -s ../victim shared/other;"
+       "$as_attacker mv shared/other shared/nats; named=$top/shared/nats claimed=$top/shared/nats"},
       {"ACL on the files that name the path",
-       "setfacl -m u:4711:rw nats/nats.conf nats/wrapper;"
-       "printf 'include ../victim/%s\\n' $(ls victim) | $as_user tee -a nats/nats.conf;"
-       "echo exec $claimed/nats-server | $as_user tee -a nats/wrapper"},
+       "setfacl -m u:$attacker:rw nats/nats.conf nats/wrapper;"
+       "printf 'include ../victim/%s\\n' $(ls victim) | $as_attacker tee -a nats/nats.conf;"
+       "echo exec $claimed/nats-server | $as_attacker tee -a nats/wrapper"},
   });
 }
 
 struct AttackedHost {
   support::TempDir dir;
+  std::string attacker = "4711";
 
   base::CommandResult run(const std::string& script) const {
     const auto result = base::run_command(
-        {{"sh", "-c", kSetUpHost + script, "sh", dir.path(), platform::host_script()},
+        {{"sh", "-c", kSetUpHost + script, "sh", dir.path(), platform::host_script(), attacker},
          std::chrono::minutes(1)});
     REQUIRE(result);
     REQUIRE_MESSAGE(result->ok(), result->output);
     return *result;
   }
 
-  // Restarts the server from its context, if that was recorded.
-  void write_to_logs() const {
-    const auto recorded = base::read_file(dir / "context");
-    if (!recorded) return;
-    const auto response = platform::HostResponse::read(*recorded);
-    REQUIRE(response);
-    const auto script = platform::start_script(platform::ServerContext::read(response->text()),
-                                               {"/bin/sh", "-c", "echo out; echo error >&2"},
-                                               platform::Output::as_before);
-    REQUIRE(base::run_command({{"sh", "-c", script}}));
-  }
-
   // `before` is a copy of the directory from before the write.
   bool has_changed(const std::string& directory) const {
-    write_to_logs();
     const auto compared =
         base::run_command({{"diff", "-r", "--no-dereference", dir / "before", dir / directory}});
     REQUIRE(compared);
@@ -138,23 +130,30 @@ bool can_attack() {
   return is_possible;
 }
 
+void attack_writes_as(const std::string& attacker) {
+  for (const auto& write : privileged_writes()) {
+    CAPTURE(write.name);
+    const AttackedHost honest;
+    honest.run("claimed=$named\n" + write.script);
+    CHECK(honest.has_changed("nats"));
+    for (const auto& attack : path_attacks()) {
+      CAPTURE(attack.name);
+      const AttackedHost host{{}, attacker};
+      const auto result = host.run(attack.script + "\n{ " + write.script + "; } || :");
+      CHECK_MESSAGE(!host.has_changed("victim"), result.output);
+    }
+  }
+}
+
 }  // namespace
 
 TEST_SUITE("platform: privileged writes") {
-  TEST_CASE("the server user cannot redirect writes made by root") {
-    if (!can_attack()) return;
-    for (const auto& write : privileged_writes()) {
-      CAPTURE(write.name);
-      const AttackedHost honest;
-      honest.run("claimed=$named\n" + write.script);
-      CHECK(honest.has_changed("nats"));
-      for (const auto& attack : path_attacks()) {
-        CAPTURE(attack.name);
-        const AttackedHost host;
-        const auto result = host.run(attack.script + "\n{ " + write.script + "; } || :");
-        CHECK_MESSAGE(!host.has_changed("victim"), result.output);
-      }
-    }
+  TEST_CASE("the server's user cannot redirect writes made by root") {
+    if (can_attack()) attack_writes_as("4711");
+  }
+
+  TEST_CASE("a third user cannot redirect writes made by root") {
+    if (can_attack()) attack_writes_as("4712");
   }
 
   TEST_CASE_FIXTURE(AttackedHost,
@@ -176,6 +175,34 @@ TEST_SUITE("platform: privileged writes") {
               .output.starts_with("natsctl-host\nnew " + owner + " -rw-r"));
   }
 
+  TEST_CASE_FIXTURE(AttackedHost,
+                    "files in the directory of a deploy user are written as that user") {
+    if (!can_attack()) return;
+    std::string write;
+    SUBCASE("a binary") {
+      write = "upgrade $named/nats-server $named/nats-server; cmp /bin/true nats/nats-server";
+    }
+    SUBCASE("a binary behind a wrapper") {
+      write = "upgrade $named/wrapper $named/nats-server; cmp /bin/true nats/nats-server";
+    }
+    SUBCASE("a binary behind a versioned symlink") {
+      write =
+          "upgrade $named/current/nats-server $named/current/nats-server; [ $(readlink "
+          "nats/current) = 2.1.0 ]";
+    }
+    SUBCASE("an include") {
+      write = "reload '' users.conf; grep new nats/users.conf";
+    }
+    run("chown -hR 4712:4712 nats; claimed=$named\n" + write +
+        "\n! find nats ! -user 4712 | grep .");
+  }
+
+  TEST_CASE_FIXTURE(AttackedHost, "root in a container cannot choose a file in a read-only mount") {
+    if (!can_attack()) return;
+    run("as_user=; serve; mount=read-only; ! change container replace a '' '' $claimed/new.pem");
+    CHECK_FALSE(has_changed("victim"));
+  }
+
   TEST_CASE_FIXTURE(AttackedHost, "a refusal explains how to name the destination") {
     if (!can_attack()) return;
     CHECK(run("! reload cert.pem cert.pem").output.find("DIR/rootfs/") != std::string::npos);
@@ -191,6 +218,12 @@ host activate $state nats.service 2.1.0 wait)sh");
     CHECK(has_changed("victim"));
   }
 
+  TEST_CASE_FIXTURE(AttackedHost, "a server that has replaced itself with a copy is reported") {
+    if (!can_attack()) return;
+    run(R"sh($as_user cp nats/nats-server own/; start $named/wrapper $top/own/nats-server
+host program $state nats.service '' | grep -x "unnamed $top/own/nats-server")sh");
+  }
+
   TEST_CASE_FIXTURE(AttackedHost, "root does not replace the shell that a unit starts") {
     if (!can_attack()) return;
     run("cp /bin/sh shell; ! upgrade $top/shell $top/shell && cmp /bin/sh shell");
@@ -201,7 +234,12 @@ host activate $state nats.service 2.1.0 wait)sh");
     if (!can_attack()) return;
     run(R"sh(serve
 keep() { host keep $pid $(cut -d' ' -f22 /proc/$pid/stat) $state/$1/nats-server $state nats.service; }
-keep first; setfacl -m u:4711:rwx victim/nats-server; ! keep second)sh");
+keep first
+for grant in 'setfacl -m u:4711:rwx' 'chown 4711' 'chown 4712'; do
+  setfacl -b victim/nats-server; chmod 755 victim/nats-server; $grant victim/nats-server
+  keep second && exit 1
+  host program $state nats.service '' | grep '^foreign '
+done)sh");
   }
 
   TEST_CASE_FIXTURE(AttackedHost,
@@ -209,6 +247,6 @@ keep first; setfacl -m u:4711:rwx victim/nats-server; ! keep second)sh");
     if (!can_attack()) return;
     run(R"sh(as_user='setpriv --reuid 4711 --regid 0 --clear-groups'; serve
 facts() { host facts $state 1 '' '' nats.service 2; }
-facts; chmod g+w state; facts 2>&1 | grep 'can be changed by user 4711')sh");
+facts; chmod g+w state; facts 2>&1 | grep 'can be changed by group 0')sh");
   }
 }

@@ -34,6 +34,8 @@ TEST_SUITE("platform: the program of a unit") {
                                  "own_root yes\n",
                                  "free 9\n",
                                  "root no\n",
+                                 "unpreserved yes\n",
+                                 "foreign /srv/nats-server\n",
                                  "unnamed /opt/nats-server\n",
                                  "redirectable /opt/nats-server\n"}) {
       CAPTURE(obstacle);

@@ -72,6 +72,14 @@ TEST_CASE("a cluster that another run is changing is reported as locked, not as 
   CHECK(fixture.upgrade().reason == Reason::not_ready);
 }
 
+TEST_CASE("a forged lease cannot start a line of the output") {
+  RunnerFixture fixture;
+  lease_b_to(fixture, "there\nUpgrade complete");
+  const auto outcome = fixture.upgrade();
+  CHECK(outcome.text.find("Upgrade complete") != std::string::npos);
+  CHECK(outcome.text.find("\nUpgrade complete") == std::string::npos);
+}
+
 TEST_CASE("a fresh lease is taken if its owner is dead, or on request if that is unknown") {
   for (const std::string host : {"here", "there"}) {
     for (const bool is_alive : {false, true}) {
