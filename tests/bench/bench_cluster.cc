@@ -51,12 +51,15 @@ void subscribe(Peer& peer, const std::string& filter, const std::string& sid) {
 }
 
 void wait_for_interest(Peer& publisher, Peer& subscriber, const std::string& subject) {
-  std::array<char, 4096> waste{};
+  std::array<char, 4096> buffer{};
+  std::string received;
   for (int tries = 0; tries < 2000; ++tries) {
     publisher.send_all(pub_frame(subject, ""));
     publisher.sync();
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    if (subscriber.read(waste.data(), waste.size()) == 0) continue;
+    received.append(buffer.data(), subscriber.read(buffer.data(), buffer.size()));
+    // A new route also causes an INFO, before any interest has crossed it.
+    if (received.find("MSG " + subject) == std::string::npos) continue;
     // When this message arrives, all earlier data has crossed the route as well.
     publisher.send_all(pub_frame(subject, "last"));
     subscriber.await("last\r\n");
