@@ -37,7 +37,8 @@ constexpr int kHopsPerMove = 2;         // most clients try a restarted server l
 // Measured by `make bench SUITE=disruption`, with three servers on one host with two cores.
 constexpr nanoseconds kLeaderTransfer = 1s;     // lame duck mode waits this long
 constexpr nanoseconds kRaftContact = 1s;        // until a started server receives heartbeats
-constexpr nanoseconds kRestartPerGroup = 10ms;  // elections, recovery and catch-up
+constexpr nanoseconds kRecoveryPerGroup = 5ms;  // closing and opening its files; 3 ms at load 7
+constexpr nanoseconds kElectionPerGroup = 5ms;  // including the catch-up
 constexpr nanoseconds kScalingPerGroup = 5ms;   // in each direction
 // When 100 groups are scaled up together, one needs a second election in about half of the runs.
 constexpr nanoseconds kRepeatedElection = 3s;
@@ -109,7 +110,8 @@ nanoseconds size_dependent_time(const plan::Plan& plan,
   if (!is_member || !node.jetstream) return node.restart_time;
   // Each scaled group gets up to two more replicas.
   node.groups += 2 * view.replication.names.size() / view.nodes.size();
-  return kLeaderTransfer + node.restart_time + kRaftContact + time_to_reopen_store(node);
+  return kLeaderTransfer + node.restart_time + time_to_reopen_store(node) + kRaftContact +
+         kElectionPerGroup * static_cast<std::int64_t>(node.groups);
 }
 
 class Simulation {
@@ -346,7 +348,7 @@ base::nanoseconds time_to_reopen_store(const plan::NodeView& node) {
   const auto groups = static_cast<std::int64_t>(node.groups);
   const auto consumers = groups - static_cast<std::int64_t>(node.streams);
   return shutdown_time(rules::kSlowShutdown.is_in(node.version) ? consumers : 0) +
-         kRestartPerGroup * groups + transfer_time(node.stored, kLoadedBytesPerSecond);
+         kRecoveryPerGroup * groups + transfer_time(node.stored, kLoadedBytesPerSecond);
 }
 
 base::nanoseconds shutdown_time(std::int64_t consumers) {
