@@ -2,7 +2,7 @@
 .PHONY: all help demo test test-system test-lab test-containers test-kubernetes test-long sanitize bench dist image generate lint format clean
 
 BUILD = cmake --build --preset dev --target natsctl brokers
-CTEST = ctest --preset dev --no-tests=error $(if $(ONLY),-R '$(ONLY)')
+CTEST = ctest --preset dev --no-tests=error $(if $(ONLY),-R '$(ONLY)') $(if $(JUNIT),--output-junit '$(JUNIT)')
 # Three tests run per processor, since they often wait for servers.
 PARALLEL = -j $$((3 * $$(nproc)))
 
@@ -12,6 +12,7 @@ all: build-release/build.ninja ## Build optimized natsctl and nats-broker, in bu
 help: ## List the targets
 	@awk -F ':.* ## ' '/^[a-z-]+:/ && NF == 2 { printf "  %-16s %s\n", $$1, $$2 }' Makefile
 	@echo "ONLY='a|b' selects tests by name, except in test-long. CI runs .ci/run."
+	@echo "JUNIT=/path/report.xml writes a JUnit report."
 	@echo "The test targets install missing packages, and download nats-server."
 
 demo: ## Upgrade a core NATS and a JetStream cluster under traffic

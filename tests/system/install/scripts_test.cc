@@ -32,18 +32,24 @@ struct ScriptFixture {
 
 TEST_SUITE("install: scripts") {
   TEST_CASE_FIXTURE(ScriptFixture, "CI retries a test only if it failed during setup") {
-    const auto is_forgiven = [&](const std::string& log) {
-      dir.file("log", log);
-      return succeeds(
-          R"(ln -sf /bin/true bin/ctest; "$PROJECT/.ci/repeat" sh -c "cat $PWD/log; exit 8")");
+    // The test fails with this output, and the `ctest` that repeats it succeeds.
+    const auto is_forgiven = [&](const std::string& printed, const std::string& more_tests = "") {
+      dir.file("output", printed);
+      dir.file("CTestTestfile.cmake",
+               R"(add_test(upgrade sh -c "cat output; exit 1"))"
+               "\n" +
+                   more_tests);
+      return succeeds(R"(rm -f bin/ctest; ctest=$(type -P ctest); ln -s /bin/true bin/ctest
+          "$PROJECT/.ci/repeat" sh -c 'cd "$1" && "$0" --output-junit "$JUNIT"' "$ctest" "$PWD")");
     };
-    const std::string failed = "1/2 Test #7: upgrade ...***Failed  1.00 sec\n";
     const std::string setup = "[setup failed]\na.cc:1: ERROR: test case THREW exception\n";
     const std::string loss = "a.cc:2: ERROR: CHECK( lost == 0 ) is NOT correct!\n";
-    CHECK(is_forgiven(failed + setup));
-    CHECK_FALSE(is_forgiven(failed + loss));
-    CHECK_FALSE(is_forgiven(failed + loss + setup));
-    CHECK_FALSE(is_forgiven(failed + setup + "2/2 Test #8: other ...***Timeout 120.00 sec\n"));
+    CHECK(is_forgiven(setup));
+    CHECK(is_forgiven(setup, "add_test(other true)"));
+    CHECK_FALSE(is_forgiven(loss));
+    CHECK_FALSE(is_forgiven(loss + setup));
+    CHECK_FALSE(is_forgiven(setup, "add_test(other false)"));
+    CHECK_FALSE(is_forgiven(setup, "add_test(other /missing-program)"));
   }
 
   TEST_CASE_FIXTURE(ScriptFixture, "without apt, install-packages lists all missing dependencies") {
