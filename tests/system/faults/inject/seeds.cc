@@ -25,8 +25,10 @@ namespace {
 // The effects of faults show within seconds, and a run pauses only after a gate has timed out.
 constexpr auto kGateTimeout = std::chrono::seconds(20);
 constexpr int kAnyLoss = 1'000'000'000;  // the largest limit that a plan may have
-// Runs mostly wait, for drains and gates.
-constexpr unsigned kRunsPerProcessor = 4;
+// Runs mostly wait, for drains and gates. With JetStream traffic, each one keeps half a processor
+// busy, and more of them only slow each other down until their commands time out.
+constexpr double kRunsPerProcessor = 4;
+constexpr double kJetStreamRunsPerProcessor = 1.5;
 
 const upgrade::Settings kNoOptions;
 
@@ -102,6 +104,7 @@ struct Original {
   playbook::Playbook playbook = {};
   rehearsal::ClusterSnapshot cluster = {};
   rehearsal::Releases releases = {};
+  bool has_jetstream = false;
 };
 
 // Copies the binaries of the running servers to `directory`.
@@ -110,8 +113,10 @@ base::Result<Original> read_original(const fs::path& plan_file, const fs::path& 
   const auto playbook = session ? upgrade::load_playbook(session->plan) : std::nullopt;
   if (!playbook) return base::Error(base::ErrorCode::invalid, "the plan cannot be used");
   Original original{.plan = session->plan, .playbook = *playbook};
-  original.cluster = TRY(rehearsal::read_cluster(
-      session->plan, *session->poller, session->poller->fetch(), session->executors));
+  const auto now = session->poller->fetch();
+  original.has_jetstream = !cluster::raft_groups(now).empty();
+  original.cluster =
+      TRY(rehearsal::read_cluster(session->plan, *session->poller, now, session->executors));
   original.releases = TRY(rehearsal::find_releases(
       original.plan,
       {original.plan.release},
@@ -235,8 +240,10 @@ base::Result<std::vector<SeedResult>> run_seeds(const SeedOptions& options) {
     }
   };
   const auto processors = std::max(1U, std::thread::hardware_concurrency());
+  const auto concurrency = static_cast<std::uint64_t>(
+      processors * (original.has_jetstream ? kJetStreamRunsPerProcessor : kRunsPerProcessor));
   std::vector<std::jthread> workers;
-  while (workers.size() < std::min<std::uint64_t>(options.runs, processors * kRunsPerProcessor))
+  while (workers.size() < std::min(options.runs, concurrency))
     workers.emplace_back(work);
   workers.clear();  // waits for them
   if (failure) return *failure;
