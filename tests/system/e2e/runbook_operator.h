@@ -47,7 +47,10 @@ class RunbookOperator {
   // 2.9 cannot read a stream that 2.10 has written, as the runbook says.
   void go_back(const std::string& runbook, const std::string& server) {
     support::eventually("the stream is deleted", [&] {
-      return client.api("STREAM.DELETE.ORDERS")["success"] == base::Json(true);
+      constexpr int kStreamNotFound = 10059;  // if the response to an earlier attempt came too late
+      const auto response = client.api("STREAM.DELETE.ORDERS");
+      return response["success"] == base::Json(true) ||
+             response["error"]["err_code"].integer() == kStreamNotFound;
     });
     shell_(support::script_of_going_back(runbook, server));
   }
