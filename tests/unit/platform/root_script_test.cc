@@ -6,6 +6,7 @@
 #include "tests/support/temp_dir.h"
 
 #include <array>
+#include <map>
 #include <regex>
 #include <set>
 #include <string>
@@ -216,5 +217,31 @@ TEST_SUITE("platform: the root script") {
   TEST_CASE("an unknown operation is refused") {
     if (!can_attack_root()) return;
     CHECK(RootsHost{"4711"}.run("refused guard /; refused sh -c id").ok());
+  }
+
+  TEST_CASE("a host on which root cannot drop and regain its privileges is refused") {
+    if (!can_attack_root()) return;
+    const auto list_servers = [](const std::string& restriction) {
+      const auto script =
+          restriction + R"( sh -c 'script=$1; shift; eval "$script"' natsctl "$1" own '' servers)";
+      const auto result = base::run_command(
+          {{"unshare", "--mount", "sh", "-ec", script, "sh", platform::host_script()},
+           std::chrono::minutes(1)});
+      REQUIRE(result);
+      return *result;
+    };
+    if (!base::run_command({{"unshare", "--mount", "true"}})->ok())
+      return support::skip("requires a mount namespace");
+    CHECK(list_servers("").ok());
+    for (const auto& [restriction, cause] : std::map<std::string, std::string>{
+             {"setpriv --no-new-privs", "no_new_privs"},
+             {"mount --bind /dev/null $(command -v setpriv); hash -r;", "util-linux"},
+             // Linux rejects this value before 5.8, where it would apply to all mounts.
+             {"mount -t proc -o hidepid=invisible proc /proc;", "hidepid"}}) {
+      const auto result = list_servers(restriction);
+      CAPTURE(result.output);
+      CHECK_FALSE(result.ok());
+      CHECK(result.output.find(cause) != std::string::npos);
+    }
   }
 }
