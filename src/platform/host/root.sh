@@ -100,10 +100,11 @@ op_overwrite() { guard "$1" content && cat 1<>"$1"; } # FILE: in place, which al
 op_move() { guard "$1" content && guard "${2%/*}/" && chmod "$3" "$1" && sync "$1" && mv -fT "$1" "$2"; } # FROM TO MODE
 op_link() { guard "${1%/*}/" && ln -sfnT "$2" "$1.$$" && mv -fT "$1.$$" "$1" && sync "${1%/*}/"; }       # LINK TARGET
 
-op_remove() { # PATH...: a directory of another user must be empty
+op_remove() { # PATH...: a directory of another user must be empty. The watchdog of a temporary node may remove it at the same time.
   for path; do
     guard "${path%/*}/"
-    if [ -d "$path" ] && [ ! -L "$path" ] && ! (guard "$path") 2>/dev/null; then rmdir "$path"; else rm -rf "$path"; fi || exit 1
+    if [ -d "$path" ] && [ ! -L "$path" ] && ! (guard "$path") 2>/dev/null; then rmdir "$path"; else rm -rf "$path"; fi ||
+      [ ! -e "$path" ] || exit 1
   done
 }
 
