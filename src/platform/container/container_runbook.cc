@@ -95,8 +95,12 @@ class ContainerRunbook final : public Runbook {
   // in lame duck mode ignores the SIGTERM. Uses a single command so that a lost connection cannot
   // leave the server stopped.
   Lines restart() const override {
-    const auto stop = fmt::format(
-        "{0} kill --signal SIGUSR2 {1} && sleep 0.3; {0} stop -t 3600 {1}", engine(), name());
+    const auto kill = fmt::format("{} kill --signal SIGUSR2 {} && sleep 0.3; ", engine(), name());
+    const auto wait = fmt::format("{} stop -t 3600 {}", engine().substr(sudo().size()), name());
+    // An idle server exits at once, and Docker may have started it again. A process that is still
+    // starting misses the first SIGTERM.
+    const auto first = spec().type == "docker" ? sudo() + "timeout 10 " + wait + " ||\n  " : "";
+    const auto stop = kill + first + sudo() + wait;
     if (has_unit()) {
       return {on_host(fmt::format(
           "{}; {}{} restart {}", stop, sudo(), systemctl(), shell_word(spec().service)))};
