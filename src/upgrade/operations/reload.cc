@@ -209,18 +209,6 @@ class Reload final : public Operation {
  public:
   OtherRun other_run() const override { return OtherRun::refuses; }
 
-  // A plan file may name the next version. A reload keeps the running one.
-  void prepare_session(Session& session) const override {
-    std::set<std::string> versions;
-    for (const auto& [name, node] : session.view().nodes) {
-      if (node.reachable && session.plan.is_member(name)) versions.insert(node.version);
-    }
-    auto& release = session.plan.release;
-    if (versions.size() == 1 && !versions.contains(release.version))
-      release = {
-          .version = *versions.begin(), .binary = {}, .sha256 = {}, .mirror = release.mirror};
-  }
-
   base::Result<void> prepare_playbook(playbook::Playbook& playbook,
                                       const Session& session) const override {
     TRY(check_backups(session));
