@@ -667,13 +667,14 @@ incompatibilities:
     remedy: Update natsctl, or read the upgrade guide for that version and rehearse the upgrade.
     explanation: >-
       natsctl's built-in release catalog covers only the series that existed when it was last reviewed.
-      Every series so far has introduced incompatibilities that servers do not report. All checks on the
-      cluster itself still apply.
+      Every series so far has introduced incompatibilities that servers do not report. This also applies
+      when you leave such a series, because the target version may not read its JetStream store. All checks
+      on the cluster itself still apply.
     source: the series in natsctl's rules.yaml
     rules:
       - kind: new-release
         when: { series: unknown }
-        what: "The {matches} series is not in natsctl's release catalog."
+        what: "natsctl's release catalog does not cover {matches}."
 
   - id: lost-consumers
     severity: risk

@@ -83,7 +83,8 @@ TEST_CASE_FIXTURE(MirroredCluster, "one command finds the cluster, gets the rele
   run(with_url({"upgrade", "--to", "2.10", "--yes"}));
   CHECK(runs("2.10.30"));
 
-  CHECK(run(with_url({"check", "--binary", support::Release::broker().binary})).has("a downgrade"));
+  CHECK(run(with_url({"check", "--binary", support::Release::broker().binary}), 3)
+            .has("a downgrade"));
 
   const auto upgraded = testbed.server_ids();
   run(with_url({"restart", "--yes"}));

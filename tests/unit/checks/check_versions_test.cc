@@ -50,7 +50,7 @@ TEST_SUITE("checks: versions") {
     CHECK(finds(found_with(ReleaseChange::downgrade), "wrong-playbook", "B"));
     plan.release.version = "2.9.9";
     CHECK(found_with(ReleaseChange::downgrade).empty());
-    CHECK(finds(found_with(ReleaseChange::any), "downgrade"));
+    CHECK(problem_ids(found_with(ReleaseChange::any)) == support::Ids{"downgrade"});
     plan.release.version = "2.9.10";
     CHECK(found_with(ReleaseChange::none).empty());
   }
@@ -78,6 +78,22 @@ TEST_SUITE("checks: versions") {
     steps.list = {make_step("verify", "")};
     CHECK(with_template("nats:2.9.10").empty());
     CHECK(with_template("nats:2.9.9") == support::Ids{"pending-release"});
+  }
+
+  TEST_CASE_FIXTURE(CheckFixture,
+                    "an older Pod template is a risk unless it reverts an unfinished rollout") {
+    release_change = playbook::ReleaseChange::none;
+    plan.release = {.version = "2.9.9", .binary = {}, .sha256 = {}, .image = "nats:2.9.9"};
+    for (const auto* node : {"A", "B"})
+      host(node).state.next_image = plan.release.image;
+    CHECK(problem_ids(findings(checks::check_release_change)) == support::Ids{"downgrade"});
+    SUBCASE("a Pod still runs that version") {
+      cluster.change("A", [](auto& server) { server.version = "2.9.9"; });
+    }
+    SUBCASE("the run of the rollout is taken over") {
+      plan.policy.accept.add("unfinished-run:20270101-121003-demo");
+    }
+    CHECK(findings(checks::check_release_change).empty());
   }
 
   TEST_CASE_FIXTURE(CheckFixture, "a config that the running binary rejects is a risk") {
