@@ -203,7 +203,17 @@ Result<Releases> find_releases(const plan::Plan& plan,
   }
 
   Releases releases{.before = {}, .path = path};
+  for (const auto& [version, its_nodes] : nodes) {
+    const auto release = TRY(find_release(plan, version, its_nodes, sources, releases.risks));
+    for (const auto* node : its_nodes)
+      releases.before[node->name] = release;
+  }
+
   for (auto& release : releases.path) {
+    if (release.binary.empty() && nodes.contains(release.version)) {
+      release.binary = releases.before.at(nodes.at(release.version).front()->name).binary;
+      continue;
+    }
     auto file = release.binary.empty() ? download_binary(release, plan, sources) : release.binary;
     if (!file && file.error().code == ErrorCode::refused) {
       releases.risks.push_back(release::download_failure(file.error()));
@@ -211,12 +221,6 @@ Result<Releases> find_releases(const plan::Plan& plan,
     }
     release.binary = TRY(std::move(file));
     TRY(verify_release_binary(release.binary, release.version, release.sha256));
-  }
-
-  for (const auto& [version, its_nodes] : nodes) {
-    const auto release = TRY(find_release(plan, version, its_nodes, sources, releases.risks));
-    for (const auto* node : its_nodes)
-      releases.before[node->name] = release;
   }
   return releases;
 }
