@@ -500,6 +500,7 @@ LoadedPlan load_whole_plan(const Settings& settings, const PlanSource& source, N
     auto saved = read_plan_file(settings, {.locations = {source.save}}, files);
     if (!saved.plan) return saved;
     loaded.plan = std::move(saved.plan);
+    loaded.is_discovered = false;
   }
   loaded.plan->policy.playbook = playbook;
 
