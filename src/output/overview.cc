@@ -238,7 +238,8 @@ std::string overview_of_run(const plan::Plan& plan,
          row("for each", describe_maintenance(preview.steps), terminal) +
          row("during", temporary_changes(plan, preview, details.kept_online), terminal) +
          row("offline", describe_expected_outage(preview.steps, details.offline), terminal) +
-         rows("hosts", details.host_changes, kMaxHostChanges, terminal);
+         rows("hosts", details.host_changes, kMaxHostChanges, terminal) +
+         row("caution", details.caution, terminal);
 }
 
 std::string overview_of_cure(const plan::Plan& plan,

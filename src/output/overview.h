@@ -30,6 +30,7 @@ struct RunDetails {
   std::vector<std::string> offline;      // those with a short outage instead
   std::vector<std::string> host_changes;
   std::optional<run::RunRecord> predecessor = {};  // unfinished run that this run takes over
+  std::string caution = {};  // something that the operator should check, because natsctl cannot
 };
 
 std::string overview_of_run(const plan::Plan& plan,
