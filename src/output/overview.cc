@@ -206,6 +206,21 @@ std::string name_clusters(const plan::Plan& plan) {
   return base::first_few(names, kMaxListed);
 }
 
+std::string describe_unnamed_servers(const plan::Plan& plan, const cluster::Snapshot& now) {
+  Texts places;
+  for (const auto& node : plan.nodes) {
+    const auto* sample = now.find(node.name);
+    if (sample == nullptr || !sample->varz || sample->varz->server_name != sample->varz->server_id)
+      continue;
+    const auto& spec = node.executor;
+    places.push_back(fmt::format("{} is {}:{}",
+                                 node.name,
+                                 spec.is_remote() ? spec.host_name() : node.client.host,
+                                 node.client.port));
+  }
+  return base::first_few(places, kMaxOrderedNodes);
+}
+
 std::string overview_of_run(const plan::Plan& plan,
                             const playbook::Preview& preview,
                             const cluster::Snapshot& now,
@@ -232,6 +247,7 @@ std::string overview_of_run(const plan::Plan& plan,
          row("resumes", earlier ? describe_run(*earlier) : "", terminal) +
          row("undoes", earlier ? describe_undo(*earlier) : "", terminal) +
          row("path", path_text(from, details), terminal) +
+         row("servers", describe_unnamed_servers(plan, now), terminal) +
          row("order", describe_node_order(nodes, view), terminal) +
          row("skipped", base::first_few(skipped, kMaxListed), terminal) +
          row("clients", describe_drains(preview.chosen), terminal) +

@@ -118,8 +118,12 @@ reload_bugs:
       - { has_jetstream: "true", conf.store_dir: set, file.store_dir: "!set" }
     effect: restart
     what: a reload bug that drops the flags -js and -sd
-  # Source: commit 4aa328fa0.
-  - { keys: [gateway.tls], versions: "<2.11.4", what: discovered gateways keep the old certificate until a restart }
+  # Source: issue 6875, and commit 4aa328fa0.
+  - keys: [gateway.tls]
+    versions: "<2.11.4"
+    when: { has_discovered_gateways: "true" }
+    effect: restart
+    what: a reload bug that keeps the old certificate for discovered gateways
   # Source: issue 8606, and PR 8609 of September 2026. Which patch of 2.14 has that fix is not reviewed.
   - versions: "<2.15"
     when: { conf.operator: set, clients: [nats.js, nats.ws, nats.deno] }

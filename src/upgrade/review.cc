@@ -593,7 +593,8 @@ int show_plan(const Settings& settings, const PlanSource& source) {
       json.set("findings", output::findings_json(review.findings, plan.policy.accept));
       output::print_line(json.dump_pretty());
     }
-    return review.has_error() ? run::kRefused : run::kSuccess;
+    return findings::blocking(review.findings, plan.policy.accept).empty() ? run::kSuccess
+                                                                           : run::kRefused;
   });
 }
 

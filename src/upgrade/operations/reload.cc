@@ -99,6 +99,10 @@ rules::ReloadPrediction predict_reload(const Session& session,
       facts.changes.push_back({(block.empty() ? "" : block + ".") + "tls.cert_file"});
   }
 
+  facts.has_discovered_gateways =
+      sample.gatewayz && std::ranges::any_of(sample.gatewayz->outbound, [&](const auto& gateway) {
+        return !base::contains(next.gateways(), gateway.first);
+      });
   if (const auto clients = session.poller->clients(node.name)) {
     for (const auto& client : *clients)
       facts.clients.push_back(client.lang);
@@ -279,7 +283,9 @@ class Reload final : public Operation {
          .edited = collect_distinct_texts(review,
                                           [](const ConfigChange& change) { return change.edited; }),
          .restart_reasons = collect_distinct_texts(
-             review, [](const ConfigChange& change) { return change.prediction.restart_reasons; }),
+             review,
+             [](const ConfigChange& change) { return change.prediction.restart_reasons; },
+             true),
          .caveats = collect_distinct_texts(
              review, [](const ConfigChange& change) { return change.prediction.caveats; }),
          .replaced = collect_distinct_texts(
