@@ -304,15 +304,19 @@ LoadedPlan discover_plan(const Settings& settings, const PlanSource& source, con
   for (const auto& note : discovered->notes)
     output::print_error(note);
   const auto departing = operation_for(source.playbook).departing(source);
+  // A repair must name all missing servers at once.
+  auto missing = discovered->down;
+  std::erase_if(missing, [&](const auto& name) { return discovered->plan.is_member(name); });
   findings::Findings unplanned;
-  for (const auto& name : discovered->down) {
+  for (const auto& name : missing) {
     const auto is_this_server = [&](const auto& peer) { return cluster::is_same_peer(peer, name); };
-    if (!discovered->plan.is_member(name) && std::ranges::none_of(departing, is_this_server))
-      unplanned.push_back(kMemberDown.at(
-          name,
-          "This server is down.",
-          platform::missing_server_remedy(discovered->plan) +
-              " If it is permanently gone, use natsctl repair --remove-peer " + name + "."));
+    if (std::ranges::none_of(departing, is_this_server))
+      unplanned.push_back(
+          kMemberDown.at(name,
+                         "This server is down.",
+                         platform::missing_server_remedy(discovered->plan) +
+                             " If it is permanently gone, use natsctl repair --remove-peer " +
+                             base::join(missing, ",") + "."));
   }
   if (!unplanned.empty() && source.purpose == discover::Purpose::change)
     return {.exit_code = print_verdict(settings, unplanned, {})};
