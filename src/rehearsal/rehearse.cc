@@ -419,6 +419,7 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
   if (!cluster) return {.failed = output::fail(cluster.error(), run::kUsageError)};
   auto source = options.source;
   source.recorded = cluster->plan.value_or(plan::Plan());
+  source.recorded->file = std::filesystem::absolute(source.locations.front());
   auto plan = upgrade::load_plan(settings, source, upgrade::NamedFiles::unchecked).plan;
   if (!plan) return input;
   auto playbook = upgrade::load_playbook(*plan);

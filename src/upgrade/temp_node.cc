@@ -83,7 +83,7 @@ int change_temp_node(const Settings& settings, const TempNodeOptions& options, b
   if (add && !session->complete_releases()) return run::kRefused;
 
   const auto& node = plan.temp_node->node;
-  const auto running = session->view().nodes.at(node.name);
+  const auto running = session->view().nodes[node.name];
   if (add && running.reachable && running.access_only && !options.access_only) {
     output::print_error(
         node.name +

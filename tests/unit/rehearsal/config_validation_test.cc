@@ -49,7 +49,7 @@ TEST_SUITE("rehearsal: config validation") {
         { url: "nats://hub:7422", nkey: SEED }
         { url: "ws://user:secret@hub:80", proxy { url: "http://proxy:3128" } } ] })",
                                         "HOST",
-                                        host / "x");
+                                        (host / "x").string());
     const auto key = nats::make_nkey(nats::NkeyKind::user);
     const auto result = validate_with(
         support::Release::real("newest"),
