@@ -8,6 +8,7 @@
 #include "cluster/snapshot_summary.h"
 #include "cluster/store_recovery.h"
 #include "nats/version.h"
+#include "platform/platform.h"
 #include "playbook/maintenance.h"
 #include "playbook/reload.h"
 #include "playbook/replacement.h"
@@ -212,11 +213,9 @@ std::string describe_unnamed_servers(const plan::Plan& plan, const cluster::Snap
     const auto* sample = now.find(node.name);
     if (sample == nullptr || !sample->varz || sample->varz->server_name != sample->varz->server_id)
       continue;
-    const auto& spec = node.executor;
-    places.push_back(fmt::format("{} is {}:{}",
-                                 node.name,
-                                 spec.is_remote() ? spec.host_name() : node.client.host,
-                                 node.client.port));
+    const bool is_behind_ssh = platform::traits_of(node.executor).is_behind_ssh;
+    const auto host = is_behind_ssh ? node.executor.host_name() : node.client.host;
+    places.push_back(fmt::format("{} is {}:{}", node.name, host, node.client.port));
   }
   return base::first_few(places, kMaxOrderedNodes);
 }

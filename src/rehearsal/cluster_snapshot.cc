@@ -9,6 +9,7 @@
 #include "config/read_config.h"
 #include "nats/config_parser.h"
 #include "nats/version.h"
+#include "plan/executor_location.h"
 #include "plan/plan_reader.h"
 #include "plan/plan_writer.h"
 #include "platform/platform.h"
@@ -284,12 +285,7 @@ Result<NodeSnapshot> node_from_json(const Json& json) {
 // from an untrusted pull request (I30).
 plan::Plan topology_of(const plan::Plan& whole) {
   const auto described = [](plan::Node node) {
-    const auto spec = node.executor;
-    node.executor = {.type = spec.type,
-                     .host = spec.host,
-                     .container = spec.container,
-                     .pod = spec.pod,
-                     .copy_from = spec.copy_from};
+    node.executor = plan::location_of(node.executor);
     node.release.reset();
     return node;
   };

@@ -425,7 +425,7 @@ Input read_recorded_cluster(const upgrade::Settings& settings, const Options& op
   auto playbook = upgrade::load_playbook(*plan);
   if (!playbook) return input;
 
-  if (plan->release.version.empty() || playbook->name == playbook::kReload)
+  if (plan->release.version.empty() || playbook->release == playbook::ReleaseChange::none)
     plan->release = {.version = source.recorded->release.version,
                      .binary = {},
                      .sha256 = {},

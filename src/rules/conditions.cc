@@ -171,7 +171,8 @@ Matches series(const ConditionInput& input) {
   const auto which = input.argument.text();
   std::vector<std::string> matches;
   if (which == "unknown") {
-    if (from != to && !input.rules.series_of(input.from))
+    // is_exposed() passes 0.0.0 to evaluate a release on its own.
+    if (from != to && input.from != nats::Version{} && !input.rules.series_of(input.from))
       matches.push_back(series_name(input.from));
     if (!input.rules.series_of(input.to)) matches.push_back(series_name(input.to));
     return make_result(std::move(matches));
@@ -237,8 +238,7 @@ const std::vector<Condition>& conditions() {
        store_index},
       {"series",
        "skipped: the version change skips a minor version; unknown: the running or the target "
-       "minor "
-       "version is not in the release catalog",
+       "minor version is not in the release catalog",
        series},
       {"releases",
        "three: at least three versions are involved, including the target version",
