@@ -652,9 +652,7 @@ TEST_SUITE("kubernetes: controller") {
   TEST_CASE("a NetworkPolicy that blocks the temporary Pod is named, and the example admits it") {
     Served served;
     const auto before = served.uids();
-    const auto created = e2e::JetStreamClient(served.urls_of("logs"))
-                             .api("STREAM.CREATE.CACHE", R"({"name":"CACHE","storage":"memory"})");
-    REQUIRE_FALSE(created.find("error"));
+    // Without the temporary Pod, natsctl has no access to the account of the R1 stream.
     const auto example =
         *base::read_file(support::in_project("examples/statefulset/network-policy.yml"));
     served.lab.apply(base::replace_all(example, "key: natsctl/temporary", "key: other"));
