@@ -2,12 +2,10 @@
 #pragma once
 
 #include "base/yaml.h"
-#include "plan/discovery.h"
 #include "plan/field_locations.h"
 #include "plan/plan.h"
 #include "plan/variables.h"
 
-#include <optional>
 #include <string>
 
 namespace plan {
@@ -19,7 +17,6 @@ struct Source {
   Variables variables;
   base::Yaml defaults;  // defaults that apply to every node
   std::string where;    // path of the current field: "nodes[1].executor"
-  std::optional<Discovery> discovery = {};
 
   // Returns the string value of `yaml`, with variables expanded.
   std::string text(const base::Yaml& yaml) const;

@@ -242,10 +242,9 @@ int start_local_cluster(const upgrade::Settings& settings, const std::string& pl
 }
 
 int stop_local_cluster(const upgrade::Settings& settings, const std::string& plan_file) {
-  const auto session = upgrade::open_session(settings,
-                                             {.locations = {std::filesystem::absolute(plan_file)}},
-                                             upgrade::Needs::monitoring)
-                           .session;
+  const auto session =
+      upgrade::open_session(settings, {.locations = {std::filesystem::absolute(plan_file)}})
+          .session;
   return session ? run_locked(*session, down) : run::kUsageError;
 }
 

@@ -122,10 +122,7 @@ class HostRunbook final : public Runbook {
   std::string start_command() const {
     const auto& dir = spec().dir;
     const auto binary = (dir / "current/nats-server").string();
-    // A unit that has crashed repeatedly may have hit its start limit.
-    if (has_unit())
-      return as_admin(systemctl() + " reset-failed " + spec().service) + "; " +
-             as_admin(systemctl() + " start " + spec().service);
+    if (has_unit()) return as_admin(systemctl() + " start " + spec().service);
     if (!spec().start.empty())
       return fmt::format(
           "NATSCTL_PROGRAM={} sh -c {}", shell_word(binary), shell_word(spec().start));
@@ -195,7 +192,7 @@ class HostRunbook final : public Runbook {
           install("/dev/stdin")));
     }
     if (!spec().is_remote() || release().binary.empty()) return on_host(install(binary_path()));
-    return reading_input(install("/dev/stdin")) + " < " + binary_path();
+    return on_host(install("/dev/stdin")) + " < " + binary_path();
   }
 
   std::string test_with(const std::string& binary) const {
@@ -205,10 +202,8 @@ class HostRunbook final : public Runbook {
   std::string divert() const { return on_host(sudo("dpkg-divert --rename " + program())); }
 
   std::string undivert() const {
-    return on_host(fmt::format("[ ! -e {}.distrib ] || {{ {} && {}; }}",
-                               program(),
-                               sudo("dpkg-divert --no-rename --remove " + program()),
-                               sudo(fmt::format("mv {0}.distrib {0}", program()))));
+    return on_host(sudo("dpkg-divert --no-rename --remove " + program()) + " && " +
+                   sudo(fmt::format("mv {0}.distrib {0}", program())));
   }
 
   std::string install_program(const std::string& binary) const {
@@ -216,14 +211,12 @@ class HostRunbook final : public Runbook {
   }
 
   // Copies the unit's file rather than the binary of the process, which its user could have chosen.
-  // If the step is repeated after the switch, the copy stays.
   std::string keep_unit_binary() const {
     const auto read = sudo(as_writer_ + "cat " + program());
-    return on_host(fmt::format("{0} | cmp -s - {3} || {{ {0} | {1} && {0} | {2}; }}",
+    return on_host(fmt::format("{0} | {1} && {0} | {2}",
                                read,
                                sudo(fmt::format("cmp - /proc/{}/exe", pid())),
-                               sudo("install /dev/stdin " + previous_binary()),
-                               shell_word(staged_binary().string()))) +
+                               sudo("install /dev/stdin " + previous_binary()))) +
            "   # for rollback; if the two differ, restart the unit first";
   }
 
@@ -238,7 +231,7 @@ class HostRunbook final : public Runbook {
   Lines install_package(const std::string& package) const {
     return {on_host(sudo(
                 "env SYSTEMD_OFFLINE=1 apt-get install -y -o Dpkg::Options::=--force-confold " +
-                shell_word(package) + " </dev/null")),
+                shell_word(package))),
             on_host(sudo("systemctl daemon-reload"))};
   }
 
@@ -268,21 +261,17 @@ class HostRunbook final : public Runbook {
                                     : shell_word(release().binary.string());
   }
 
-  // Stores the binary of the process as the release that revert() selects, unless the server has
-  // already been upgraded. The server's user reads the binary, and owns the copy.
+  // Stores the binary of the process as the release that revert() selects.
   std::string keep_running_release() const {
     const auto line = fmt::format(
-        "(cd {0} && exe=/proc/{1}/exe && running() {{ {4} $exe; }} && old=releases/$({2} -v | sed "
-        "'s/.*: v//' | tr -cd "
-        "'[:alnum:].+_-') && {{ [ $old = releases/{3} ] || {{ running | cmp -s - $old/nats-server "
-        "|| "
-        "running | install -D{5} /dev/stdin $old/nats-server && ln -sfnT $old previous; }}; }})",
+        "(cd {0} && exe=/proc/{1}/exe && old=releases/$({2} -v | sed 's/.*: v//' | tr -cd "
+        "'[:alnum:].+_-') && "
+        "{{ [ -e $old/nats-server ] || {{ mkdir -p $old && cp --preserve=ownership $exe "
+        "$old/nats-server; }}; }} && ln -sfnT $old "
+        "previous)",
         shell_word(spec().dir.string()),
         pid(),
-        as_server("$exe"),
-        shell_word(release().version),
-        as_server("cat"),
-        has_other_user() ? " -o " + server_user() : "");
+        as_server("$exe"));
     return on_host(spec().sudo ? "sudo sh -c " + shell_word(line) : line) + "   # for rollback";
   }
 

@@ -48,7 +48,6 @@ class TemporaryPodExecutor final : public Executor {
                                 const std::string& text,
                                 bool secret) override;
   base::Result<void> remove_file(const plan::fs::path& file) override;
-  std::string network_advice() override;
 
  private:
   base::Result<StatefulSet> set();

@@ -1,7 +1,6 @@
 config:
   cluster: { noAdvertise: true, replicas: 3 }
   jetstream: { enabled: false }
-  nats: { tls: { enabled: false, secretName: "" } }
   merge: {}
 container:
   image: { repository: nats, tag: "", fullImageName: "" }
