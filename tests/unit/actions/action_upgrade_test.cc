@@ -218,6 +218,8 @@ TEST_SUITE("actions: an upgrade of servers") {
 
   TEST_CASE("another binary of the same version does not count as staged") {
     UpgradeFixture site;
+    // While the server's user is unknown, root leaves the comparison to the user nobody.
+    std::filesystem::permissions(site.dir.path(), std::filesystem::perms(0755));
     auto& executor = *site.executors["A"];
     const auto& release = site.plan.release;
     REQUIRE(executor.stage({release.version, site.dir.file("faulty", "#!/bin/sh\n"), ""}));

@@ -27,11 +27,11 @@ base::Result<std::unique_ptr<SmallDisk>> SmallDisk::mount(const std::filesystem:
                                                           std::uint64_t bytes) {
   std::error_code failed;
   std::filesystem::create_directories(directory, failed);
-  const auto size = fmt::format("size={}", bytes);
+  const auto options = fmt::format("mode=755,size={}", bytes);
   // The second call keeps the mount out of other namespaces.
   if (::unshare(CLONE_NEWNS) != 0 ||
       ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
-      ::mount("natsctl", directory.c_str(), "tmpfs", 0, size.c_str()) != 0) {
+      ::mount("natsctl", directory.c_str(), "tmpfs", 0, options.c_str()) != 0) {
     return Error(
         ErrorCode::refused,
         fmt::format(
