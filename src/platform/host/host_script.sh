@@ -75,7 +75,7 @@ not_inspectable() { # PID
 # Called often, so it starts no other program, and also sets `ticks`.
 start_ticks() {
   stat='' ticks=''
-  { while read -r line; do stat=$line; done; } 2>/dev/null <"/proc/$1/stat"
+  { while read -r line; do stat=$line; done; } 2>/dev/null <"/proc/${1:-0}/stat" # /proc//stat exists
   set -f
   # shellcheck disable=SC2086
   set -- ${stat##*) }
@@ -256,6 +256,7 @@ outputs() {
 read_server() {
   locate "$1/server"
   if [ -r "$seen" ]; then read -r record <"$seen"; else exists "$1/server" && record=$(look "$1/server" head -n 1); fi || return 1
+  [ -n "$record" ] || return 1
   recorded=${record%% *} recorded_start=${record#* }
   recorded_start=${recorded_start%% *}
 }
