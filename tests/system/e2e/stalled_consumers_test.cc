@@ -164,11 +164,20 @@ TEST_CASE("an upgrade of three idle servers takes at most 80 commands on their h
   for (const auto& node : options.members)
     support::eventually(node + " has its routes",
                         [&] { return testbed.varz(node)["remotes"].integer() == 2; });
+  const auto started = std::chrono::steady_clock::now();
   const auto result = testbed.natsctl({"upgrade", "--yes", "--log-level", "debug", testbed.plan()});
+  const auto duration = std::chrono::steady_clock::now() - started;
   auto commands = base::split(result.text, '\n');
   std::erase_if(commands,
                 [](const auto& line) { return line.find(" debug run sh ") == std::string::npos; });
   CHECK_MESSAGE(result.exit_code == 0, result.text);
   CHECK(commands.size() > 30);
-  CHECK_MESSAGE(commands.size() <= 80, base::join(commands, "\n"));
+  // 18 of the 80 write the run record. A slow run also renews its three leases, at most every 5 s.
+  const auto writes = std::ranges::count_if(commands, [](const std::string& line) {
+    return line.find(" run-record ") != std::string::npos &&
+           line.find(" read ") == std::string::npos;
+  });
+  const auto listing = base::join(commands, "\n");
+  CHECK_MESSAGE(std::ssize(commands) - writes <= 62, listing);
+  CHECK_MESSAGE(writes <= 18 + 3 * (duration / std::chrono::seconds(5)), listing);
 }
