@@ -42,10 +42,12 @@ TEST_SUITE("install: scripts") {
       return succeeds(R"(rm -f bin/ctest; ctest=$(type -P ctest); ln -s /bin/true bin/ctest
           "$PROJECT/.ci/repeat" sh -c 'cd "$1" && "$0" --output-junit "$JUNIT"' "$ctest" "$PWD")");
     };
-    const std::string setup = "[setup failed]\na.cc:1: ERROR: test case THREW exception\n";
+    const std::string cut_off = "[setup failed]\na.cc:1: ERROR: test case THREW exception\n";
+    const std::string setup = cut_off + "[doctest] Status: FAILURE!\n";
     const std::string loss = "a.cc:2: ERROR: CHECK( lost == 0 ) is NOT correct!\n";
     CHECK(is_forgiven(setup));
     CHECK(is_forgiven(setup, "add_test(other true)"));
+    CHECK_FALSE(is_forgiven(cut_off));  // as after a timeout
     CHECK_FALSE(is_forgiven(loss));
     CHECK_FALSE(is_forgiven(loss + setup));
     CHECK_FALSE(is_forgiven(setup, "add_test(other false)"));
